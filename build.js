@@ -103,7 +103,7 @@ async function bundle(name, what, optionsList) {
  */
 const programOptions = () =>
   ['program', 'start-node'].map((entry) => ({
-    entryPoints: [`dist/src/${entry}.js`],
+    entryPoints: [`dist/src/program/${entry}.js`],
     chunkNames: `${entry}-[hash]`,
     platform: 'node',
     target: 'node20.19',

@@ -2,7 +2,7 @@
 # In classic-level 3.0.0, an iterator keeps a native copy of the last chunk that it has read, even after `await iterator.close()`. The copy is freed
 # only by a full garbage collection, and V8 is not told of its size. A process that reads many short ranges therefore grows by about as much as it
 # has read, while `heapUsed` and `external` stay small. Collections of the young generation do not help.
-# We had expected that `close()` frees it. Workaround: make V8 count that memory (src/storage/iterator-memory.ts).
+# We had expected that `close()` frees it. Workaround: make V8 count that memory (src/disk/level/iterator-memory.ts).
 # Needs node, npm and Linux.
 set -euo pipefail
 work=$(mktemp -d)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # @libp2p/kad-dht 16.4.5 has a refresh of its routing table, meant to run at the start and then every five minutes. It never begins by itself: that
 # part has no `start` method, so libp2p's helper skips it, and its `afterStart` too. Only the search for the node's own id is periodic.
-# We had expected both, and tried to tune the refresh (src/transport/dht.ts). A call of `refreshRoutingTable()` does run it.
+# We had expected both, and tried to tune the refresh (src/net/transport/dht.ts). A call of `refreshRoutingTable()` does run it.
 # Needs node and npm.
 set -euo pipefail
 work=$(mktemp -d)

@@ -26,5 +26,5 @@ export type {
   SurveyedPartition
 } from './ports/index.js'
 export { createLogger, stderrStream } from './runtime/index.js'
-export { startNode } from './start-node.js'
-export type { RunningNode } from './start-node.js'
+export { startNode } from './program/start-node.js'
+export type { RunningNode } from './program/start-node.js'

@@ -70,7 +70,7 @@ async function main(filters: readonly string[]): Promise<number> {
   return totals.failed === 0 && totals.passed > 0 ? 0 : 1
 }
 
-/** Paths such as `test/kv/state.test.ts`, sorted. */
+/** Paths such as `test/core/kv/state.test.ts`, sorted. */
 function findTests(): string[] {
   if (!existsSync(SOURCE_DIRECTORY)) return []
   return readdirSync(SOURCE_DIRECTORY, { recursive: true, encoding: 'utf8' })

@@ -37,7 +37,7 @@ const SEED_COUNTS = {
 }
 const MANY_SEED_COUNTS = Object.fromEntries(Object.entries(SEED_COUNTS).map(([kind, count]) => [kind, 10 * count]))
 /** What differs between versions of Node.js: the native module, sockets, libp2p, child processes. */
-const NODE24_TESTS = 'sim/kernel process/cluster-life storage/level-disk transport/conformance http/data sockets/tls/'
+const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport/conformance http/data sockets/tls/'
 
 export const SUITES: Readonly<Record<string, SuiteRow>> = {
   test: row('ci', 15, 'npm test --silent', 'what "npm test" runs'),

@@ -3,17 +3,17 @@ export type Tier = 'quick' | 'slow' | 'long'
 
 /** `npm run suite -- slow`, which CI runs. Each is the beginning of a path below `test`. */
 const SLOW: readonly string[] = [
-  'access/fuzz.',
-  'access/process/',
-  'access/turns.',
+  'server/access/fuzz.',
+  'server/access/process/',
+  'server/access/turns.',
   'architecture/runner.',
   'architecture/harness.',
-  'backup/commands.',
+  'client/backup/commands.',
   'cli/process/local.',
   'cli/process/data.',
-  'lab/process/',
-  'lab/scenario.',
-  'membership/overlay-world.',
+  'client/lab/process/',
+  'client/lab/scenario.',
+  'core/membership/overlay-world.',
   'node/apply-pace.',
   'node/coordinator-limits.',
   'node/many-large-values.',
@@ -42,18 +42,18 @@ const SLOW: readonly string[] = [
   'process/relocation.',
   'process/small-disk.',
   'process/two-halves.',
-  'replication/chaos.',
+  'core/replication/chaos.',
   'runtime/young-generation.',
   'sim/run.',
   'sim/shrink.',
   'sim/linearizability-histories.',
-  'transport/dialing.',
-  'transport/strangers.'
+  'net/transport/dialing.',
+  'net/transport/strangers.'
 ]
 
 /** `npm run suite -- long`, which runs with the rest. */
 const LONG: readonly string[] = [
-  'cluster-map/founding-exploration.',
+  'core/cluster-map/founding-exploration.',
   'node/full-disks.',
   'node/overlay.',
   'node/rebalancer.',

@@ -1,7 +1,7 @@
 import type { ClusterId, Epoch, Multiaddr, PeerId } from '../types/index.js'
 
 /**
- * The part of the cluster map that says who may become a member (`src/cluster-map/DESIGN.md`,
+ * The part of the cluster map that says who may become a member (`src/core/cluster-map/DESIGN.md`,
  * "Invites and revoked nodes").
  */
 export interface MapAdmission {

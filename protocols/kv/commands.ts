@@ -60,7 +60,7 @@ export interface OriginCommands {
 
 /**
  * A record that the master has found to have ended, or to belong to a database that was cleared. `record` is its key in
- * the bucket (src/kv).
+ * the bucket (src/core/kv).
  */
 export interface Removal {
   readonly bucket: Bucket

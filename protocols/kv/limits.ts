@@ -71,6 +71,6 @@ export const INTEGER_MAX = 2n ** 63n - 1n
 
 /**
  * The level of commands that this version knows. A version that adds a command takes the next level, and uses the
- * command only once its cluster has that level (`src/cluster-map/DESIGN.md`, "Levels").
+ * command only once its cluster has that level (`src/core/cluster-map/DESIGN.md`, "Levels").
  */
 export const COMMAND_LEVEL_KNOWN = 1

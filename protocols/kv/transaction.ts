@@ -1,5 +1,5 @@
 /**
- * What a partition's log says about data: transactions, and their results. `src/kv/DESIGN.md`, "Transactions", says how
+ * What a partition's log says about data: transactions, and their results. `src/core/kv/DESIGN.md`, "Transactions", says how
  * they are evaluated.
  */
 import type { Bucket, Revision } from '../types/index.js'

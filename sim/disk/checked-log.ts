@@ -1,4 +1,4 @@
-import { describeKey } from '../../src/disk-format/index.js'
+import { describeKey } from '../../src/core/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
   DiskDone,
@@ -12,7 +12,7 @@ import type {
   RangeResult,
   ValueHead
 } from '../../src/ports/index.js'
-import type { SegmentLog } from '../../src/segment-log/index.js'
+import type { SegmentLog } from '../../src/disk/log/index.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
 import { ReadFaults } from './read-faults.js'

@@ -1,5 +1,5 @@
 import type { Prng } from '../../src/base/index.js'
-import { describeKey } from '../../src/disk-format/index.js'
+import { describeKey } from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import type { Medium } from './medium.js'
 import { recordsOf } from './record-class.js'

@@ -1,5 +1,5 @@
 import { toPartitionId } from '../../src/base/index.js'
-import { logRange, metaRange } from '../../src/disk-format/index.js'
+import { logRange, metaRange } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, KeyRange } from '../../src/ports/index.js'
 import type { ByteImage } from './byte-map.js'
 

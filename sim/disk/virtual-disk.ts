@@ -1,6 +1,6 @@
 import { assert } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
-import { describeKey } from '../../src/disk-format/index.js'
+import { describeKey } from '../../src/core/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
   Disk,
@@ -57,7 +57,7 @@ export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
 
 /**
  * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like
- * `LevelDisk`, the disk of real nodes (test/storage/conformance.ts). Batches are written one at a time, and become
+ * `LevelDisk`, the disk of real nodes (test/disk/level/conformance.ts). Batches are written one at a time, and become
  * visible when they are durable. Then their callbacks are called. `clear` deletes a range in chunks, and writes outside
  * the range may overtake it. Once a write has failed, all writes fail until `crash` ends the process. Keys and values
  * are stored by reference, so the caller must not change them.

@@ -1,7 +1,7 @@
 import { BUCKET_COUNT } from '../../src/base/index.js'
 import type { BucketRange } from '../../src/base/index.js'
-import { ALL_FRONT } from '../../src/disk-format/index.js'
-import type { Sides } from '../../src/disk-format/index.js'
+import { ALL_FRONT } from '../../src/core/disk-format/index.js'
+import type { Sides } from '../../src/core/disk-format/index.js'
 import { add, subtract } from './hash-sum.js'
 import type { ReplicaModel } from './replica-model.js'
 

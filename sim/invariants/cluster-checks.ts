@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION, toPartitionId } from '../../src/base/index.js'
-import { decodeReplicaState } from '../../src/disk-format/index.js'
+import { decodeReplicaState } from '../../src/core/disk-format/index.js'
 import type { PartitionReport } from '../../src/ports/index.js'
 import { MemberNames } from './configurations.js'
 import type { SeenConfiguration } from './configurations.js'
@@ -424,7 +424,7 @@ export class ClusterChecks implements ClusterHistory {
 const appliedBeyondCommit = ({ installing, appliedIndex, commitIndex }: ReplicaModel): boolean =>
   !installing && appliedIndex > commitIndex
 
-/** Why a node would refuse such a disk at its next start (`findBootProblem` in src/replication/boot.ts). */
+/** Why a node would refuse such a disk at its next start (`findBootProblem` in src/core/replication/boot.ts). */
 function bootProblem({
   term,
   commitIndex,

@@ -17,7 +17,7 @@ import {
   systemMapRange,
   type KeyRange,
   type Sides
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import type { MapView } from './node-model.js'
 

@@ -1,4 +1,4 @@
-import type { Membership } from '../../src/membership/index.js'
+import type { Membership } from '../../src/core/membership/index.js'
 import { toBatchNumber, toEpoch } from '../../src/base/index.js'
 import type { MemberRecord } from '../../protocols/membership/index.js'
 import { PROBE_UPDATE_COUNT_MAX } from '../../protocols/membership/index.js'

@@ -72,7 +72,7 @@ export type Loss = (from: number, to: number, atUs: number) => number
 const RETRANSMIT_US = 200_000
 /** How long TCP waits before it repeats its first SYN, in µs (1 s). The wait doubles with each retry. */
 const DIAL_AGAIN_US = 1_000_000
-/** The timeout of a dial, in µs: `dialTimeoutMs` of src/transport/options.ts. */
+/** The timeout of a dial, in µs: `dialTimeoutMs` of src/net/transport/options.ts. */
 export const DIAL_TIMEOUT_US = 5_000_000
 
 /**

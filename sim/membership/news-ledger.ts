@@ -1,5 +1,5 @@
 import type { PeerId } from '../../src/base/index.js'
-import type { MembershipOptions } from '../../src/membership/index.js'
+import type { MembershipOptions } from '../../src/core/membership/index.js'
 import type { MemberRecord, MembershipMessage } from '../../protocols/membership/index.js'
 
 interface Entry {

@@ -1,6 +1,6 @@
 import { Prng, toGeneration, toNodeName, toPeerId } from '../../src/base/index.js'
 import type { Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
-import { Membership } from '../../src/membership/index.js'
+import { Membership } from '../../src/core/membership/index.js'
 import { SIGNATURE_SIZE_BYTES } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import type { Anomaly } from './anomaly.js'

@@ -1,4 +1,4 @@
-import type { Membership } from '../../src/membership/index.js'
+import type { Membership } from '../../src/core/membership/index.js'
 import { encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'

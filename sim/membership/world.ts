@@ -1,6 +1,6 @@
 import { assert } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
-import type { Membership, MembershipEvent } from '../../src/membership/index.js'
+import type { Membership, MembershipEvent } from '../../src/core/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { EventQueue } from '../kernel/event-queue.js'
 import { acquaint } from './acquaint.js'

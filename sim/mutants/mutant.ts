@@ -22,7 +22,7 @@ export type MutantArea =
 
 /** One change of one source file. */
 export interface Edit {
-  /** The path from the package's root, such as `src/replication/quorum.ts`. */
+  /** The path from the package's root, such as `src/core/replication/quorum.ts`. */
   readonly file: string
   /** Text that the file contains exactly once. */
   readonly find: string

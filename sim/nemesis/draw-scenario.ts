@@ -321,7 +321,7 @@ function drawTuning(random: Prng): Scenario['tuning'] {
     valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
     // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as
     // backed up. Votes and heartbeats can then overtake those values on a second, urgent stream
-    // (`src/replication/send-windows.ts`).
+    // (`src/core/replication/send-windows.ts`).
     ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
   }
 }

@@ -21,7 +21,7 @@ const COMPACT_AT = 1024
 
 /**
  * Frames that wait for one peer, in order. Each channel has the same limits as in the real transport
- * (`src/transport/outbound-channel.ts`).
+ * (`src/net/transport/outbound-channel.ts`).
  */
 export class ChannelQueue<Item extends Queued> {
   readonly #limits: ChannelLimits

@@ -4,7 +4,7 @@ import type { Frame } from './in-flight.js'
 
 /**
  * The real transport sends at most this many bytes of one stream before the next stream has its turn
- * (`src/transport/write-scheduler.ts`).
+ * (`src/net/transport/write-scheduler.ts`).
  */
 const PIECE_BYTES = 64 * 1024
 

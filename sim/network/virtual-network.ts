@@ -17,7 +17,7 @@ export { VirtualTransport } from './virtual-transport.js'
 /**
  * If a connected peer connects again, the process on the older connection has this many µs to answer. If it does not
  * answer, the newer connection replaces the older one. The real transport has the same limit
- * (src/transport/processes.ts).
+ * (src/net/transport/processes.ts).
  */
 const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */

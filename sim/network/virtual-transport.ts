@@ -55,7 +55,7 @@ export interface TransportNetwork {
 
 /**
  * One process's access to the virtual network. It passes the same tests as the real transport
- * (`test/transport/conformance`). It differs in three ways that these tests do not cover: there is no pause after a
+ * (`test/net/transport/conformance`). It differs in three ways that these tests do not cover: there is no pause after a
  * failed dial, `discover` finds no peers, and a stream is not reset if the peer does not read it.
  */
 export class VirtualTransport implements Transport, EndOwner {

@@ -7,7 +7,7 @@ import {
   metaRange,
   verifiedPayload,
   type KeyRange
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import { NodeModel } from '../invariants/node-model.js'
 import { ModelWriter } from './model-writer.js'

@@ -1,5 +1,5 @@
 import type { BucketRange } from '../../src/base/index.js'
-import type { Sides } from '../../src/disk-format/index.js'
+import type { Sides } from '../../src/core/disk-format/index.js'
 import type { LogRecord } from '../invariants/durable-log.js'
 import type { MapView, NodeModel } from '../invariants/node-model.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'

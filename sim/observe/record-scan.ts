@@ -20,8 +20,8 @@ import {
   sidesKey,
   systemMapKey,
   verifiedPayload
-} from '../../src/disk-format/index.js'
-import type { Sides } from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
+import type { Sides } from '../../src/core/disk-format/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import type { LogRecord } from '../invariants/durable-log.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
@@ -31,7 +31,7 @@ import { EntryScan } from './entry-scan.js'
 import { viewMap } from './map-view.js'
 import { hashBytes } from './record-hash.js'
 
-/** Bytes of the checksum at the start of a record (src/disk-format/checksum.ts). */
+/** Bytes of the checksum at the start of a record (src/core/disk-format/checksum.ts). */
 const CHECKSUM_BYTES = 4
 const first = toPartitionId(0)
 const prefixOf = (key: Uint8Array): number => key[0] ?? -1
@@ -260,7 +260,7 @@ function indexAt(key: Uint8Array): number {
 
 /**
  * Whether a data record holds a client's key, and not the order by expiry or an idempotency key
- * (src/kv/record-keys.ts).
+ * (src/core/kv/record-keys.ts).
  */
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
@@ -284,7 +284,7 @@ const rangeAt = (field: number): BucketRange => ({
   last: toBucket(numbers[field + 1] as number)
 })
 
-/** Reads a record that `encodeReplicaState` (src/disk-format/replica-records.ts) has written. */
+/** Reads a record that `encodeReplicaState` (src/core/disk-format/replica-records.ts) has written. */
 function scanState(record: Uint8Array): ScannedState {
   const countsAt = readNumbers(record)
   const [

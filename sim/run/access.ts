@@ -1,6 +1,6 @@
 import { Prng, unreachable } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
-import { NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../src/cluster-map/index.js'
+import { NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../src/core/cluster-map/index.js'
 import type { Observer } from '../observe/index.js'
 import type { AccessAction, Action } from '../scenario/actions.js'
 import type { Scenario } from '../scenario/scenario.js'

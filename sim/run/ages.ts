@@ -1,5 +1,5 @@
 import type { KvAnswer } from '../../src/ports/index.js'
-import { bucketOf, partitionOf } from '../../src/placement/index.js'
+import { bucketOf, partitionOf } from '../../src/core/placement/index.js'
 import type { World } from '../world/world.js'
 import type { Clients } from './clients.js'
 

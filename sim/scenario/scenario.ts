@@ -1,5 +1,5 @@
 import type { NodeTuning } from '../../src/ports/index.js'
-import type { SegmentLogOptions } from '../../src/segment-log/index.js'
+import type { SegmentLogOptions } from '../../src/disk/log/index.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { CommandName, CommandStage } from '../observe/facts.js'
 import type { Action } from './actions.js'
@@ -36,7 +36,7 @@ export interface Scenario {
   readonly network: LinkOptions
   readonly disk: DiskSpeed
   /**
-   * Makes the nodes run the real log (`src/segment-log`) on virtual files. If undefined, they run on a model of `Disk`.
+   * Makes the nodes run the real log (`src/disk/log`) on virtual files. If undefined, they run on a model of `Disk`.
    */
   readonly segments: SegmentSetup | undefined
   /**

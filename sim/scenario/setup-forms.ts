@@ -1,4 +1,4 @@
-import { membershipOptionProblems } from '../../src/membership/index.js'
+import { membershipOptionProblems } from '../../src/core/membership/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { membershipOptionsOf } from '../../src/node/index.js'
 import type { NodeTuning } from '../../src/ports/index.js'

@@ -1,8 +1,8 @@
 import type { Prng } from '../../src/base/index.js'
-import { KEY_PREFIX } from '../../src/disk-format/index.js'
+import { KEY_PREFIX } from '../../src/core/disk-format/index.js'
 import { PutOfParts } from '../../src/ports/index.js'
 import type { DiskOperation, KeyRange, RangeRead } from '../../src/ports/index.js'
-import type { SegmentLogOptions } from '../../src/segment-log/index.js'
+import type { SegmentLogOptions } from '../../src/disk/log/index.js'
 
 const LARGE_BYTES = 64
 const LOG_KEY_COUNT = 8

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { logRange, parseMetaKey, verifiedPayload } from '../../src/disk-format/index.js'
+import { logRange, parseMetaKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'

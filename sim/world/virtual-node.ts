@@ -1,6 +1,6 @@
 import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeName } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
-import { metaRange } from '../../src/disk-format/index.js'
+import { metaRange } from '../../src/core/disk-format/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
 import type { AnswerCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'

@@ -2,9 +2,9 @@ import { request as httpRequest } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { parseObject, tlsProblemOf } from '../client/index.js'
-import type { ClientCertificate } from '../client/index.js'
-import { isLoopbackHost } from '../sockets/index.js'
+import { parseObject, tlsProblemOf } from '../client/http/index.js'
+import type { ClientCertificate } from '../client/http/index.js'
+import { isLoopbackHost } from '../net/sockets/index.js'
 
 /** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000

@@ -1,7 +1,7 @@
-/** `gokeydb backup`, `restore` and `verify`: their arguments, progress and output. The work is done in `src/backup`. */
-import { BackupError, backUp, Files, restore, timeText, verify } from '../backup/index.js'
-import type { Backup, Observer } from '../backup/index.js'
-import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../client/index.js'
+/** `gokeydb backup`, `restore` and `verify`: their arguments, progress and output. The work is done in `src/client/backup`. */
+import { BackupError, backUp, Files, restore, timeText, verify } from '../client/backup/index.js'
+import type { Backup, Observer } from '../client/backup/index.js'
+import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../client/http/index.js'
 import type { WithToken } from './ask-node.js'
 import { commandInfo } from './commands.js'
 import type { Arguments } from './data/arguments.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { certificateProblemOf } from '../client/index.js'
-import type { ClientCertificate } from '../client/index.js'
+import { certificateProblemOf } from '../client/http/index.js'
+import type { ClientCertificate } from '../client/http/index.js'
 
 const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as const
 

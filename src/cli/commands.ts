@@ -18,7 +18,7 @@ export type Shell = (typeof SHELLS)[number]
 
 /**
  * All commands. To add one, add a row here, and list the command under each of its flags in `flags.ts`. The compiler
- * then requires a parser for its arguments in `READERS` (`command-line.ts`). The command is run from `src/program.ts`.
+ * then requires a parser for its arguments in `READERS` (`command-line.ts`). The command is run from `src/program/program.ts`.
  * Help, shell completion and flag validation need no change.
  */
 export const COMMANDS = {

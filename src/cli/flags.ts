@@ -1,4 +1,4 @@
-import { TIMEOUT_MS_DEFAULT } from '../client/index.js'
+import { TIMEOUT_MS_DEFAULT } from '../client/http/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
 import { CHECK_TIMEOUT_MS_DEFAULT } from './check.js'

@@ -1,5 +1,5 @@
-import { HttpClusterClient, Lab } from '../lab/index.js'
-import type { Clock, Door, Layout } from '../lab/index.js'
+import { HttpClusterClient, Lab } from '../client/lab/index.js'
+import type { Clock, Door, Layout } from '../client/lab/index.js'
 import type { LocalNode } from './local.js'
 import type { Supervisor } from './supervisor.js'
 

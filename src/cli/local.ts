@@ -1,6 +1,6 @@
 import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '../config/index.js'
 import type { ConfigProblem } from '../config/index.js'
-import type { Layout } from '../lab/index.js'
+import type { Layout } from '../client/lab/index.js'
 import type { Options } from './command-line.js'
 import { variableOf } from './flags.js'
 import { localFile } from './local-file.js'

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { didYouMean, isNodeName, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
-import type { Credentials } from '../certificates/index.js'
+import type { Credentials } from '../net/certificates/index.js'
 import {
   checkOwnPorts,
   gatherProblems,

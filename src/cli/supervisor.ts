@@ -1,7 +1,7 @@
 import { plainIfLocal } from './ask-node.js'
 import { relative } from 'node:path'
 import { assert } from '../base/index.js'
-import type { Clock, Processes, Timer, ToNode } from '../lab/index.js'
+import type { Clock, Processes, Timer, ToNode } from '../client/lab/index.js'
 import type { LocalNode } from './local.js'
 import type { LogFile } from './log-file.js'
 import { readLogLine, RepetitionFilter } from './log-line.js'

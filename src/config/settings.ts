@@ -89,7 +89,7 @@ export const SETTINGS = {
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.name': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'clusterName',
     ...text(clusterNameSchema),
     default: 'gokeydb',
@@ -105,32 +105,32 @@ export const SETTINGS = {
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
   'cluster.secret': {
-    usedIn: 'src/transport/transport.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'secret',
     ...text(secretSchema),
     comment: '' // described together with the next key
   },
   'cluster.secret_file': {
-    usedIn: 'src/transport/transport.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'secret',
     ...text(textSchema),
     comment: `Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to ${SECRET_SIZE_MAX} characters, or a file that holds it, relative to the working directory. Default: none, so the peer ports accept any node.`
   },
   'cluster.fallback_secret': {
-    usedIn: 'src/transport/transport.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'fallback',
     ...text(secretSchema),
     comment: '' // described together with the next key
   },
   'cluster.fallback_secret_file': {
-    usedIn: 'src/transport/transport.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'fallback',
     ...text(textSchema),
     comment:
       'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/the-secret.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
-    usedIn: 'src/transport/transport.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'fallback',
     ...boolean,
     default: false,
@@ -138,27 +138,27 @@ export const SETTINGS = {
       'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
   },
   'storage.path': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'dataDirectory',
     ...text(textSchema),
     default: './data',
     comment: 'The directory for data, relative to the working directory; node1 uses path/node1. Default {default}.'
   },
   'storage.memory': {
-    usedIn: 'src/program.ts',
+    usedIn: 'src/program/program.ts',
     usedAs: 'memoryBytes',
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'network.hosts': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'nodes',
     ...structure,
     comment:
       'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
   },
   'network.port': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'httpPort',
     ...number(portSchema),
     default: 8080,
@@ -166,7 +166,7 @@ export const SETTINGS = {
       'The HTTP port of the first node; the second has port + 1, and so on. 0 lets the system choose. Default {default}.'
   },
   'network.p2p_port': {
-    usedIn: 'src/transport/libp2p-node.ts',
+    usedIn: 'src/net/transport/libp2p-node.ts',
     usedAs: 'listen',
     ...number(portSchema),
     default: 9080,
@@ -174,54 +174,54 @@ export const SETTINGS = {
       'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
   'network.redis_port': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'redisPort',
     ...number(portSchema),
     comment:
       'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
   },
   'network.redis_database': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'redisDatabase',
     ...number(wholeNumber(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
   'network.require_token': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'requiresToken',
     ...boolean,
     comment:
       "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/reference/security.md)."
   },
   'network.access_log': {
-    usedIn: 'src/http/middleware/middleware.ts',
+    usedIn: 'src/server/http/middleware/middleware.ts',
     usedAs: 'hasAccessLog',
     ...boolean,
     comment:
       'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
   },
   'network.client_requests_per_second': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next keys
   },
   'network.client_bytes_per_second': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next key
   },
   'network.client_connections_max': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment:
       'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/reference/security.md).'
   },
   'network.bind_ip': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'httpHost',
     ...text(bindIpSchema),
     /**
@@ -235,21 +235,21 @@ export const SETTINGS = {
       'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
   },
   'network.listen': {
-    usedIn: 'src/transport/libp2p-node.ts',
+    usedIn: 'src/net/transport/libp2p-node.ts',
     usedAs: 'listen',
     ...list(multiaddrSchema('listen')),
     comment:
       'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
   },
   'network.join': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
       'Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
   },
   'network.announce': {
-    usedIn: 'src/transport/libp2p-node.ts',
+    usedIn: 'src/net/transport/libp2p-node.ts',
     usedAs: 'announce',
     ...list(multiaddrSchema('announce')),
     comment:
@@ -263,27 +263,27 @@ export const SETTINGS = {
     comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/behind-a-proxy.md.`
   },
   'network.tls.cert': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment: '' // described together with the next key
   },
   'network.tls.key': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:
       'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/how-to/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
   },
   'network.tls.ca': {
-    usedIn: 'src/start-node.ts',
+    usedIn: 'src/program/start-node.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:
       'A PEM file with the certificate authorities whose certificates clients may present; they need not present one. Default: none.'
   },
   'network.origins': {
-    usedIn: 'src/http/middleware/web-pages.ts',
+    usedIn: 'src/server/http/middleware/web-pages.ts',
     usedAs: 'origins',
     ...list(originSchema),
     comment:

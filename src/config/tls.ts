@@ -1,5 +1,5 @@
-import { checkCredentials } from '../certificates/index.js'
-import type { Credentials } from '../certificates/index.js'
+import { checkCredentials } from '../net/certificates/index.js'
+import type { Credentials } from '../net/certificates/index.js'
 import type { Origin, Report } from './problem.js'
 import type { Field } from './reader.js'
 import type { GivenSettings } from './settings.js'

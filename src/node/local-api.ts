@@ -31,9 +31,9 @@ import type {
   TokenChange
 } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
-import { changeAdmission } from './coordination/admission-changes.js'
-import type { Findings, SurveyAnswer, SurveySource } from './coordination/survey.js'
-import { changeTokens } from './coordination/token-changes.js'
+import { changeAdmission } from './coordinator/admission-changes.js'
+import type { Findings, SurveyAnswer, SurveySource } from './coordinator/survey.js'
+import { changeTokens } from './coordinator/token-changes.js'
 import { ClusterStates, masterNews } from './status/cluster-state.js'
 import { measurementsOf } from './status/measurements.js'
 import { readinessReport } from './status/readiness.js'

@@ -141,8 +141,8 @@ export interface DiskSnapshot {
 
 /**
  * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The
- * main program opens the store in `src/open-storage.ts`, and additionally uses these members of `NodeDisk`
- * (src/storage): `scan`, `scanChunks`, `close`, `reclaim`, `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
+ * main program opens the store in `src/program/data-directory.ts`, and additionally uses these members of `NodeDisk`
+ * (src/disk/level): `scan`, `scanChunks`, `close`, `reclaim`, `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
  */
 export interface Disk {
   /**

@@ -18,7 +18,9 @@ export interface ReplicaGroup {
   readonly slaves: readonly NodeName[]
 }
 
-/** How a node was started, which decides whether it may found a cluster (`../cluster-map/DESIGN.md`, "Founding"). */
+/**
+ * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/DESIGN.md`, "Founding").
+ */
 export type NodeOrigin =
   /**
    * Started without a configuration and without an address to join: founds a cluster of its own, unless its disk

@@ -8,7 +8,7 @@ export interface SegmentRead {
 }
 
 /**
- * The numbered files of a node's log (`../segment-log/DESIGN.md`). No callback is called before its call has returned.
+ * The numbered files of a node's log (`src/disk/log/DESIGN.md`). No callback is called before its call has returned.
  * A file that is missing, or ends before a read does, gives a `DiskError` with the code `corrupt`.
  */
 export interface SegmentFiles {

@@ -52,7 +52,7 @@ export type TransportInput =
 
 /**
  * The network, as a node uses it. The real transport and the simulated one pass the same tests
- * (`test/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after the
+ * (`test/net/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after the
  * method has returned.
  */
 export interface Transport {

@@ -26,7 +26,7 @@ export interface TuningRow {
  */
 export const TUNING = {
   heartbeatMs: {
-    usedIn: 'src/replication/leadership.ts',
+    usedIn: 'src/core/replication/leadership.ts',
     min: 10,
     max: 10_000,
     default: 100,
@@ -36,7 +36,7 @@ export const TUNING = {
   // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were
   // measured, and longer ones on two cores.
   electionTimeoutMs: {
-    usedIn: 'src/replication/following.ts',
+    usedIn: 'src/core/replication/following.ts',
     min: 50,
     max: 120_000,
     default: 1000,
@@ -46,7 +46,7 @@ export const TUNING = {
   // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a
   // little more than twice that. Clocks whose speeds differ by more than `max` are broken.
   clockDriftPercentMax: {
-    usedIn: 'src/replication/leases.ts',
+    usedIn: 'src/core/replication/leases.ts',
     min: 0,
     max: 20,
     default: 0,
@@ -54,7 +54,7 @@ export const TUNING = {
       "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
   },
   probeIntervalMs: {
-    usedIn: 'src/membership/detector.ts',
+    usedIn: 'src/core/membership/detector.ts',
     min: 200,
     max: 10_000,
     default: 1000,
@@ -62,7 +62,7 @@ export const TUNING = {
       'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
   },
   probeTimeoutMs: {
-    usedIn: 'src/membership/detector.ts',
+    usedIn: 'src/core/membership/detector.ts',
     min: 10,
     max: 5000,
     default: 500,
@@ -70,7 +70,7 @@ export const TUNING = {
       "Milliseconds to wait for a probe's answer before other nodes are asked to probe too, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner."
   },
   syncIntervalMs: {
-    usedIn: 'src/membership/view-exchange.ts',
+    usedIn: 'src/core/membership/view-exchange.ts',
     min: 200,
     max: 3_600_000,
     default: 30_000,
@@ -78,7 +78,7 @@ export const TUNING = {
       'Milliseconds between two exchanges of the whole member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
   },
   reconnectIntervalMs: {
-    usedIn: 'src/membership/view-exchange.ts',
+    usedIn: 'src/core/membership/view-exchange.ts',
     min: 200,
     max: 3_600_000,
     default: 10_000,
@@ -86,7 +86,7 @@ export const TUNING = {
       'Milliseconds between two attempts to reconnect to dead members, {min} to {max}, default {default}, at least probe_interval_ms. Raising it dials dead hosts less often; lowering it reunites the cluster sooner after a network cut.'
   },
   deadRememberedMs: {
-    usedIn: 'src/membership/local-view.ts',
+    usedIn: 'src/core/membership/local-view.ts',
     min: 2000,
     max: 2_592_000_000,
     default: 86_400_000,
@@ -94,7 +94,7 @@ export const TUNING = {
       'Milliseconds that a dead member stays in the member list, {min} to {max}, default {default} (a day), at least ten times sync_interval_ms. Raising it shows the member for longer; lowering it removes it sooner. Reconnection attempts continue for ever.'
   },
   replaceAfterMs: {
-    usedIn: 'src/node/presence/attendance.ts',
+    usedIn: 'src/node/peers/attendance.ts',
     min: 1000,
     max: 2_592_000_000,
     default: 300_000,
@@ -102,7 +102,7 @@ export const TUNING = {
       'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the copies sooner.'
   },
   timeoutMsDefault: {
-    usedIn: 'src/http/fields.ts',
+    usedIn: 'src/server/http/fields.ts',
     min: 1,
     max: TIMEOUT_MS_MAX,
     default: 5000,
@@ -182,7 +182,7 @@ const FIXED_TUNING = {
    * How long log entries may be held back from slaves that are not needed for the quorum, in ms (0 disables the delay).
    * The delay lets several entries be sent together. A higher value means fewer messages and fsyncs; with a lower one,
    * these slaves lag less behind the fastest ones. Committed writes that nothing waits for may be held back longer
-   * (`../replication/DESIGN.md`, "Thrifty quorum").
+   * (`src/core/replication/DESIGN.md`, "Thrifty quorum").
    */
   thriftyDelayMs: 10,
   /**

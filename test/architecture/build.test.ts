@@ -18,12 +18,14 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/page', 'protocols', 'sim', 'test']) mkdirSync(join(root, folder), { recursive: true })
+    for (const folder of ['src/page', 'src/program', 'protocols', 'sim', 'test'])
+      mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
-    for (const file of ['src/page/main.tsx', 'src/page/index.html', 'src/start-node.ts', 'test/a.ts']) write(file, '')
-    write('src/program.ts', program('first'))
+    for (const file of ['src/page/main.tsx', 'src/page/index.html', 'src/program/start-node.ts', 'test/a.ts'])
+      write(file, '')
+    write('src/program/program.ts', program('first'))
   })
 
   test('says what it does, and does nothing the second time', () => {
@@ -34,15 +36,15 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('makes a command that runs from the bundle, unless source maps are wanted', () => {
     expect.equal(
       [node('dist/src/main.js'), node('--enable-source-maps', 'dist/src/main.js')],
-      ['first bundle', 'first src']
+      ['first bundle', 'first program']
     )
   })
 
   test('compiles only what has changed, and leaves no outdated bundle', () => {
-    write('src/program.ts', program('second'))
+    write('src/program/program.ts', program('second'))
     expect.equal(
       [node('build.js', '--no-bundle'), node('dist/src/main.js')],
-      ['compiling src/program.ts', 'second src']
+      ['compiling src/program/program.ts', 'second program']
     )
   })
 
@@ -53,7 +55,8 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('fails for as long as a source has a mistake in its syntax', () => {
-    write('src/program.ts', 'export const = 1')
-    for (const attempt of ['first', 'second']) expect.match(node('build.js'), /^failed: src\/program.ts\(1,/, attempt)
+    write('src/program/program.ts', 'export const = 1')
+    for (const attempt of ['first', 'second'])
+      expect.match(node('build.js'), /^failed: src\/program\/program.ts\(1,/, attempt)
   })
 })

@@ -15,35 +15,36 @@ const CLEAN: Readonly<Record<string, string>> = {
   'protocols/kv/index.ts': "export * from './messages.js'",
   'protocols/kv/messages.ts': "import type { X } from '../types/index.js'",
   'protocols/kv/codec.ts': 'export const code = 1',
-  'src/kv/index.ts': "import { x } from '../base/index.js'\nexport { y } from './state.js'",
-  'src/kv/state.ts':
-    "import type { M } from '../../protocols/kv/index.js'\nexport interface Y { process: string, date: Date2 }\nexport const z = y.process + y . Date",
-  'src/placement/index.ts': 'export const place = 1',
+  'src/core/kv/index.ts': "import { x } from '../../base/index.js'\nexport { y } from './state.js'",
+  'src/core/kv/state.ts':
+    "import type { M } from '../../../protocols/kv/index.js'\nexport interface Y { process: string, date: Date2 }\nexport const z = y.process + y . Date",
+  'src/core/placement/index.ts': 'export const place = 1',
   'src/ports/index.ts': "export * from './disk.js'",
   'src/ports/disk.ts': 'export interface Disk {}',
-  'src/node/index.ts': "export { place } from '../placement/index.js'\nimport type { Disk } from '../ports/index.js'",
+  'src/node/index.ts':
+    "export { place } from '../core/placement/index.js'\nimport type { Disk } from '../ports/index.js'",
   'src/node/driver.ts': "import type { R } from './replicas/replica.js'",
   'src/node/replicas/replica.ts':
     "import type { B } from '../persistence/boot.js'\nimport { other } from './replica-set.js'",
   'src/node/replicas/replica-set.ts': 'export const other = 1',
   'src/node/persistence/boot.ts': 'export const boot = 1',
   'src/node/snapshots/snapshot-sender.ts': 'export async function * send () { await 1 }',
-  'src/storage/index.ts':
-    "import type { Disk } from '../ports/index.js'\nimport { Level } from 'level'\nimport { readFile } from 'node:fs/promises'",
-  'src/transport/index.ts':
-    "import '../runtime/polyfill.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
+  'src/disk/level/index.ts':
+    "import type { Disk } from '../../ports/index.js'\nimport { Level } from 'level'\nimport { readFile } from 'node:fs/promises'",
+  'src/net/transport/index.ts':
+    "import '../../runtime/polyfill.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
   'src/runtime/index.ts': 'export const now = () => performance.now() + Math.random()',
   'src/runtime/logger.ts': 'export const time = () => new Date().toISOString()',
   'src/runtime/polyfill.ts': 'export {}',
-  'src/http/index.ts': "import type { Disk } from '../ports/index.js'",
+  'src/server/http/index.ts': "import type { Disk } from '../../ports/index.js'",
   'src/config/index.ts': "import { parse } from 'yaml'",
   'src/cli/index.ts': "import { parse } from '../config/index.js'",
   'src/main.ts':
-    "import './runtime/polyfill.js'\nimport { open } from './storage/index.js'\nimport { run } from './start-node.js'",
-  'src/start-node.ts': "import { listen } from './http/index.js'",
+    "import './runtime/polyfill.js'\nimport { open } from './disk/level/index.js'\nimport { run } from './program/start-node.js'",
+  'src/program/start-node.ts': "import { listen } from '../server/http/index.js'",
   'sim/world.ts': "import { place } from '../src/node/index.js'",
   'test/harness.ts': "import { suite } from 'uvu'",
-  'test/kv/state.test.ts': "import { z } from '../../src/kv/state.js'\nimport fc from 'fast-check'"
+  'test/core/kv/state.test.ts': "import { z } from '../../../src/core/kv/state.js'\nimport fc from 'fast-check'"
 }
 
 /** Each entry replaces or adds a file in the clean tree, which then violates one rule. */
@@ -51,7 +52,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   {
     name: 'base importing a core',
     path: 'src/base/errors.ts',
-    source: "import { y } from '../kv/index.js'",
+    source: "import { y } from '../core/kv/index.js'",
     rule: 'layer'
   },
   {
@@ -69,20 +70,20 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   {
     name: 'a protocol importing a core',
     path: 'protocols/kv/codec.ts',
-    source: "import { y } from '../../src/kv/index.js'",
+    source: "import { y } from '../../src/core/kv/index.js'",
     rule: 'layer'
   },
   {
     name: 'a core importing its sibling',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "\n\nimport { place } from '../placement/index.js'",
     rule: 'layer',
     line: 3
   },
   {
     name: 'a core importing the node',
-    path: 'src/kv/state.ts',
-    source: "import { place } from '../node/index.js'",
+    path: 'src/core/kv/state.ts',
+    source: "import { place } from '../../node/index.js'",
     rule: 'layer'
   },
   {
@@ -117,14 +118,14 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'a core importing the ports',
-    path: 'src/kv/state.ts',
-    source: "import type { Disk } from '../ports/index.js'",
+    path: 'src/core/kv/state.ts',
+    source: "import type { Disk } from '../../ports/index.js'",
     rule: 'layer'
   },
   {
     name: 'the ports importing a core',
     path: 'src/ports/disk.ts',
-    source: "import { y } from '../kv/index.js'",
+    source: "import { y } from '../core/kv/index.js'",
     rule: 'layer'
   },
   {
@@ -135,20 +136,20 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'an adapter importing the node',
-    path: 'src/storage/index.ts',
-    source: "import { place } from '../node/index.js'",
+    path: 'src/disk/level/index.ts',
+    source: "import { place } from '../../node/index.js'",
     rule: 'layer'
   },
   {
     name: 'HTTP importing the node',
-    path: 'src/http/index.ts',
-    source: "import { place } from '../node/index.js'",
+    path: 'src/server/http/index.ts',
+    source: "import { place } from '../../node/index.js'",
     rule: 'layer'
   },
   {
     name: 'the node importing an adapter',
     path: 'src/node/index.ts',
-    source: "export { open } from '../storage/index.js'",
+    source: "export { open } from '../disk/level/index.js'",
     rule: 'layer'
   },
   {
@@ -159,20 +160,20 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'an adapter importing another adapter',
-    path: 'src/storage/index.ts',
-    source: "import { now } from '../runtime/index.js'",
+    path: 'src/disk/level/index.ts',
+    source: "import { now } from '../../runtime/index.js'",
     rule: 'layer'
   },
   {
     name: 'an adapter importing a core',
-    path: 'src/storage/index.ts',
-    source: "import { y } from '../kv/index.js'",
+    path: 'src/disk/level/index.ts',
+    source: "import { y } from '../../core/kv/index.js'",
     rule: 'layer'
   },
   {
     name: 'HTTP importing an adapter',
-    path: 'src/http/index.ts',
-    source: "import { open } from '../storage/index.js'",
+    path: 'src/server/http/index.ts',
+    source: "import { open } from '../../disk/level/index.js'",
     rule: 'layer'
   },
   {
@@ -183,20 +184,20 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'a room importing the program',
-    path: 'src/http/index.ts',
-    source: "import { run } from '../start-node.js'",
+    path: 'src/server/http/index.ts',
+    source: "import { run } from '../../program/start-node.js'",
     rule: 'layer'
   },
   {
     name: 'the simulator importing a real adapter',
     path: 'sim/world.ts',
-    source: "import { open } from '../src/storage/index.js'",
+    source: "import { open } from '../src/disk/level/index.js'",
     rule: 'layer'
   },
   {
     name: 'the simulator importing the program',
     path: 'sim/world.ts',
-    source: "import { run } from '../src/start-node.js'",
+    source: "import { run } from '../src/program/start-node.js'",
     rule: 'layer'
   },
   {
@@ -213,67 +214,82 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'a core importing tests by import()',
-    path: 'src/kv/state.ts',
-    source: "export const t = import('../../test/harness.js')",
+    path: 'src/core/kv/state.ts',
+    source: "export const t = import('../../../test/harness.js')",
     rule: 'layer'
   },
   {
     name: 'a type taken by import()',
-    path: 'src/kv/state.ts',
-    source: "export type D = import('../ports/index.js').Disk",
+    path: 'src/core/kv/state.ts',
+    source: "export type D = import('../../ports/index.js').Disk",
     rule: 'layer'
   },
-  { name: 'a side-effect import', path: 'src/kv/state.ts', source: "import '../placement/index.js'", rule: 'layer' },
+  {
+    name: 'a side-effect import',
+    path: 'src/core/kv/state.ts',
+    source: "import '../placement/index.js'",
+    rule: 'layer'
+  },
   {
     name: 'an import over several lines',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "import {\n  place,\n  from\n} from '../placement/index.js'",
     rule: 'layer'
   },
-  { name: 'a door passed by', path: 'src/node/index.ts', source: "import { z } from '../kv/state.js'", rule: 'door' },
+  {
+    name: 'a door passed by',
+    path: 'src/node/index.ts',
+    source: "import { z } from '../core/kv/state.js'",
+    rule: 'door'
+  },
   {
     name: "a protocol's door passed by",
-    path: 'src/kv/state.ts',
-    source: "import { code } from '../../protocols/kv/codec.js'",
+    path: 'src/core/kv/state.ts',
+    source: "import { code } from '../../../protocols/kv/codec.js'",
     rule: 'door'
   },
   {
     name: "the ports' inside taken by an adapter",
-    path: 'src/storage/index.ts',
-    source: "import type { Disk } from '../ports/disk.js'",
+    path: 'src/disk/level/index.ts',
+    source: "import type { Disk } from '../../ports/disk.js'",
     rule: 'door'
   },
   {
     name: 'the inside of a node in the page, after JSX',
     path: 'src/page/view.tsx',
-    source: "export const v = <p></p>; import '../kv/index.js'",
+    source: "export const v = <p></p>; import '../core/kv/index.js'",
     rule: 'layer'
   },
-  { name: 'a package in a core', path: 'src/kv/state.ts', source: "import { Level } from 'level'", rule: 'package' },
+  {
+    name: 'a package in a core',
+    path: 'src/core/kv/state.ts',
+    source: "import { Level } from 'level'",
+    rule: 'package'
+  },
   {
     name: 'libp2p in the storage',
-    path: 'src/storage/index.ts',
+    path: 'src/disk/level/index.ts',
     source: "import { createLibp2p } from 'libp2p'",
     rule: 'package'
   },
   { name: 'a package in the program', path: 'src/main.ts', source: "import { Level } from 'level'", rule: 'package' },
   {
     name: 'the file system in a core',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "import { readFileSync } from 'node:fs'",
     rule: 'package'
   },
   {
     name: 'timers as a module in a core',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "import { setTimeout as wait } from 'node:timers/promises'",
     rule: 'package'
   },
-  { name: 'a bare builtin in a core', path: 'src/kv/state.ts', source: "import fs from 'fs'", rule: 'package' },
-  { name: 'the clock in a core', path: 'src/kv/state.ts', source: 'export const t = Date.now()', rule: 'purity' },
+  { name: 'a bare builtin in a core', path: 'src/core/kv/state.ts', source: "import fs from 'fs'", rule: 'package' },
+  { name: 'the clock in a core', path: 'src/core/kv/state.ts', source: 'export const t = Date.now()', rule: 'purity' },
   {
     name: 'the clock in a template',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: 'export const t = `at ${new Date().getTime()} ms`',
     rule: 'purity'
   },
@@ -283,11 +299,21 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     source: 'export const t = performance.now()',
     rule: 'purity'
   },
-  { name: 'the clock spread out', path: 'src/kv/state.ts', source: 'export const t = [...Date.all]', rule: 'purity' },
-  { name: 'chance in a core', path: 'src/kv/state.ts', source: 'export const t = Math . random()', rule: 'purity' },
+  {
+    name: 'the clock spread out',
+    path: 'src/core/kv/state.ts',
+    source: 'export const t = [...Date.all]',
+    rule: 'purity'
+  },
+  {
+    name: 'chance in a core',
+    path: 'src/core/kv/state.ts',
+    source: 'export const t = Math . random()',
+    rule: 'purity'
+  },
   {
     name: 'chance by a computed name',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "export const t = Math['random']()",
     rule: 'purity'
   },
@@ -300,7 +326,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   { name: 'a timer in the node', path: 'src/node/driver.ts', source: 'setTimeout(() => {}, 1)', rule: 'purity' },
   {
     name: 'a promise in a core',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: 'export function f (): Promise<void>',
     rule: 'purity'
   },
@@ -312,25 +338,25 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'the process in a core',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: 'export const t = /["\'`]/.test(process.env.X)',
     rule: 'purity'
   },
   {
     name: 'the process behind a division',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: "export const t = (1) / process.pid / 2 // '",
     rule: 'purity'
   },
   {
     name: 'the global object in a core',
-    path: 'src/kv/state.ts',
+    path: 'src/core/kv/state.ts',
     source: 'export const t = globalThis.x',
     rule: 'purity'
   },
   {
     name: 'the time of day in an adapter',
-    path: 'src/http/index.ts',
+    path: 'src/server/http/index.ts',
     source: 'export const dueMs = Date.now() + 100',
     rule: 'wall-clock'
   },
@@ -342,13 +368,28 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'a computed import',
-    path: 'src/http/index.ts',
+    path: 'src/server/http/index.ts',
     source: "export const t = import('../' + name)",
     rule: 'computed'
   },
-  { name: 'require with a variable', path: 'src/http/index.ts', source: 'const t = require(name)', rule: 'computed' },
-  { name: 'an import of nothing', path: 'src/kv/index.ts', source: "export { y } from './stat.js'", rule: 'missing' },
-  { name: 'an import without .js', path: 'src/kv/index.ts', source: "export { y } from './state'", rule: 'extension' },
+  {
+    name: 'require with a variable',
+    path: 'src/server/http/index.ts',
+    source: 'const t = require(name)',
+    rule: 'computed'
+  },
+  {
+    name: 'an import of nothing',
+    path: 'src/core/kv/index.ts',
+    source: "export { y } from './stat.js'",
+    rule: 'missing'
+  },
+  {
+    name: 'an import without .js',
+    path: 'src/core/kv/index.ts',
+    source: "export { y } from './state'",
+    rule: 'extension'
+  },
   { name: 'a new room without a rule', path: 'src/cache/index.ts', source: 'export {}', rule: 'unknown-room' },
   {
     name: 'two files that import each other',
@@ -364,13 +405,13 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'uvu without the harness',
-    path: 'test/kv/state.test.ts',
+    path: 'test/core/kv/state.test.ts',
     source: "import { test } from 'uvu'",
     rule: 'harness'
   },
   {
     name: "uvu's assertions without the harness",
-    path: 'test/kv/state.test.ts',
+    path: 'test/core/kv/state.test.ts',
     source: "import * as assert from 'uvu/assert'",
     rule: 'harness'
   }
@@ -396,7 +437,7 @@ suite('the import rules', ({ test }) => {
   test('ignore comments, strings and regular expressions', () => {
     const source =
       "// import '../placement/index.js'\n/* Date.now()\n*/ const a = 'Date', b = \"import 'level'\", c = `process ${`nested ${1}`} setTimeout`, d = /Date'/g, e = a / b\n"
-    const found = checkImports(new Map(Object.entries({ ...CLEAN, 'src/kv/state.ts': source })))
+    const found = checkImports(new Map(Object.entries({ ...CLEAN, 'src/core/kv/state.ts': source })))
     expect.is(formatViolations(found), '')
   })
 
@@ -404,7 +445,7 @@ suite('the import rules', ({ test }) => {
     const files = readSources()
     const checked = [...files.keys()].filter((path) => !path.startsWith('test/'))
     expect.ok(checked.length > 30, `only ${checked.length} files were found to check`)
-    for (const room of ['base', 'config', 'cli', 'ports', 'node', 'storage', 'transport']) {
+    for (const room of ['base', 'config', 'cli', 'ports', 'node', 'disk/level', 'net/transport']) {
       expect.ok(
         checked.some((path) => path.startsWith(`src/${room}/`)),
         `nothing of src/${room} was found`

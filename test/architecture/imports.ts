@@ -26,7 +26,7 @@ export interface Violation {
 }
 
 /**
- * Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root (`src/kv/index.ts`),
+ * Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root (`src/core/kv/index.ts`),
  * values are the sources.
  */
 export function checkImports(files: ReadonlyMap<string, string>): Violation[] {

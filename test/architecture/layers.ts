@@ -1,4 +1,4 @@
-/** The allowed imports of one room: a top-level directory of the source, such as src/kv. */
+/** The allowed imports of one room: a folder of `src`, or a folder inside one of its `GROUPS`. */
 export interface RoomRules {
   /** Other rooms that it may import, through their public files. */
   readonly rooms: readonly string[]
@@ -10,7 +10,16 @@ export interface RoomRules {
   readonly pure: boolean
 }
 
-const CORES = ['membership', 'placement', 'replication', 'cluster-map', 'kv', 'disk-format']
+/** Folders of `src` that have no files, only rooms of one kind. */
+const GROUPS = ['core', 'disk', 'net', 'server', 'client']
+const CORES = [
+  'core/membership',
+  'core/placement',
+  'core/replication',
+  'core/cluster-map',
+  'core/kv',
+  'core/disk-format'
+]
 /** Modules of Node.js that only compute, without I/O. */
 const PURE_MODULES = ['node:buffer', 'node:zlib']
 const LIBP2P = [
@@ -41,21 +50,21 @@ const ROOMS = [
   'ports',
   ...CORES,
   'node',
-  'segment-log',
-  'storage',
-  'transport',
+  'disk/log',
+  'disk/level',
+  'net/transport',
   'runtime',
-  'certificates',
-  'sockets',
-  'access',
-  'metrics',
+  'net/certificates',
+  'net/sockets',
+  'server/access',
+  'server/metrics',
   'overview',
-  'http',
-  'redis',
+  'server/http',
+  'server/redis',
   'config',
-  'client',
-  'lab',
-  'backup',
+  'client/http',
+  'client/lab',
+  'client/backup',
   'cli'
 ]
 
@@ -69,50 +78,73 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   ...Object.fromEntries(CORES.map((name) => [name, core])),
   ports: core,
   node: { rooms: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
-  'segment-log': { rooms: ['base', 'ports', 'disk-format'], packages: PURE_MODULES, pure: true },
+  'disk/log': { rooms: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
-  storage: { ...adapter, rooms: [...adapter.rooms, 'segment-log'], packages: ['node:', 'level', 'classic-level'] },
-  transport: { ...adapter, rooms: [...adapter.rooms, 'sockets'], packages: ['node:', ...LIBP2P], files: [POLYFILL] },
-  certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
-  sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
-  access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
-  metrics: {
-    rooms: ['base', 'ports', 'certificates'],
+  'disk/level': { ...adapter, rooms: [...adapter.rooms, 'disk/log'], packages: ['node:', 'level', 'classic-level'] },
+  'net/transport': {
+    ...adapter,
+    rooms: [...adapter.rooms, 'net/sockets'],
+    packages: ['node:', ...LIBP2P],
+    files: [POLYFILL]
+  },
+  'net/certificates': {
+    rooms: ['base'],
+    packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'],
+    pure: false
+  },
+  'net/sockets': { ...adapter, rooms: [...adapter.rooms, 'net/certificates'] },
+  'server/access': { ...adapter, rooms: [...adapter.rooms, 'net/sockets'] },
+  'server/metrics': {
+    rooms: ['base', 'ports', 'net/certificates'],
     packages: ['node:fs', 'node:perf_hooks', 'prom-client'],
     pure: false
   },
   overview: { rooms: ['base', 'ports'], packages: [], pure: true },
-  http: {
+  'server/http': {
     ...adapter,
-    rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'],
+    rooms: [...adapter.rooms, 'net/sockets', 'server/access', 'server/metrics', 'overview', 'client/lab'],
     packages: ['node:', '@remix-run/multipart-parser']
   },
-  redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'placement'] },
+  'server/redis': {
+    ...adapter,
+    rooms: [...adapter.rooms, 'net/sockets', 'server/access', 'server/metrics', 'core/placement']
+  },
   config: {
-    rooms: ['base', 'protocols', 'ports', 'certificates'],
+    rooms: ['base', 'protocols', 'ports', 'net/certificates'],
     packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'],
     pure: false
   },
   // a client speaks only HTTP, and knows nothing of a node's inside
-  client: { rooms: ['base'], packages: ['node:'], pure: false },
-  level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
-  lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
-  backup: { rooms: ['base', 'protocols', 'placement', 'client'], packages: ['node:'], pure: false },
+  'client/http': { rooms: ['base'], packages: ['node:'], pure: false },
+  'client/level': { rooms: ['client/http'], packages: ['abstract-level'], pure: false },
+  'client/lab': { rooms: ['base', 'client/http'], packages: ['node:'], pure: false },
+  'client/backup': { rooms: ['base', 'protocols', 'core/placement', 'client/http'], packages: ['node:'], pure: false },
   cli: {
-    rooms: ['base', 'protocols', 'backup', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'],
+    rooms: [
+      'base',
+      'protocols',
+      'client/backup',
+      'net/certificates',
+      'net/sockets',
+      'config',
+      'client/http',
+      'overview',
+      'client/lab'
+    ],
     packages: ['node:'],
     pure: false
   },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
-  page: { rooms: ['overview', 'ports', 'lab'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },
-  // the files directly in src: the program and the entry point for embedding. Only they create adapters.
+  page: {
+    rooms: ['overview', 'ports', 'client/lab'],
+    files: ['src/overview/words.ts'],
+    packages: ['preact'],
+    pure: false
+  },
+  // src/program, and the two entries directly in src. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
-  sim: {
-    rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'],
-    packages: ['node:', 'yaml'],
-    pure: false
-  }
+  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log'], packages: ['node:', 'yaml'], pure: false }
 }
 
 /** Names that a pure room must not use, except as names of properties. */
@@ -142,7 +174,7 @@ export const IMPURE_NAMES: ReadonlySet<string> = new Set([
 /** Exceptions for single files of pure rooms: a snapshot is read and sent as an asynchronous stream. */
 export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   'src/node/snapshots/snapshot-sender.ts': ['async', 'await'],
-  'src/segment-log/snapshot.ts': ['async', 'await', 'Promise']
+  'src/disk/log/snapshot.ts': ['async', 'await', 'Promise']
 }
 
 /**
@@ -153,15 +185,15 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',
   'src/runtime/logger.ts',
-  'src/http/fast/answer-text.ts',
+  'src/server/http/fast/answer-text.ts',
   'src/cli/data/listings.ts',
   'src/cli/token.ts',
   'src/cli/doctor/clock.ts',
-  'src/certificates/self-signed.ts',
-  'src/certificates/watcher.ts',
-  'src/certificates/x509.ts',
-  'src/sockets/certified-names.ts',
-  'src/backup/progress.ts'
+  'src/net/certificates/self-signed.ts',
+  'src/net/certificates/watcher.ts',
+  'src/net/certificates/x509.ts',
+  'src/net/sockets/certified-names.ts',
+  'src/client/backup/progress.ts'
 ])
 
 /**
@@ -171,17 +203,15 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
 export const NODE_ROOMS: readonly string[] = [
   'persistence',
   'connections',
-  'state-machines',
   'replicas',
   'cluster',
+  'peers',
+  'calls',
   'requests',
-  'store',
+  'operations',
   'watches',
   'snapshots',
-  'presence',
-  'coordination',
-  'rebalancing',
-  'peers',
+  'coordinator',
   'status'
 ]
 
@@ -199,12 +229,12 @@ export function floorOf(path: string): number | undefined {
 /** The room of a file; undefined if it is in none. */
 export function roomOf(path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
-  if (top === 'src') return third === undefined ? 'program' : second
+  if (top === 'src') return third === undefined ? 'program' : GROUPS.includes(second) ? `${second}/${third}` : second
   return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 
 /** Whether other rooms may import this file. */
 export function isDoor(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
-  return /^src\/[\w-]+\/index\.ts$/.test(path) || path === POLYFILL
+  return path === `src/${roomOf(path) ?? ''}/index.ts` || path === POLYFILL
 }

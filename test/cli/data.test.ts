@@ -6,7 +6,7 @@ import type { DataCommand } from '../../src/cli/data/read-command.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
 import { formatProblem } from '../../src/config/index.js'
-import { hangUp, NOBODY, refuse, reply, withFakeNodes } from '../client/fake-nodes.js'
+import { hangUp, NOBODY, refuse, reply, withFakeNodes } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
 import { runInProcess } from './in-process.js'
 

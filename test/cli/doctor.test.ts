@@ -3,12 +3,12 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } 
 import { join } from 'node:path'
 import { isOpenToOthers } from '../../src/base/index.js'
 import { type Machine, parseCommandLine, runDoctor, writeSelfSigned } from '../../src/cli/index.js'
-import { thisMachine } from '../../src/examined-machine.js'
-import { openNodeDisk } from '../../src/storage/index.js'
+import { thisMachine } from '../../src/program/examined-machine.js'
+import { openNodeDisk } from '../../src/disk/level/index.js'
 import { expect, suite } from '../harness.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
-import { put, write } from '../storage/conformance.js'
-import { addressOf, startTestNode, stopTestNodes } from '../transport/transport-helpers.js'
+import { put, write } from '../disk/level/conformance.js'
+import { addressOf, startTestNode, stopTestNodes } from '../net/transport/transport-helpers.js'
 import { answering } from './answering.js'
 
 const real = thisMachine(() => Promise.resolve({}))

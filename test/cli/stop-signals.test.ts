@@ -1,10 +1,10 @@
 import { toPeerId } from '../../src/base/index.js'
 import type { KvErrorDetail, LogFields, Logger } from '../../src/base/index.js'
 import { drainMsOf, StopSignals } from '../../src/cli/index.js'
-import { leavingCheck } from '../../src/leaving-check.js'
+import { leavingCheck } from '../../src/program/leaving-check.js'
 import type { MapReport } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { FakeNode } from '../http/fake-node.js'
+import { FakeNode } from '../server/http/fake-node.js'
 
 const MINUTE_MS = 60_000
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { SETTINGS } from '../../src/config/index.js'
 import { snakeCase } from '../../src/config/tuning.js'
-import { defaultMembershipOptions } from '../../src/membership/index.js'
+import { defaultMembershipOptions } from '../../src/core/membership/index.js'
 import { TUNING } from '../../src/ports/index.js'
-import { defaultGroupOptions } from '../../src/replication/index.js'
+import { defaultGroupOptions } from '../../src/core/replication/index.js'
 import { expect, suite } from '../harness.js'
 
 interface Row {

@@ -1,6 +1,6 @@
 import { toGeneration, toMemberId } from '../../src/base/index.js'
-import { Absences } from '../../src/node/presence/absences.js'
-import { Attendance } from '../../src/node/presence/attendance.js'
+import { Absences } from '../../src/node/peers/absences.js'
+import { Attendance } from '../../src/node/peers/attendance.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 

@@ -1,5 +1,5 @@
 import { toMemberId } from '../../src/base/index.js'
-import { BrokenLinks } from '../../src/node/rebalancing/broken-links.js'
+import { BrokenLinks } from '../../src/node/coordinator/broken-links.js'
 import { expect, suite } from '../harness.js'
 
 const [A, B, C] = [toMemberId(1), toMemberId(2), toMemberId(3)]

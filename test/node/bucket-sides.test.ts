@@ -12,13 +12,13 @@ import {
   metaRange,
   recordRanges,
   sidesKey
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/index.js'
 import type { Disk } from '../../src/ports/index.js'
 import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
-import { openLevelDisk } from '../../src/storage/index.js'
-import type { LevelDisk } from '../../src/storage/index.js'
+import { openLevelDisk } from '../../src/disk/level/index.js'
+import type { LevelDisk } from '../../src/disk/level/index.js'
 import { expect, suite } from '../harness.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
 import { diskEffects } from './disk-effects.js'

@@ -1,10 +1,10 @@
 import { Prng, toMemberId } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/cluster-map/index.js'
-import { Changes } from '../../src/node/coordination/changes.js'
-import type { ChangeAnswer } from '../../src/node/coordination/changes.js'
+import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { Changes } from '../../src/node/coordinator/changes.js'
+import type { ChangeAnswer } from '../../src/node/coordinator/changes.js'
 import type { ClusterMap, ClusterMessage, ForwardableMessage, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const COUNT = 4

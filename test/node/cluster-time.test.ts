@@ -6,7 +6,7 @@ import type { TimeReport } from '../../src/ports/index.js'
 import { TRUE_TIME_START_MS } from '../../sim/world/node-clock.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { peerId } from '../kv/harness.js'
+import { peerId } from '../core/kv/harness.js'
 import { grown, isReady } from './scaling-world.js'
 
 const HOUR_MS = 3_600_000

@@ -1,10 +1,10 @@
 import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '../../src/base/index.js'
 import type { Generation, MemberId, NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap, rolesOf } from '../../src/cluster-map/index.js'
-import { Coordinator } from '../../src/node/rebalancing/coordinator.js'
+import { applyMapCommand, foundMap, rolesOf } from '../../src/core/cluster-map/index.js'
+import { Coordinator } from '../../src/node/coordinator/coordinator.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect } from '../harness.js'
 
 export const REPLACE_AFTER_MS = 10_000

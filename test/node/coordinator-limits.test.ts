@@ -1,8 +1,8 @@
 import { SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { applyMapCommand, rolesOf } from '../../src/cluster-map/index.js'
+import { applyMapCommand, rolesOf } from '../../src/core/cluster-map/index.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
-import { nodeName, peerOf } from '../cluster-map/harness.js'
+import { nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 

@@ -1,4 +1,4 @@
-import { isDataKey } from '../../src/disk-format/index.js'
+import { isDataKey } from '../../src/core/disk-format/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown } from './scaling-world.js'

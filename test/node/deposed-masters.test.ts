@@ -1,9 +1,9 @@
 import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
-import { Coordinator } from '../../src/node/rebalancing/coordinator.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
+import { Coordinator } from '../../src/node/coordinator/coordinator.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 suite('the report of a deposed master', ({ test }) => {

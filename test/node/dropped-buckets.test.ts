@@ -1,11 +1,11 @@
 import { silentLogger, toBucket, toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
 import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
 import { SplitAndMerge } from '../../src/node/replicas/split-and-merge.js'
 import type { ReplicaRegistry } from '../../src/node/replicas/split-and-merge.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const MAP = foundMap({

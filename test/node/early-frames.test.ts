@@ -1,5 +1,5 @@
 import { EarlyFrames } from '../../src/node/connections/early-frames.js'
-import { peerOf } from '../membership/records.js'
+import { peerOf } from '../core/membership/records.js'
 import { expect, suite } from '../harness.js'
 
 suite('frames that overtake a handshake', ({ test }) => {

@@ -1,6 +1,6 @@
 import { toBatchNumber, toGeneration, toIncarnation, toNodeName, toPeerId } from '../../src/base/index.js'
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
-import { encodeKnownPeer, peerKey } from '../../src/disk-format/index.js'
+import { encodeKnownPeer, peerKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { membershipOptionsOf } from '../../src/node/index.js'
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'

@@ -8,7 +8,7 @@ import {
   toRevision
 } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import type { KvAnswer, Transport } from '../../src/ports/index.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { Outbox } from '../../src/node/connections/outbox.js'

@@ -3,7 +3,7 @@ import type { PeerId } from '../../src/base/index.js'
 import { Handshakes } from '../../src/node/connections/handshakes.js'
 import type { Hello } from '../../src/node/connections/handshakes.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
-import { clusterIdOf, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const clusterId = clusterIdOf(1)

@@ -1,5 +1,5 @@
 import { toMemberId } from '../../src/base/index.js'
-import { HangingDisks } from '../../src/node/presence/hanging-disks.js'
+import { HangingDisks } from '../../src/node/peers/hanging-disks.js'
 import { expect, suite } from '../harness.js'
 
 suite('disks that hang', ({ test }) => {

@@ -3,9 +3,9 @@
  * (`store-backups.yaml`).
  */
 import { describeKvError, toBucket } from '../../src/base/index.js'
-import { dataKey } from '../../src/disk-format/index.js'
-import { HELD_IDLE_MS_MAX } from '../../src/node/store/held-snapshots.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { dataKey } from '../../src/core/disk-format/index.js'
+import { HELD_IDLE_MS_MAX } from '../../src/node/operations/held-snapshots.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'

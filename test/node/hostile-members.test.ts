@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { AssertionError, DecodeError, Prng, toEpoch, toLogIndex, toRevision, toTerm } from '../../src/base/index.js'
 import type { MemberId, PartitionId, PeerId } from '../../src/base/index.js'
-import { applyMapCommand } from '../../src/cluster-map/index.js'
+import { applyMapCommand } from '../../src/core/cluster-map/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame, encodeClusterFrames, encodeMapCommand } from '../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage } from '../../protocols/cluster/index.js'

@@ -1,6 +1,6 @@
 /** Invites and revoked nodes, on whole nodes in the simulator. */
 import { Prng, toEpoch, toNodeName } from '../../src/base/index.js'
-import { applyMapCommand } from '../../src/cluster-map/index.js'
+import { applyMapCommand } from '../../src/core/cluster-map/index.js'
 import type { MapCommand } from '../../protocols/cluster/index.js'
 import { namedOrigin, peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'

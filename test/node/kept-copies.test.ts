@@ -1,5 +1,5 @@
 import { toBucket } from '../../src/base/index.js'
-import { dataRange, sidesKey } from '../../src/disk-format/index.js'
+import { dataRange, sidesKey } from '../../src/core/disk-format/index.js'
 import type { NodeTuning } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'

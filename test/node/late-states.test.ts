@@ -1,4 +1,4 @@
-import { isDataKey } from '../../src/disk-format/index.js'
+import { isDataKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import type { VirtualNode } from '../../sim/world/virtual-node.js'
 import { World } from '../../sim/world/world.js'

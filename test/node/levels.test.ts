@@ -1,8 +1,8 @@
 /** How the first release will get to the second: nodes that play the next version agree on its level of commands. */
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
-import { applyMapCommand } from '../../src/cluster-map/index.js'
-import { levelKey } from '../../src/disk-format/index.js'
+import { applyMapCommand } from '../../src/core/cluster-map/index.js'
+import { levelKey } from '../../src/core/disk-format/index.js'
 import type { LevelReport, NodeOrigin } from '../../src/ports/index.js'
 import { addressAt } from '../../sim/world/identities.js'
 import { NEXT_LEVEL as KNOWN, World } from '../../sim/world/world.js'

@@ -1,5 +1,5 @@
-import { partitionAt } from '../../src/cluster-map/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { partitionAt } from '../../src/core/cluster-map/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import { namedOrigin } from '../../sim/world/identities.js'

@@ -1,6 +1,6 @@
 import { toBatchNumber, toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/cluster-map/index.js'
-import { mapKey, verifiedPayload } from '../../src/disk-format/index.js'
+import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { MapCopy } from '../../src/node/cluster/map-copy.js'
 import { MapHistory } from '../../src/node/cluster/map-history.js'
@@ -12,7 +12,7 @@ import {
   MAP_CHANGES_SIZE_BYTES_MAX
 } from '../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { NoteDisk } from './note-disk.js'
 import { ask, ends, grown, mapOn } from './scaling-world.js'
@@ -169,7 +169,7 @@ suite("a node's copy of the map", ({ test }) => {
 
 /**
  * The part of the cluster map that reaches every node. `requests`, the list of requested settings, stays in the Raft
- * group that stores the map. It is not sent to other nodes with the map's changes (`src/cluster-map/DESIGN.md`,
+ * group that stores the map. It is not sent to other nodes with the map's changes (`src/core/cluster-map/DESIGN.md`,
  * "Files and commands").
  */
 const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })

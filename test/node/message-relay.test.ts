@@ -1,8 +1,8 @@
 import { Prng, toMemberId } from '../../src/base/index.js'
 import type { MemberId, PeerId } from '../../src/base/index.js'
-import { MessageRelay } from '../../src/node/coordination/message-relay.js'
+import { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterMap, ClusterMessage, ForwardableMessage } from '../../protocols/cluster/index.js'
-import { peerOf } from '../cluster-map/harness.js'
+import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCount: 8 }

@@ -1,8 +1,8 @@
 import { SYSTEM_PARTITION, toMemberId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
-import { missingCopies } from '../../src/node/rebalancing/missing-copies.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
+import { missingCopies } from '../../src/node/coordinator/missing-copies.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const ids = (...members: readonly number[]): MemberId[] => members.map(toMemberId)

@@ -1,4 +1,4 @@
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { recover } from './recovery-life.js'

@@ -8,7 +8,7 @@ import {
   toRevision,
   toTerm
 } from '../../src/base/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
 import {
   batchKey,
   encodeBatchNumber,
@@ -23,7 +23,7 @@ import {
   systemMapKey,
   verifiedPayload,
   withChecksum
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/persistence/boot.js'
 import { LogRecords } from '../../src/node/persistence/log-records.js'

@@ -1,5 +1,5 @@
-import { decodeNodeRecord, encodeNodeRecord, nodeKey } from '../../src/disk-format/index.js'
-import type { NodeRecord } from '../../src/disk-format/index.js'
+import { decodeNodeRecord, encodeNodeRecord, nodeKey } from '../../src/core/disk-format/index.js'
+import type { NodeRecord } from '../../src/core/disk-format/index.js'
 import { World } from '../../sim/world/world.js'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'

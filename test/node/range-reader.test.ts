@@ -1,6 +1,6 @@
 import { Prng, toBucket, toRevision } from '../../src/base/index.js'
-import { dataKey, encodeValueRecord } from '../../src/disk-format/index.js'
-import type { KvWrite } from '../../src/kv/index.js'
+import { dataKey, encodeValueRecord } from '../../src/core/disk-format/index.js'
+import type { KvWrite } from '../../src/core/kv/index.js'
 import { RangeReader } from '../../src/node/persistence/range-reader.js'
 import type { BucketRead, BucketResult, RangeOutcome } from '../../src/node/persistence/range-reader.js'
 import { DiskError } from '../../src/ports/index.js'

@@ -1,9 +1,9 @@
 import { emptySlice, toBucket, toEpoch, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/cluster-map/index.js'
-import { nextSliceCommand } from '../../src/node/rebalancing/range-steps.js'
+import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { nextSliceCommand } from '../../src/node/coordinator/range-steps.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const self = toMemberId(1)

@@ -1,4 +1,4 @@
-import { isDataKey } from '../../src/disk-format/index.js'
+import { isDataKey } from '../../src/core/disk-format/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'

@@ -9,10 +9,10 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import type { BucketRange, MemberId } from '../../src/base/index.js'
-import { foundMap, partitionById } from '../../src/cluster-map/index.js'
-import { Recovery } from '../../src/node/rebalancing/recovery.js'
+import { foundMap, partitionById } from '../../src/core/cluster-map/index.js'
+import { Recovery } from '../../src/node/coordinator/recovery.js'
 import type { ClusterMap, GroupCopy, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const mapOf = (partitionCount: number): ClusterMap =>

@@ -14,9 +14,9 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import type { PartitionId } from '../../src/base/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
-import { ALL_BUCKETS, ALL_FRONT, batchKey, encodeBatchNumber } from '../../src/disk-format/index.js'
-import { ValueOverlay } from '../../src/kv/index.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
+import { ALL_BUCKETS, ALL_FRONT, batchKey, encodeBatchNumber } from '../../src/core/disk-format/index.js'
+import { ValueOverlay } from '../../src/core/kv/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'

@@ -1,4 +1,4 @@
-import { hardStateKey } from '../../src/disk-format/index.js'
+import { hardStateKey } from '../../src/core/disk-format/index.js'
 import type { PartitionId } from '../../src/base/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'

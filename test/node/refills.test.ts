@@ -1,5 +1,5 @@
 import { toPartitionId } from '../../src/base/index.js'
-import { logRange } from '../../src/disk-format/index.js'
+import { logRange } from '../../src/core/disk-format/index.js'
 import { Refills } from '../../src/node/replicas/refills.js'
 import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'

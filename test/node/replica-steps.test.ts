@@ -1,8 +1,8 @@
 import { toLogIndex, toMemberId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { rolesOf } from '../../src/cluster-map/index.js'
-import { nextStep } from '../../src/node/rebalancing/replica-steps.js'
-import type { StepFollower } from '../../src/node/rebalancing/replica-steps.js'
+import { rolesOf } from '../../src/core/cluster-map/index.js'
+import { nextStep } from '../../src/node/coordinator/replica-steps.js'
+import type { StepFollower } from '../../src/node/coordinator/replica-steps.js'
 import { expect, suite } from '../harness.js'
 
 const ids = (...numbers: number[]): MemberId[] => numbers.map(toMemberId)

@@ -1,5 +1,5 @@
 import { toPartitionId } from '../../src/base/index.js'
-import { replicaStateKey } from '../../src/disk-format/index.js'
+import { replicaStateKey } from '../../src/core/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'

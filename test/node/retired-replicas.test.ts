@@ -1,5 +1,5 @@
 import { toBucket, toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
-import { ALL_FRONT, decodeRetired, retiredKey } from '../../src/disk-format/index.js'
+import { ALL_FRONT, decodeRetired, retiredKey } from '../../src/core/disk-format/index.js'
 import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
 import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'

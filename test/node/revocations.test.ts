@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { partitionAt } from '../../src/cluster-map/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { partitionAt } from '../../src/core/cluster-map/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { ownHolder } from '../../src/ports/index.js'
 import type { CallOptions, ChangeCallback, NodeApi, Requester } from '../../src/ports/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'

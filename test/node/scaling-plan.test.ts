@@ -1,9 +1,9 @@
 import { BUCKET_COUNT, toBucket, toEpoch, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/cluster-map/index.js'
-import { planSteps } from '../../src/node/rebalancing/plan-steps.js'
-import type { PlannedPartition } from '../../src/node/rebalancing/plan-steps.js'
-import { Scaling } from '../../src/node/rebalancing/scaling.js'
+import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { planSteps } from '../../src/node/coordinator/plan-steps.js'
+import type { PlannedPartition } from '../../src/node/coordinator/plan-steps.js'
+import { Scaling } from '../../src/node/coordinator/scaling.js'
 import type {
   ClusterMap,
   ClusterShape,
@@ -12,7 +12,7 @@ import type {
   PlanStep,
   ScalePlan
 } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { scalingMap } from '../protocols/samples.js'
 

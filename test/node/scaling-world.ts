@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { mapKey, verifiedPayload } from '../../src/disk-format/index.js'
+import { mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { PlanReport } from '../../src/ports/index.js'
 import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'

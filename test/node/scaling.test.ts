@@ -1,5 +1,5 @@
 import { partitionCountProblem } from '../../src/base/index.js'
-import { goalOf } from '../../src/cluster-map/index.js'
+import { goalOf } from '../../src/core/cluster-map/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { ask, complete, ends, filled, grown, isReady, mapOn, planAt } from './scaling-world.js'

@@ -1,11 +1,11 @@
 import { describeKvError, Prng, toBucket, toRevision } from '../../src/base/index.js'
 import type { Bucket } from '../../src/base/index.js'
-import { Listings } from '../../src/node/store/listings.js'
-import { Clearing } from '../../src/node/store/clear.js'
-import { count as countKeys } from '../../src/node/store/count.js'
-import type { Scans } from '../../src/node/store/scans.js'
-import type { StoreParts } from '../../src/node/store/store-parts.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { Listings } from '../../src/node/operations/listings.js'
+import { Clearing } from '../../src/node/operations/clear.js'
+import { count as countKeys } from '../../src/node/operations/count.js'
+import type { Scans } from '../../src/node/operations/scans.js'
+import type { StoreParts } from '../../src/node/operations/store-parts.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
   ClearAnswer,

@@ -1,7 +1,7 @@
 import { Silences } from '../../src/node/peers/silences.js'
-import { Rings } from '../../src/membership/rings.js'
+import { Rings } from '../../src/core/membership/rings.js'
 import type { VirtualNode } from '../../sim/world/world.js'
-import { peerOf } from '../cluster-map/harness.js'
+import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
 

@@ -8,7 +8,7 @@ import {
   toRevision,
   toTerm
 } from '../../src/base/index.js'
-import { ALL_BUCKETS, ALL_FRONT } from '../../src/disk-format/index.js'
+import { ALL_BUCKETS, ALL_FRONT } from '../../src/core/disk-format/index.js'
 import type { InstallCompletion, NodeEffect } from '../../src/ports/index.js'
 import type { BucketSides } from '../../src/node/persistence/bucket-sides.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
@@ -17,7 +17,7 @@ import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.js'
 import { encodeSnapshotFrame } from '../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../protocols/snapshot/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import { clusterIdOf, peerOf } from '../cluster-map/harness.js'
+import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const MEBIBYTE = 1024 * 1024

@@ -7,10 +7,10 @@ import {
   toRevision,
   toTerm
 } from '../../src/base/index.js'
-import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/disk-format/index.js'
+import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, DiskSnapshot } from '../../src/ports/index.js'
 import { snapshotFrames } from '../../src/node/snapshots/snapshot-sender.js'
-import { clusterIdOf } from '../cluster-map/harness.js'
+import { clusterIdOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const partition = toPartitionId(3)

@@ -9,8 +9,8 @@ import {
   toMemberId,
   toNodeName
 } from '../../src/base/index.js'
-import { ValueOverlay } from '../../src/kv/index.js'
-import { foundMap } from '../../src/cluster-map/index.js'
+import { ValueOverlay } from '../../src/core/kv/index.js'
+import { foundMap } from '../../src/core/cluster-map/index.js'
 import {
   ALL_FRONT,
   decodeReplicaState,
@@ -18,7 +18,7 @@ import {
   replicaStateKey,
   systemMapKey,
   verifiedPayload
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'

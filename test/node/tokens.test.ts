@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { applyMapCommand } from '../../src/cluster-map/index.js'
+import { applyMapCommand } from '../../src/core/cluster-map/index.js'
 import type { TokenChange } from '../../src/ports/index.js'
 import {
   CLUSTER_FRAME_SIZE_BYTES_MAX,

@@ -1,6 +1,6 @@
 import type { Operation } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
-import { dataRange, ALL_BUCKETS } from '../../src/disk-format/index.js'
+import { dataRange, ALL_BUCKETS } from '../../src/core/disk-format/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import { PartitionClock } from '../../src/node/replicas/partition-clock.js'
 import type { RequestQueue } from '../../src/node/replicas/request-queue.js'

@@ -2,7 +2,7 @@ import { DecodeError, silentLogger, SYSTEM_PARTITION, toPartitionId } from '../.
 import type { Logger, PartitionId } from '../../src/base/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
-import { decodeEntry } from '../../src/node/state-machines/undecodable-entry.js'
+import { decodeEntry } from '../../src/node/replicas/undecodable-entry.js'
 import type { KvAnswer } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'

@@ -1,7 +1,7 @@
 import { BUCKET_COUNT, toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import { Outbox } from '../../src/node/connections/outbox.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { peerOf } from '../../sim/world/identities.js'

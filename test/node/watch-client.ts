@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import type {
   KeyChange,
   TransactionAnswer,

@@ -1,4 +1,4 @@
-import { historyChangesRange } from '../../src/disk-format/index.js'
+import { historyChangesRange } from '../../src/core/disk-format/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, filled, grown, isReady, placedOn } from './scaling-world.js'

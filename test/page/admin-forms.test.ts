@@ -2,7 +2,7 @@ import { tokenRequest } from '../../src/page/admin/token-request.js'
 import { fromText } from '../../src/page/keys/bytes.js'
 import { allows } from '../../src/page/keys/rights.js'
 import { formatDuration, parseDuration } from '../../src/page/parts/times.js'
-import { Principal } from '../../src/access/index.js'
+import { Principal } from '../../src/server/access/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('rights and times on the page', ({ test }) => {

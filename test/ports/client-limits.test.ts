@@ -2,7 +2,7 @@ import { decodeKvFrame, decodeSnapshotFrame, encodeKvFrame, encodeSnapshotFrame 
 import { decodeOriginCommands, encodeOriginCommands } from '../protocols/origins.js'
 import type { Command } from '../../protocols/index.js'
 import { toBucket, toEpoch, toGeneration, toPartitionId, toRevision } from '../../src/base/index.js'
-import { dataKey, encodeValueRecord } from '../../src/disk-format/index.js'
+import { dataKey, encodeValueRecord } from '../../src/core/disk-format/index.js'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX, keyProblem, valueProblem } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { peerA } from '../protocols/samples.js'

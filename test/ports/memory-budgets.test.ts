@@ -1,6 +1,6 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
-import { setBodyBytesMax } from '../../src/http/body.js'
-import { httpOptionsDefault } from '../../src/http/index.js'
+import { setBodyBytesMax } from '../../src/server/http/body.js'
+import { httpOptionsDefault } from '../../src/server/http/index.js'
 import {
   defaultTuning,
   mapTuning,
@@ -11,9 +11,9 @@ import {
   nodeTuningOf
 } from '../../src/ports/index.js'
 import type { MemoryBudgetName, MemoryBudgets } from '../../src/ports/index.js'
-import { defaultGroupOptions } from '../../src/replication/index.js'
-import { defaultLevelDiskOptions, toLevelDiskOptions } from '../../src/storage/options.js'
-import { transportLimits } from '../../src/transport/options.js'
+import { defaultGroupOptions } from '../../src/core/replication/index.js'
+import { defaultLevelDiskOptions, toLevelDiskOptions } from '../../src/disk/level/options.js'
+import { transportLimits } from '../../src/net/transport/options.js'
 import { expect, suite } from '../harness.js'
 
 const MIB = 1024 * 1024

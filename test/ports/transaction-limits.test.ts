@@ -3,7 +3,7 @@ import { decodeCommandEntry, encodeCommandEntry, TIME_MS_MAX } from '../../proto
 import type { Transaction } from '../../protocols/index.js'
 import { transactionProblem } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { from } from '../kv/harness.js'
+import { from } from '../core/kv/harness.js'
 
 const { constantFrom, oneof, record } = fc
 /** Mostly the first, valid value, so that many transactions are accepted. */

@@ -3,7 +3,7 @@ import type { Multiaddr } from '../../src/base/index.js'
 import { decodeMembershipFrame, encodeMembershipFrame } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { heldMb } from '../memory.js'
-import { closeLinks, Link } from '../transport/links.js'
+import { closeLinks, Link } from '../net/transport/links.js'
 import {
   addressOf,
   connect,
@@ -11,8 +11,8 @@ import {
   stopTestNodes,
   trustEachOther,
   until
-} from '../transport/transport-helpers.js'
-import type { TestNode } from '../transport/transport-helpers.js'
+} from '../net/transport/transport-helpers.js'
+import type { TestNode } from '../net/transport/transport-helpers.js'
 
 /** The rate of the slow link in bytes per second: 100 Mb/s. */
 const LINK_RATE = 12_500_000

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { closeLinks, Link } from '../transport/links.js'
+import { closeLinks, Link } from '../net/transport/links.js'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from './processes.js'
 
 /** Long enough that a suspicion raised within one second cannot be the result of a failed probe. */

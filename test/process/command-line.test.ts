@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { RawClient } from '../http/fixture.js'
+import { RawClient } from '../server/http/fixture.js'
 import { slowness } from '../slowness.js'
 import {
   ask,

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { dataKey } from '../../src/disk-format/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { dataKey } from '../../src/core/disk-format/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { expect, suite } from '../harness.js'
 import { ask, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory, loneFlags } from './processes.js'
 

@@ -7,13 +7,13 @@ import {
   nodeKey,
   sessionKey,
   withChecksum
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { VirtualDisk } from '../../sim/disk/virtual-disk.js'
 import { expect, suite } from '../harness.js'
 import { fill, keys, value } from './disk-support.js'
-import { ALL, collect, put, range, remove, thrown } from '../storage/conformance.js'
+import { ALL, collect, put, range, remove, thrown } from '../disk/level/conformance.js'
 
 const p = toPartitionId(3)
 const LOG = [1, 2, 300].map((index) => logKey(p, toLogIndex(index)))

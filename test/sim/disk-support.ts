@@ -1,7 +1,7 @@
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { VirtualDisk } from '../../sim/disk/virtual-disk.js'
 import { expect } from '../harness.js'
-import { ALL, text } from '../storage/conformance.js'
+import { ALL, text } from '../disk/level/conformance.js'
 
 export const keys = (disk: VirtualDisk): string =>
   disk

@@ -6,7 +6,7 @@ import { VirtualDisk } from '../../sim/disk/virtual-disk.js'
 import type { VirtualDiskOptions } from '../../sim/disk/virtual-disk.js'
 import { expect, suite } from '../harness.js'
 import { fill, keys, value } from './disk-support.js'
-import { ALL, put, range, remove, text } from '../storage/conformance.js'
+import { ALL, put, range, remove, text } from '../disk/level/conformance.js'
 
 const ignore = (): void => {}
 

@@ -34,9 +34,9 @@ import {
   replicaStateKey,
   sidesKey,
   withChecksum
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import type { DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { encodeClusterMap } from '../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { encodeHardState, encodeReplicationFrame } from '../../protocols/replication/index.js'

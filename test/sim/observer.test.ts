@@ -22,9 +22,9 @@ import {
   retiredKey,
   sessionKey,
   sidesKey
-} from '../../src/disk-format/index.js'
+} from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
-import { bucketOf } from '../../src/placement/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
 import { encodeClusterFrame } from '../../protocols/cluster/index.js'
 import { encodeKvFrame } from '../../protocols/kv/index.js'
 import { encodeMembershipFrame } from '../../protocols/membership/index.js'

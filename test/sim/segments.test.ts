@@ -7,7 +7,7 @@ import { runScenario } from '../../sim/run/index.js'
 import { padded, readScenario, unpadded, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
 import { Prng, toLogIndex, toPartitionId } from '../../src/base/index.js'
-import { LARGE_VALUE_BYTES, logKey } from '../../src/disk-format/index.js'
+import { LARGE_VALUE_BYTES, logKey } from '../../src/core/disk-format/index.js'
 import { expect, suite } from '../harness.js'
 
 const SCENARIO = `

@@ -1,6 +1,6 @@
 import { row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { defaultMembershipOptions } from '../../../src/membership/index.js'
+import { defaultMembershipOptions } from '../../../src/core/membership/index.js'
 import { modeOf } from '../modes.js'
 import type { Mode } from '../modes.js'
 import { MembershipWorld } from '../world.js'

@@ -12,7 +12,7 @@ export const attendanceMutants: readonly Mutant[] = [
     about:
       "A voter's seat in the system partition that was promised to one member is given to no other, even if that member is lost before it becomes a voter.",
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/node/rebalancing/coordinator.ts',
+    file: 'src/node/coordinator/coordinator.ts',
     find: 'const seated = placement.voters',
     replace: lines(
       'if (map.systemVoters.some((member) => !placement.voters.includes(member))) return undefined',
@@ -28,7 +28,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'map',
     about: 'Voters on the map keep their votes, however long they have been gone.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/node/rebalancing/coordinator.ts',
+    file: 'src/node/coordinator/coordinator.ts',
     find: 'isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member)',
     replace: 'isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) || member > 0',
     scenario: 'lost-one-after-another',
@@ -41,7 +41,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'map',
     about: 'A copy on a node that runs is never replaced, even if its disk can no longer be read.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/node/rebalancing/coordinator.ts',
+    file: 'src/node/coordinator/coordinator.ts',
     find: 'return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true',
     replace: 'return this.#isOutOfReach(placement, member)',
     scenario: 'unreadable-copy-replaced',
@@ -55,7 +55,7 @@ export const attendanceMutants: readonly Mutant[] = [
     about:
       'A voter on the map that only the coordinator cannot reach loses its vote, although no other member can take it.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/placement/voters.ts',
+    file: 'src/core/placement/voters.ts',
     find: 'if (able.length % 2 === 0 && able.length < countMax)',
     replace: 'if (able.length % 2 === 0 && able.length < 0)',
     scenario: 'cut-off-voter-is-needed',
@@ -68,7 +68,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'A plan that waits does not say what it waits for.',
     breaks: 'every command ends or says why',
-    file: 'src/node/rebalancing/scaling.ts',
+    file: 'src/node/coordinator/scaling.ts',
     find: "nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : ''",
     replace: "nowMs - progress.advancedMs < 0 ? progress.waitingFor : ''",
     scenario: 'plan-waits-after-healing',
@@ -81,7 +81,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'A plan that is being reverted waits for a lost slave, and no other plan can start.',
     breaks: 'a plan ends',
-    file: 'src/node/rebalancing/scaling.ts',
+    file: 'src/node/coordinator/scaling.ts',
     find: "plan.state === 'cancelling' ? this.#stallMsMax : undefined",
     replace: "plan.state === 'cancelling' ? Infinity : undefined",
     scenario: 'cancelled-without-a-slave',
@@ -99,7 +99,7 @@ export const attendanceMutants: readonly Mutant[] = [
     replace: '(!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
     more: [
       {
-        file: 'src/kv/state.ts',
+        file: 'src/core/kv/state.ts',
         find: 'this.#sealed === undefined && right.#sealed !== undefined,',
         replace: 'this.#sealed === undefined,'
       }
@@ -114,7 +114,7 @@ export const attendanceMutants: readonly Mutant[] = [
     about:
       'With an even number of replicas all of them vote: if the second of two nodes is lost, nothing works any more.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/cluster-map/group-roles.ts',
+    file: 'src/core/cluster-map/group-roles.ts',
     find: 'replicas.length % 2 === 1',
     replace: 'replicas.length > 0',
     scenario: 'second-node-lost',
@@ -127,7 +127,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'A node that was missing when a plan ended gets none of the copies that the configuration places on it.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
-    file: 'src/node/rebalancing/copy-placer.ts',
+    file: 'src/node/coordinator/copy-placer.ts',
     find: 'to.length < replicas.length || hasSameReplicas(to, replicas)',
     replace: 'to.length < Infinity || hasSameReplicas(to, replicas)',
     scenario: 'group-completed',

@@ -8,7 +8,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'An entry of an earlier term is committed as soon as a majority has it (Raft paper, figure 8).',
     breaks: 'committed entries are never overwritten',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'if (index <= commitIndex || log.termAt(index) !== term) return',
     replace: 'if (index <= commitIndex || log.termAt(index) === undefined) return',
     scenario: 'figure-8',
@@ -19,7 +19,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: "A slave applies the master's commit index to entries of its own log that the master has not confirmed.",
     breaks: 'one committed entry per index, ever',
-    file: 'src/replication/accept-append.ts',
+    file: 'src/core/replication/accept-append.ts',
     find: 'Math.min(message.commitIndex, matchedIndex)',
     replace: 'Math.min(message.commitIndex, log.lastIndex)',
     seedsMax: 300
@@ -29,7 +29,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'An entry counts as committed as soon as a single replica has it on its disk.',
     breaks: 'a committed entry is durable on a majority',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'const index = toLogIndex(voters.quorumValue(this.#matchOf))',
     replace: 'const index = toLogIndex(Math.max(...voters.members.map(this.#matchOf)))',
     seedsMax: 50
@@ -86,7 +86,7 @@ export const commitMutants: readonly Mutant[] = [
     about:
       'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
     breaks: 'replicas converge, and slaves answer reads',
-    file: 'src/replication/append-sender.ts',
+    file: 'src/core/replication/append-sender.ts',
     find: lines('prevTerm,', '      commitIndex,'),
     replace: lines('prevTerm,', '      commitIndex: toLogIndex(0),'),
     seedsMax: 20,

@@ -11,7 +11,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'The vote is missing in the stored record: after a restart, a voter does not know that it has voted.',
     breaks: 'one vote per voter and term, across restarts',
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: 'return { term: this.#term, vote: this.#vote, commitIndex: this.#commitIndex }',
     replace: 'return { term: this.#term, vote: undefined, commitIndex: this.#commitIndex }',
     scenario: 'vote-durability',
@@ -22,7 +22,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A new term is stored only together with a vote or a commit: after a restart, a voter is in an older term.',
     breaks: "a node's term never decreases",
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: lines('this.#vote = undefined', '    this.durability.voteChanged()'),
     replace: 'this.#vote = undefined',
     scenario: 'term-durability',
@@ -43,7 +43,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A granted vote is sent before it is on the disk.',
     breaks: 'a granted vote is durable before it is sent',
-    file: 'src/replication/roles.ts',
+    file: 'src/core/replication/roles.ts',
     find: "effects.sendAfter(from, { kind: 'vote-reply', partition, term, preVote, granted })",
     replace: "effects.sendNow(from, { kind: 'vote-reply', partition, term, preVote, granted })",
     scenario: 'vote-durability',
@@ -54,7 +54,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A candidate asks for votes in a term that is not on its own disk.',
     breaks: 'a term is durable before any message of that term is sent',
-    file: 'src/replication/candidacy.ts',
+    file: 'src/core/replication/candidacy.ts',
     find: 'effects.sendAfter(member, {',
     replace: 'effects.sendNow(member, {',
     seedsMax: 100
@@ -64,7 +64,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A slave acknowledges an append before it is on the disk.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/replication/following.ts',
+    file: 'src/core/replication/following.ts',
     find: 'if (this.#matchedIndex <= durableIndex) {',
     replace: 'if (this.#matchedIndex <= durableIndex || log.lastIndex > durableIndex) {',
     scenario: 'append-durability',
@@ -76,7 +76,7 @@ export const durabilityMutants: readonly Mutant[] = [
     about:
       'The early answer that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/replication/following.ts',
+    file: 'src/core/replication/following.ts',
     find: 'if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))',
     replace: 'if (isEchoed) this.#answer(true, true, this.#matchedIndex, toTerm(0))',
     scenario: 'append-durability',
@@ -87,7 +87,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A master counts itself as having an entry before the entry is on its own disk.',
     breaks: 'a committed entry is durable on a majority',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: '?? this.#state.durability.durableIndex',
     replace: '?? this.#state.log.lastIndex',
     seedsMax: 100
@@ -98,7 +98,7 @@ export const durabilityMutants: readonly Mutant[] = [
     about:
       'Votes, acknowledgements and requests are sent while the records that they depend on are still being written.',
     breaks: 'a message is sent only once the records that it depends on are durable',
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: 'const waits = effects.after.length > 0 && !durability.isIdle',
     replace: 'const waits = effects.after.length > 0 && durability.durableIndex < 0',
     seedsMax: 50
@@ -108,12 +108,12 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'Entries that replace overwritten ones count as flushed because the old ones were.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/replication/durability.ts',
+    file: 'src/core/replication/durability.ts',
     find: 'if (this.#durableIndex > to) this.#durableIndex = to',
     replace: 'if (this.#durableIndex > to && to < 0) this.#durableIndex = to',
     more: [
       {
-        file: 'src/replication/replica-state.ts',
+        file: 'src/core/replication/replica-state.ts',
         find: 'assert(this.durability.durableIndex <= log.lastIndex, ',
         replace: 'assert(this.durability.durableIndex >= 0, '
       }

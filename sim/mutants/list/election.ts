@@ -8,7 +8,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A voter that answers twice counts as two voters.',
     breaks: 'one master per partition and term',
-    file: 'src/replication/candidacy.ts',
+    file: 'src/core/replication/candidacy.ts',
     find: 'if (!this.#answers.has(from)) this.#answers.set(from, granted)',
     replace: lines(
       'const counted = this.#answers.has(from) ? this.#state.voters.others.find((member) => !this.#answers.has(member)) : from',
@@ -22,7 +22,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A candidate becomes master with one vote less than a majority.',
     breaks: 'one master per partition and term',
-    file: 'src/replication/quorum.ts',
+    file: 'src/core/replication/quorum.ts',
     find: "if (granted >= this.quorumCount) return 'won'",
     replace: "if (granted >= Math.max(1, this.quorumCount - 1)) return 'won'",
     seedsMax: 100
@@ -32,7 +32,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'Voters also vote for candidates whose logs lack entries that their own logs have.',
     breaks: 'a master has every committed entry',
-    file: 'src/replication/roles.ts',
+    file: 'src/core/replication/roles.ts',
     find: 'mayVote && log.isCoveredBy(request)',
     replace: 'mayVote && log.lastIndex >= 0',
     seedsMax: 100
@@ -43,7 +43,7 @@ export const electionMutants: readonly Mutant[] = [
     about:
       'A candidate needs a longer log than the voter, not just an equally long one: with equal logs, no candidate is elected.',
     breaks: 'progress',
-    file: 'src/replication/log.ts',
+    file: 'src/core/replication/log.ts',
     find: 'lastTerm === this.lastTerm && lastIndex >= this.#lastIndex)',
     replace: 'lastTerm === this.lastTerm && lastIndex > this.#lastIndex)',
     seedsMax: 20,
@@ -54,12 +54,12 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A voter that has voted also votes for another candidate of the same term.',
     breaks: 'all votes of a voter in a term go to the same candidate',
-    file: 'src/replication/roles.ts',
+    file: 'src/core/replication/roles.ts',
     find: 'const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)',
     replace: 'const isFree = vote === from || this.#current.leader === undefined',
     more: [
       {
-        file: 'src/replication/roles.ts',
+        file: 'src/core/replication/roles.ts',
         find: 'this.#state.voteFor(from)',
         replace: 'if (vote === undefined) this.#state.voteFor(from)'
       }
@@ -71,13 +71,13 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: "Voters take part in an election although they receive their master's heartbeats.",
     breaks: 'a node that was cut off from the network does not depose the master when it reconnects',
-    file: 'src/replication/receive.ts',
+    file: 'src/core/replication/receive.ts',
     find: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false",
     replace:
       "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader && message.preVote) return true",
     more: [
       {
-        file: 'src/replication/roles.ts',
+        file: 'src/core/replication/roles.ts',
         find: "if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')",
         replace: "if (this.#mayCampaign && !isStopping) this.campaign('election')"
       }
@@ -91,7 +91,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A candidate ignores the master of its term, and never becomes a follower again.',
     breaks: 'a healed cluster converges',
-    file: 'src/replication/roles.ts',
+    file: 'src/core/replication/roles.ts',
     find: "return this.#current.role === 'leader' ? undefined : this.follow(this.#state.term)",
     replace: 'return undefined',
     seedsMax: 100,
@@ -102,7 +102,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A master that no longer reaches a majority stays master for ever.',
     breaks: 'a master that can send but receives nothing is replaced',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'if (!this.hearsLeader) {',
     replace: 'if (!this.hearsLeader && nowMs < 0) {',
     scenario: 'deaf-master',
@@ -114,7 +114,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: "An idle partition starts no election although its master's node has stopped sending heartbeats.",
     breaks: 'a master that is paused or cut off is replaced, even in an idle cluster',
-    file: 'src/replication/node-liveness.ts',
+    file: 'src/core/replication/node-liveness.ts',
     find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)',
     replace: 'if (nowMs >= link.heardMs + this.#silenceMsMax && nowMs < 0) this.disconnected(member)',
     scenario: 'idle-master-lost',
@@ -126,12 +126,12 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A slave that considers its master dead becomes master of the next term at once, without a single vote.',
     breaks: 'only a quorum of votes makes a master',
-    file: 'src/replication/group.ts',
+    file: 'src/core/replication/group.ts',
     find: "if (role.role === 'follower' && isLeader) role.leaderLost()",
     replace: "if (role.role === 'follower' && isLeader && !this.#state.installing) this.#roles.campaign('transfer')",
     more: [
       {
-        file: 'src/replication/roles.ts',
+        file: 'src/core/replication/roles.ts',
         find: lines('candidacy.ask()', '    this.countVotes()'),
         replace: lines('candidacy.ask()', "    if (how === 'transfer') this.#lead()", '    else this.countVotes()')
       }

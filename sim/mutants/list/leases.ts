@@ -13,7 +13,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
     breaks: 'linearizable reads',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: lines(
       'return (',
       '      options.clockDriftPercentMax > 0 &&',
@@ -44,7 +44,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they answer.',
     breaks: 'linearizable reads',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'beganMs + leaseMsOf(reply.promiseMs, options)',
     replace: 'nowMs + leaseMsOf(reply.promiseMs, options)',
     scenario: 'lease-of-late-answers',
@@ -56,7 +56,7 @@ export const leaseMutants: readonly Mutant[] = [
     area: 'leases',
     about: 'When its connection to the master closes, a slave soon starts an election, despite its promise.',
     breaks: 'linearizable reads',
-    file: 'src/replication/following.ts',
+    file: 'src/core/replication/following.ts',
     find: 'const { promiseEndMs, random, options } = this.#state',
     replace: 'this.#state.promisedUntilMs = -Infinity\n    const { promiseEndMs, random, options } = this.#state',
     scenarioKind: 'leases',
@@ -68,7 +68,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       "A lease lasts as long as the promises, although the master's clock may be slower than those of the other nodes.",
     breaks: 'linearizable reads',
-    file: 'src/replication/leases.ts',
+    file: 'src/core/replication/leases.ts',
     find: 'return (promiseMs * (100 - clockDriftPercentMax)) / 100',
     replace: 'return (promiseMs * (100 - Math.min(0, clockDriftPercentMax))) / 100',
     scenario: 'lease-clocks-within-bound',
@@ -81,7 +81,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A master reads under a lease as soon as a single slave has promised not to elect another master, even if there are four slaves.',
     breaks: 'linearizable reads',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'nowMs < voters.quorumValue(this.#promiseOf)',
     replace: 'nowMs < Math.max(...voters.others.map(this.#promiseOf))',
     scenarioKind: 'leases',

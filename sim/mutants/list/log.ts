@@ -9,12 +9,12 @@ export const logMutants: readonly Mutant[] = [
     about:
       'A slave drops its uncommitted entries from the first index of an append onwards, even if they match the new ones. So a late append removes acknowledged entries.',
     breaks: 'an acknowledged entry stays',
-    file: 'src/replication/accept-append.ts',
+    file: 'src/core/replication/accept-append.ts',
     find: '} else if (log.termAt(entry.index) !== entry.term) {',
     replace: '} else if (log.termAt(entry.index) !== entry.term || entry.index > state.commitIndex) {',
     more: [
       {
-        file: 'src/replication/following.ts',
+        file: 'src/core/replication/following.ts',
         find: 'assert(this.#matchedIndex <= log.lastIndex, ',
         replace: 'assert(this.#matchedIndex >= 0, '
       }
@@ -26,7 +26,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A slave checks only the index of the entry that precedes an append, not the term of that entry.',
     breaks: 'if two logs have an entry with the same index and term, they are equal up to and including that entry',
-    file: 'src/replication/accept-append.ts',
+    file: 'src/core/replication/accept-append.ts',
     find: 'if (!log.has(prevIndex, prevTerm)) {',
     replace: 'if (log.termAt(prevIndex) === undefined) {',
     seedsMax: 200
@@ -36,7 +36,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A slave accepts appends from the master of an older term.',
     breaks: 'an acknowledged entry stays, and a slave follows the master of its term',
-    file: 'src/replication/receive.ts',
+    file: 'src/core/replication/receive.ts',
     find: lines(
       "if (message.kind === 'append') roles.refuseAppend(from)",
       "    else if (message.kind === 'vote-request') roles.refuseVote(from, message)",
@@ -54,7 +54,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A master counts acknowledgements of an older term, which were meant for another mastership.',
     breaks: 'a committed entry is durable on a majority',
-    file: 'src/replication/receive.ts',
+    file: 'src/core/replication/receive.ts',
     find: lines("else if (message.kind === 'vote-request') roles.refuseVote(from, message)", '    return'),
     replace: lines(
       "else if (message.kind === 'vote-request') roles.refuseVote(from, message)",
@@ -68,7 +68,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'Entries that a new master has replaced stay on the disk, and return at the next start.',
     breaks: 'a restart finds the log unchanged',
-    file: 'src/replication/durability.ts',
+    file: 'src/core/replication/durability.ts',
     find: lines(
       'if (this.#truncateFrom === undefined || from < this.#truncateFrom) this.#truncateFrom = from',
       '      this.#handedIndex = toLogIndex(from - 1)'
@@ -81,7 +81,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A slave acknowledges its whole log, including entries of a deposed master.',
     breaks: 'an acknowledged entry equals the one that the master sent',
-    file: 'src/replication/accept-append.ts',
+    file: 'src/core/replication/accept-append.ts',
     find: 'index: matchedIndex > state.commitIndex ? matchedIndex : state.commitIndex }',
     replace: 'index: log.lastIndex }',
     seedsMax: 300
@@ -91,7 +91,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A new master assumes that its slaves have its whole log, and sends them no older entries.',
     breaks: 'a healed cluster converges',
-    file: 'src/replication/progress.ts',
+    file: 'src/core/replication/progress.ts',
     find: lines('this.#nextIndex = nextIndex', '    this.contactMs = nowMs'),
     replace: lines(
       'this.#nextIndex = nextIndex',
@@ -106,7 +106,7 @@ export const logMutants: readonly Mutant[] = [
     about:
       'If a slave lacks the preceding entry, the master does not go back further, but sends the same append for ever.',
     breaks: 'a healed cluster converges',
-    file: 'src/replication/progress.ts',
+    file: 'src/core/replication/progress.ts',
     find: 'if (nextIndex >= this.#nextIndex) return',
     replace: 'if (nextIndex > 0) return',
     seedsMax: 100,
@@ -117,7 +117,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'A master tries again and again to read a damaged record of its log, instead of sending a snapshot.',
     breaks: 'a healed cluster converges',
-    file: 'src/replication/append-sender.ts',
+    file: 'src/core/replication/append-sender.ts',
     find: lines('this.#state.compact(lastIndex)', '        progress.awaitSnapshot()'),
     replace: 'void lastIndex',
     scenario: 'log-read-from-disk',
@@ -129,7 +129,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'After a restart, entries whose payloads were left on the disk are sent from memory.',
     breaks: 'logs that agree in an index and its term have the same entry there',
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: 'this.log.release(boot.releasedIndex ?? boot.logStart.index)',
     replace: 'this.log.release(boot.logStart.index)',
     seedsMax: 300

@@ -11,7 +11,7 @@ export const mapMutants: readonly Mutant[] = [
     area: 'map',
     about: 'Every node that the configuration names founds a cluster of its own.',
     breaks: 'one configuration is one cluster',
-    file: 'src/cluster-map/founding.ts',
+    file: 'src/core/cluster-map/founding.ts',
     find: "return at({ kind: 'waiting' })",
     replace: 'return foundAlone(setup, record)',
     seedsMax: 5,
@@ -22,7 +22,7 @@ export const mapMutants: readonly Mutant[] = [
     area: 'map',
     about: 'The first-listed node founds the cluster alone, without the agreement of the others.',
     breaks: 'a node that founded the cluster and then lost its disk does not start a second cluster',
-    file: 'src/cluster-map/founding.ts',
+    file: 'src/core/cluster-map/founding.ts',
     find: 'if (isAlone) return foundAlone(setup, record)',
     replace: 'if (names.length >= 1) return foundAlone(setup, record)',
     seedsMax: 200
@@ -32,7 +32,7 @@ export const mapMutants: readonly Mutant[] = [
     area: 'map',
     about: 'A node that has lost its disk gets its previous member id, and votes.',
     breaks: 'an acknowledged write survives',
-    file: 'src/cluster-map/map-commands.ts',
+    file: 'src/core/cluster-map/map-commands.ts',
     find: 'if (member.peer !== undefined) return refuse(',
     replace: 'if (member.peer !== undefined && member.id < 0) return refuse(',
     scenario: 'wiped-disk',
@@ -54,7 +54,7 @@ export const mapMutants: readonly Mutant[] = [
     area: 'map',
     about: "The coordinator's group stores its applied index, but not the map that belongs to it.",
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/map-machine.ts',
+    file: 'src/node/replicas/map-machine.ts',
     find: 'this.#commit.put(mapKey, withChecksum(mapKey, encodeClusterMap(this.#map)))',
     replace: 'if (applied.index < 0) this.#commit.put(mapKey, withChecksum(mapKey, encodeClusterMap(this.#map)))',
     seedsMax: 200
@@ -65,7 +65,7 @@ export const mapMutants: readonly Mutant[] = [
     about:
       'An edit of the configuration file counts as a new request to change the setting on every node that is restarted with the edited file.',
     breaks: 'rolling out an edit does not undo a later command',
-    file: 'src/cluster-map/setting-decisions.ts',
+    file: 'src/core/cluster-map/setting-decisions.ts',
     find: 'positionOf(earlier) >= positionOf(value)',
     replace: 'positionOf(earlier) + requests.length >= positionOf(value)',
     seedsMax: 100,
@@ -77,7 +77,7 @@ export const mapMutants: readonly Mutant[] = [
     about:
       'If only the number of partitions was edited in a configuration file, the node also requests the unchanged placement of replicas from that file.',
     breaks: 'a node requests only the settings that were edited in its file',
-    file: 'src/cluster-map/setting-decisions.ts',
+    file: 'src/core/cluster-map/setting-decisions.ts',
     find: "due.has('placement') || isCompleted ? file.placement : undefined",
     replace: 'file.placement',
     scenario: 'edit-beside-stale-keys',

@@ -10,7 +10,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'A node that learns that it is suspected does not refute that, and the others consider it dead for ever.',
     breaks: 'after healing all nodes consider each other alive',
-    file: 'src/membership/local-view.ts',
+    file: 'src/core/membership/local-view.ts',
     find: 'this.own.refute(statement)',
     replace: '',
     seedsMax: 100,
@@ -21,7 +21,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'A refutation does not override the suspicion that it answers.',
     breaks: 'after healing all nodes consider each other alive',
-    file: 'src/membership/precedence.ts',
+    file: 'src/core/membership/precedence.ts',
     find: 'return a.generation - b.generation || a.incarnation - b.incarnation || ',
     replace: 'return a.generation - b.generation || ',
     seedsMax: 100,
@@ -32,7 +32,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'Dead members are not pinged any more, and their handshakes are ignored when they come back.',
     breaks: 'after healing all nodes consider each other alive',
-    file: 'src/membership/view-exchange.ts',
+    file: 'src/core/membership/view-exchange.ts',
     find: lines(
       'this.#reconnectAmong(list.absent().map(({ record }) => record.peer))',
       '    this.#reconnectAmong(addressBook.peers())'
@@ -40,7 +40,7 @@ export const membershipMutants: readonly Mutant[] = [
     replace: 'if (list.presentCount < 0) this.#reconnectAmong(addressBook.peers())',
     more: [
       {
-        file: 'src/membership/view-exchange.ts',
+        file: 'src/core/membership/view-exchange.ts',
         find: 'if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return',
         replace: 'if (this.#view.list.get(peer) !== undefined || this.#pending.has(peer)) return'
       }
@@ -54,7 +54,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'Answers to probes are ignored: all members are suspected all the time.',
     breaks: 'no member that answers is declared dead',
-    file: 'src/membership/detector.ts',
+    file: 'src/core/membership/detector.ts',
     find: lines('this.#probes.delete(sequence)', '    this.#health.improve()'),
     replace: 'this.#health.improve()',
     seedsMax: 100,
@@ -65,7 +65,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'The news that a node has restarted does not override the news that its previous process is dead.',
     breaks: 'after healing all nodes consider each other alive',
-    file: 'src/membership/precedence.ts',
+    file: 'src/core/membership/precedence.ts',
     find: 'return a.generation - b.generation || a.incarnation - b.incarnation || ',
     replace: 'return a.incarnation - b.incarnation || ',
     seedsMax: 100,

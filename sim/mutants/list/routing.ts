@@ -106,12 +106,12 @@ export const routingMutants: readonly Mutant[] = [
         replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true')
       },
       {
-        file: 'src/kv/state.ts',
+        file: 'src/core/kv/state.ts',
         find: '!this.owns(bucket)) return MISROUTED',
         replace: 'this.sealed !== undefined) return MISROUTED'
       },
       {
-        file: 'src/kv/counts.ts',
+        file: 'src/core/kv/counts.ts',
         find: 'const count = (this.#keyCounts[at] as number) + keys',
         replace: 'const count = (this.#keyCounts[at] ?? 1) + keys'
       }

@@ -11,7 +11,7 @@ export const scalingMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'The right half of a split does not know which commands were applied before the split.',
     breaks: 'a write asked again is applied once',
-    file: 'src/kv/state.ts',
+    file: 'src/core/kv/state.ts',
     find: 'sessions: [...this.#sessions.values()].map((session) => session.clone())',
     replace: 'sessions: []',
     scenario: 'split-answers-lost',
@@ -23,7 +23,7 @@ export const scalingMutants: readonly Mutant[] = [
     area: 'scaling',
     about: "A merged partition continues with the left half's revision, even if the right half's was higher.",
     breaks: 'the revision of a key never falls',
-    file: 'src/kv/state.ts',
+    file: 'src/core/kv/state.ts',
     find: 'if (right.#revision > this.#revision) this.#revision = right.#revision',
     replace: 'if (right.#revision < this.#revision) this.#revision = this.revision',
     scenario: 'scale-up-and-down',
@@ -35,7 +35,7 @@ export const scalingMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'Writes after the seal in the log take effect.',
     breaks: 'a sealed partition does not change',
-    file: 'src/kv/state.ts',
+    file: 'src/core/kv/state.ts',
     find: '!this.owns(bucket)) return MISROUTED',
     replace: '!this.holds(bucket)) return MISROUTED',
     scenario: 'merge-seal-withdrawn',
@@ -43,7 +43,7 @@ export const scalingMutants: readonly Mutant[] = [
     seedsMax: 200,
     more: [
       {
-        file: 'src/kv/state.ts',
+        file: 'src/core/kv/state.ts',
         find: 'if (this.#sealed !== undefined) {',
         replace: 'if (this.#sealed !== undefined && this.#sealed < 0) {'
       },
@@ -89,7 +89,7 @@ export const scalingMutants: readonly Mutant[] = [
     about:
       'The merge of a partition is decided as soon as its master has sealed it, even if its slaves have not stored its state yet.',
     breaks: 'no acknowledged write is lost',
-    file: 'src/node/rebalancing/reconciler.ts',
+    file: 'src/node/coordinator/reconciler.ts',
     find: 'matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax',
     replace: 'matchIndex < 0 && !hasState && nowMs - answeredMs > this.#silenceMsMax',
     scenario: 'merge-waits-for-states',
@@ -101,7 +101,7 @@ export const scalingMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'A merge that takes too long is cancelled although it was already decided.',
     breaks: 'a bucket is in one partition',
-    file: 'src/cluster-map/slice-commands.ts',
+    file: 'src/core/cluster-map/slice-commands.ts',
     find: lines(
       'if (merge.sealedAt !== undefined)',
       '    return sealedAt === undefined',
@@ -111,7 +111,7 @@ export const scalingMutants: readonly Mutant[] = [
     replace: 'if (merge.sealedAt !== undefined && sealedAt !== undefined) return unchanged(map)',
     more: [
       {
-        file: 'src/node/rebalancing/scaling.ts',
+        file: 'src/node/coordinator/scaling.ts',
         find: "taken >= range.last ? { kind: 'merged', partition, epoch } : undefined",
         replace: "taken >= range.last ? { kind: 'merged', partition, epoch } : { kind: 'unseal', partition, epoch }"
       }
@@ -189,12 +189,12 @@ export const scalingMutants: readonly Mutant[] = [
     area: 'scaling',
     about: "A new master whose map is older than its partition's last change reverts that change.",
     breaks: 'a merged partition is not split again because of an old map',
-    file: 'src/node/rebalancing/range-steps.ts',
+    file: 'src/node/coordinator/range-steps.ts',
     find: 'if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined',
     replace: 'if (placed === undefined || (followed !== undefined && mapEpoch < 0 * followed)) return undefined',
     more: [
       {
-        file: 'src/kv/state.ts',
+        file: 'src/core/kv/state.ts',
         find: 'if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false',
         replace: 'if (this.#mapEpoch !== undefined && mapEpoch < 0 * this.#mapEpoch) return false'
       }

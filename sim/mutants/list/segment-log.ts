@@ -12,7 +12,7 @@ const mutant = (id: string, about: string, breaks: string, file: string, find: s
   seedsMax: 1000,
   about,
   breaks,
-  file: `src/segment-log/${file}.ts`,
+  file: `src/disk/log/${file}.ts`,
   find,
   replace
 })
@@ -25,7 +25,7 @@ const inCluster = (id: string, about: string, breaks: string, file: string, find
   seedsMax: 200,
   about,
   breaks,
-  file: `src/segment-log/${file}.ts`,
+  file: `src/disk/log/${file}.ts`,
   find,
   replace
 })

@@ -13,7 +13,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'A set that was already applied is written again, and overwrites later writes.',
     breaks: 'a write is applied at most once',
-    file: 'src/kv/state.ts',
+    file: 'src/core/kv/state.ts',
     find: lines('if (before !== undefined) return before', '    const bucket = writeBucket(write, this.#bucketOf)'),
     replace: lines(
       'const bucket = writeBucket(write, this.#bucketOf)',
@@ -27,7 +27,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'Results of commands are not stored: a command that is in the log twice is applied twice.',
     breaks: 'a write is applied at most once',
-    file: 'src/kv/session.ts',
+    file: 'src/core/kv/session.ts',
     find: 'this.#outcomes.record(sequence, result)',
     replace: 'if (sequence > SEQUENCE_MAX) this.#outcomes.record(sequence, result)',
     seedsMax: 200
@@ -38,7 +38,7 @@ export const sessionMutants: readonly Mutant[] = [
     about:
       "When a session's floor is raised, results above it are dropped too, so that their commands count as not applied.",
     breaks: 'a write is applied at most once',
-    file: 'src/kv/session.ts',
+    file: 'src/core/kv/session.ts',
     find: 'this.#outcomes.dropBelow(floor)',
     replace: 'this.#outcomes.dropBelow(floor + 16)',
     scenario: 'retry-across-master-change',
@@ -49,7 +49,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'A command below the floor, whose result has been dropped, is applied again.',
     breaks: 'a write is applied at most once',
-    file: 'src/kv/session.ts',
+    file: 'src/core/kv/session.ts',
     find: lines(
       'return (',
       '      generation < this.#generation ||',
@@ -60,7 +60,7 @@ export const sessionMutants: readonly Mutant[] = [
     replace: 'return generation < this.#generation || sequence > SEQUENCE_MAX',
     more: [
       {
-        file: 'src/kv/session.ts',
+        file: 'src/core/kv/session.ts',
         find: lines(
           'assert(',
           '      sequence >= this.#floor && sequence <= SEQUENCE_MAX,',
@@ -91,12 +91,12 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'A late command of an earlier process is applied like one of the current process.',
     breaks: 'a write is applied at most once',
-    file: 'src/kv/session-table.ts',
+    file: 'src/core/kv/session-table.ts',
     find: lines('} else if (origin.generation < session.generation) {', '      return run(undefined)'),
     replace: lines('} else if (origin.generation < session.generation) {', '      changed = true'),
     more: [
       {
-        file: 'src/kv/state.ts',
+        file: 'src/core/kv/state.ts',
         find: "if (session.isExpired(generation, sequence)) return { kind: 'expired' }",
         replace:
           "if (generation === session.generation && session.isExpired(generation, sequence)) return { kind: 'expired' }"
@@ -110,7 +110,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'Sessions are only in memory: after a restart, a replica does not know which commands it has applied.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: lines(
       'if (session === undefined) commit.delete(key)',
       '      else commit.put(key, withChecksum(key, encodeSession(session)))'
@@ -137,7 +137,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'A replica that installs a snapshot ignores the sessions in it: all commands seem new to the replica.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: 'slice: { ...slice, keyCounts }, sessions, bucketOf })',
     replace: 'slice: { ...slice, keyCounts }, sessions: sessions.slice(0, 0), bucketOf })',
     scenario: 'snapshot-slow-slave',

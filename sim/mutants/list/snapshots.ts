@@ -124,7 +124,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: "After a snapshot was installed, the log on the disk does not start at the snapshot's position.",
     breaks: 'a restart can continue from every durable state',
-    file: 'src/replication/durability.ts',
+    file: 'src/core/replication/durability.ts',
     find: lines(
       'this.#handedIndex = log.startIndex',
       '    this.#logStartChanged = true',
@@ -139,7 +139,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'After a snapshot was installed, the old log remains, although it contradicts the snapshot.',
     breaks: 'one committed entry per index, ever',
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: 'if (this.log.has(lastIndex, lastTerm)) {',
     replace: 'if (this.log.termAt(lastIndex) !== undefined) {',
     seedsMax: 3000
@@ -149,7 +149,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'After a snapshot was installed, a replica continues with its own old revision.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: 'arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }',
     replace:
       'arriving.state = new KvState({ revision: this.revision < revision ? this.revision : revision, slice: { ...slice, keyCounts }',
@@ -162,17 +162,17 @@ export const snapshotMutants: readonly Mutant[] = [
     about:
       'A replica whose state is being replaced still applies committed entries, and answers reads from that state.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/replication/replica-state.ts',
+    file: 'src/core/replication/replica-state.ts',
     find: 'if (!this.installing) {',
     replace: 'if (!this.installing || log.lastIndex > 0) {',
     more: [
       {
-        file: 'src/replication/replica-state.ts',
+        file: 'src/core/replication/replica-state.ts',
         find: 'if (this.#appliedIndex < upTo) {',
         replace: 'if (this.#appliedIndex < upTo && this.#appliedIndex >= log.startIndex) {'
       },
       {
-        file: 'src/replication/group.ts',
+        file: 'src/core/replication/group.ts',
         find: 'if (this.#state.installing) this.#state.effects.readsRefused.push(id)',
         replace: 'if (this.#state.term === 0) this.#state.effects.readsRefused.push(id)'
       },

@@ -11,7 +11,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index is written to disk in one batch, but the values that it covers only in the next batch.',
     breaks: 'an acknowledged write survives, and replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: lines('this.#storeWrites()', '    this.#isReslicedUnstored = false'),
     replace: lines('commit.afterNextFlush(() => { this.#storeWrites() })', '    this.#isReslicedUnstored = false'),
     seedsMax: 50
@@ -21,7 +21,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index and the counters are stored one batch after the values that they belong to.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: lines(
       'commit.put(',
       '      replicaStateKey(this.partition),',
@@ -102,7 +102,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Reads only use the database, not the applied values that are not stored yet.',
     breaks: 'linearizable reads',
-    file: 'src/node/state-machines/kv-machine.ts',
+    file: 'src/node/replicas/kv-machine.ts',
     find: 'if (known !== undefined) return this.#unlessEnded(known.value)',
     replace: 'if (known !== undefined && key.length === 0) return this.#unlessEnded(known.value)',
     seedsMax: 20
@@ -122,7 +122,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: "If a key's deletion is not flushed yet, the database is read, which still has the old value.",
     breaks: 'linearizable reads',
-    file: 'src/kv/overlay.ts',
+    file: 'src/core/kv/overlay.ts',
     find: 'return this.#writes.get(text) ?? this.#cache.get(text)',
     replace: lines('const write = this.#writes.get(text)', '    return write?.value === undefined ? undefined : write'),
     seedsMax: 50
@@ -132,7 +132,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Values that were cached before a snapshot was installed are still returned afterwards.',
     breaks: 'linearizable reads',
-    file: 'src/kv/overlay.ts',
+    file: 'src/core/kv/overlay.ts',
     find: 'this.#cache.clear()',
     replace: 'this.#cache.get("")',
     seedsMax: 1000
@@ -142,7 +142,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A record with a wrong checksum is accepted.',
     breaks: 'damage is detected, and damaged data is never returned to a client',
-    file: 'src/disk-format/checksum.ts',
+    file: 'src/core/disk-format/checksum.ts',
     find: 'if (stored !== actual) {',
     replace: 'if (stored !== actual && record.length === CHECKSUM_BYTES) {',
     scenario: 'bit-rot-data-master',
@@ -207,7 +207,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A master waits for ever for a replica that has lost entries which it once acknowledged.',
     breaks: 'after healing all replicas are equal',
-    file: 'src/replication/leadership.ts',
+    file: 'src/core/replication/leadership.ts',
     find: 'if (progress.hasRegressed(agreedIndex, reply.round)) {',
     replace: 'if (learners.includes(from) && progress.hasRegressed(agreedIndex, reply.round)) {',
     scenario: 'stale-disk-unnoticed',
@@ -273,7 +273,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The commit index is not stored together with the entries that were applied because of it.',
     breaks: 'a restart can continue from every durable state',
-    file: 'src/replication/durability.ts',
+    file: 'src/core/replication/durability.ts',
     find: "if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'",
     replace: "if (this.#unsavedChange === 'vote') this.#unsavedChange = 'vote'",
     seedsMax: 20

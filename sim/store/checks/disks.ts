@@ -16,8 +16,8 @@ import {
   replicaStateKey,
   sideRuns,
   sidesKey
-} from '../../../src/disk-format/index.js'
-import { parseRecordKey } from '../../../src/kv/index.js'
+} from '../../../src/core/disk-format/index.js'
+import { parseRecordKey } from '../../../src/core/kv/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import { groupBy } from '../group-by.js'

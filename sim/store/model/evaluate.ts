@@ -1,6 +1,6 @@
 /**
- * What one transaction does and answers, written from the contract of the store. It shares no code with `src/kv`, so
- * that each checks the other. Where the contract is silent, it follows `src/kv/DESIGN.md`: a key that is written
+ * What one transaction does and answers, written from the contract of the store. It shares no code with `src/core/kv`, so
+ * that each checks the other. Where the contract is silent, it follows `src/core/kv/DESIGN.md`: a key that is written
  * several times changes once, and a time that is past becomes now.
  */
 import { toRevision } from '../../../src/base/index.js'

@@ -1,6 +1,6 @@
 import { toPartitionId, toRevision } from '../../../src/base/index.js'
-import { parseRecordKey } from '../../../src/kv/index.js'
-import { bucketOf, bucketRange } from '../../../src/placement/index.js'
+import { parseRecordKey } from '../../../src/core/kv/index.js'
+import { bucketOf, bucketRange } from '../../../src/core/placement/index.js'
 import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
 import type {
   CommandEntry,

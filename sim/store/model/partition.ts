@@ -11,7 +11,7 @@ export interface Position {
   readonly timeMs: number
 }
 
-/** Which commands of a node the partition still takes (`src/kv/DESIGN.md`, "At most once"). */
+/** Which commands of a node the partition still takes (`src/core/kv/DESIGN.md`, "At most once"). */
 type Door = Pick<OriginCommands, 'generation' | 'floor'>
 
 export class Partition implements Position {

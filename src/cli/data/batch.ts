@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
-import { bytesIn, errorIn, isObject, parseObject, stepJson } from '../../client/index.js'
-import type { JsonObject } from '../../client/index.js'
+import { bytesIn, errorIn, isObject, parseObject, stepJson } from '../../client/http/index.js'
+import type { JsonObject } from '../../client/http/index.js'
 import { escapedText, jsonLine } from './escapes.js'
 import { EXIT } from './exit-codes.js'
 import type { DataAction } from './read-command.js'

@@ -1,6 +1,6 @@
 /** `scan` and `watch`, which print as they go: a table, or one line of JSON for each key or change. */
-import { entryJson } from '../../client/index.js'
-import type { Change, Entry, JsonObject, WatchEvent } from '../../client/index.js'
+import { entryJson } from '../../client/http/index.js'
+import type { Change, Entry, JsonObject, WatchEvent } from '../../client/http/index.js'
 import { escapedText, jsonLine } from './escapes.js'
 import { EXIT } from './exit-codes.js'
 import type { DataAction } from './read-command.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { parseConfig } from '../../config/index.js'
-import { isLoopbackHost } from '../../sockets/index.js'
+import { isLoopbackHost } from '../../net/sockets/index.js'
 import type { Environment } from '../flags.js'
 import { nodeUrl } from '../members.js'
 

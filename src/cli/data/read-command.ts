@@ -1,5 +1,5 @@
-import { TIMEOUT_MS_MAX } from '../../client/index.js'
-import type { Check, ScanRequest, WatchRequest } from '../../client/index.js'
+import { TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import type { Check, ScanRequest, WatchRequest } from '../../client/http/index.js'
 import { show } from '../../config/index.js'
 import { commandInfo } from '../commands.js'
 import type { DataCommandName } from '../commands.js'

@@ -1,4 +1,4 @@
-import { Client, ClientError } from '../../client/index.js'
+import { Client, ClientError } from '../../client/http/index.js'
 import type { WithToken } from '../ask-node.js'
 import { batch } from './batch.js'
 import { EXIT } from './exit-codes.js'

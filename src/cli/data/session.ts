@@ -1,4 +1,4 @@
-import type { Client, JsonObject } from '../../client/index.js'
+import type { Client, JsonObject } from '../../client/http/index.js'
 import { jsonLine } from './escapes.js'
 import type { Streams } from './streams.js'
 

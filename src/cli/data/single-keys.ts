@@ -1,8 +1,8 @@
 /** `get`, `set`, `del` and `incr`. Each returns its exit code. */
 import { isUtf8 } from 'node:buffer'
 import { VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import { bytesJson, entryJson } from '../../client/index.js'
-import type { JsonObject, Operation } from '../../client/index.js'
+import { bytesJson, entryJson } from '../../client/http/index.js'
+import type { JsonObject, Operation } from '../../client/http/index.js'
 import { countText } from '../text.js'
 import { escapedText, harmlessText, jsonLine } from './escapes.js'
 import { EXIT } from './exit-codes.js'

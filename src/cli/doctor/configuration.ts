@@ -1,5 +1,5 @@
 import { silentLogger } from '../../base/index.js'
-import { CredentialsWatcher } from '../../certificates/index.js'
+import { CredentialsWatcher } from '../../net/certificates/index.js'
 import { chooseMemory, formatProblem, isLoopbackMultiaddr } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
 import type { StartSettings } from '../resolve-start.js'

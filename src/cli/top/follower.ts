@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorIn, ServerEventParser, parseObject } from '../../client/index.js'
+import { errorIn, ServerEventParser, parseObject } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../ask-cluster.js'
 import { type NodeAnswer, NodeClient, type WithToken, answerOf, isObject, refusalOf } from '../ask-node.js'

@@ -1,5 +1,5 @@
 import type { MemberId, NodeName, PeerId } from '../../base/index.js'
-import { applyMapCommand, memberByName } from '../../cluster-map/index.js'
+import { applyMapCommand, memberByName } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, RefusalCode } from '../../../protocols/cluster/index.js'
 
 /** Whether a member is running, is absent but expected back (`awaited`), or is no longer expected (`gone`). */

@@ -1,5 +1,5 @@
 import type { NodeName, PeerId } from '../../base/index.js'
-import { memberByPeer } from '../../cluster-map/index.js'
+import { memberByPeer } from '../../core/cluster-map/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
 import type { SystemPartition } from '../replicas/system-partition.js'

@@ -18,11 +18,11 @@ import {
   memberByPeer,
   membersBeside,
   REVOKED_TEXT
-} from '../../cluster-map/index.js'
-import type { FoundingSetup } from '../../cluster-map/index.js'
-import { mapKey, withChecksum } from '../../disk-format/index.js'
-import type { NodeRecord } from '../../disk-format/index.js'
-import { promiseMsOf } from '../../replication/index.js'
+} from '../../core/cluster-map/index.js'
+import type { FoundingSetup } from '../../core/cluster-map/index.js'
+import { mapKey, withChecksum } from '../../core/disk-format/index.js'
+import type { NodeRecord } from '../../core/disk-format/index.js'
+import { promiseMsOf } from '../../core/replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type {
   ClusterMap,
@@ -62,7 +62,7 @@ const MAP_PUSH_PEERS_MAX = 32
 
 /**
  * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new
- * versions (epochs) of the cluster map (`../../cluster-map/DESIGN.md`).
+ * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
  */
 export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, FounderOwner {
   readonly #parts: ClusterParts

@@ -7,7 +7,7 @@ import {
   NEW_INVITE_ADVICE,
   recoveryCountOf,
   REVOKED_TEXT
-} from '../../cluster-map/index.js'
+} from '../../core/cluster-map/index.js'
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
 import type { OwnInvite, Turn } from '../../ports/index.js'
@@ -38,7 +38,7 @@ const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INV
 const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', reason })
 
 /**
- * Decides which peers this node talks to, by its own copy of the cluster map (`../../cluster-map/DESIGN.md`,
+ * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
  * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
  * and gossip, and only members get keys and may ask for changes.
  */

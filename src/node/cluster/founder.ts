@@ -1,7 +1,7 @@
 import type { BatchNumber, ClusterId, PeerId } from '../../base/index.js'
-import { describeFounding, startFounding, stepFounding } from '../../cluster-map/index.js'
-import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../cluster-map/index.js'
-import { encodeFoundingRecord, foundingKey } from '../../disk-format/index.js'
+import { describeFounding, startFounding, stepFounding } from '../../core/cluster-map/index.js'
+import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../core/cluster-map/index.js'
+import { encodeFoundingRecord, foundingKey } from '../../core/disk-format/index.js'
 import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { BootState } from '../persistence/boot.js'
@@ -28,10 +28,10 @@ export interface FounderParts {
 }
 
 /**
- * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return
- * effects, which this class carries out. A message is sent only when everything that earlier effects wrote to disk is
- * durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
- * proposed cluster id.
+ * Founds a cluster, or joins one. Functions without I/O (`src/core/cluster-map/founding.ts`) make the decisions and
+ * return effects, which this class carries out. A message is sent only when everything that earlier effects wrote to
+ * disk is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting
+ * a proposed cluster id.
  */
 export class Founder {
   readonly #parts: FounderParts

@@ -1,6 +1,6 @@
 import type { MemberId } from '../../base/index.js'
-import { levelOf } from '../../cluster-map/index.js'
-import { encodeLevel, levelKey } from '../../disk-format/index.js'
+import { levelOf } from '../../core/cluster-map/index.js'
+import { encodeLevel, levelKey } from '../../core/disk-format/index.js'
 import type { LevelHolder, LevelReport } from '../../ports/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
@@ -21,7 +21,7 @@ export interface LevelsParts {
 
 /**
  * Which level of commands this node knows, which one its disk requires, and which members keep the cluster from a
- * higher one (`../../cluster-map/DESIGN.md`, "Levels").
+ * higher one (`src/core/cluster-map/DESIGN.md`, "Levels").
  */
 export class Levels {
   /** The highest level that this version knows. */

@@ -1,6 +1,6 @@
 import type { Epoch } from '../../base/index.js'
-import { applyMapCommand } from '../../cluster-map/index.js'
-import { mapKey, withChecksum } from '../../disk-format/index.js'
+import { applyMapCommand } from '../../core/cluster-map/index.js'
+import { mapKey, withChecksum } from '../../core/disk-format/index.js'
 import { encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'

@@ -12,7 +12,7 @@ const OLD_CHANGES_PEERS_MAX = 5
 /**
  * Sends the cluster map (the list of members and partitions) to other nodes, and requests it from them. If the sender
  * still knows all changes that the receiver lacks, it sends those. Otherwise it sends the whole map
- * (`../../cluster-map/DESIGN.md`, "How it spreads").
+ * (`src/core/cluster-map/DESIGN.md`, "How it spreads").
  */
 export class MapExchange {
   readonly #copy: MapCopy

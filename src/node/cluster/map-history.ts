@@ -1,6 +1,6 @@
 import { toEpoch } from '../../base/index.js'
 import type { Epoch, MemberId, NodeName } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import { encodeMapCommand, MAP_CHANGE_COUNT_MAX, MAP_CHANGES_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 

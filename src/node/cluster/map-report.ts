@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION, unreachable } from '../../base/index.js'
 import type { Epoch, MemberId } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { MapChange, MapReport } from '../../ports/index.js'

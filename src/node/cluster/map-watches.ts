@@ -1,6 +1,6 @@
 import { toEpoch } from '../../base/index.js'
 import type { Epoch } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { MapAnswer, MapCallback, MapReport } from '../../ports/index.js'
@@ -9,7 +9,7 @@ import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
  * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
- * The HTTP port lets fewer wait, and shares those among its clients (`../../http/lasting-requests.ts`).
+ * The HTTP port lets fewer wait, and shares those among its clients (`src/server/http/lasting-requests.ts`).
  */
 export const MAP_WATCHERS_MAX = 4096
 /**

@@ -1,6 +1,6 @@
 import type { ClusterId, MemberId } from '../../base/index.js'
-import { encodeNodeRecord, nodeKey } from '../../disk-format/index.js'
-import type { NodeRecord } from '../../disk-format/index.js'
+import { encodeNodeRecord, nodeKey } from '../../core/disk-format/index.js'
+import type { NodeRecord } from '../../core/disk-format/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ClusterView } from './cluster-view.js'
 

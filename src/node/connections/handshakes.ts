@@ -1,6 +1,6 @@
 import { descentOf, newestMark, withoutPeer } from '../../base/index.js'
 import type { BatchNumber, LineageMark, NodeName, PeerId } from '../../base/index.js'
-import type { KnownPeerRecord } from '../../disk-format/index.js'
+import type { KnownPeerRecord } from '../../core/disk-format/index.js'
 import type { RefusalCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { HandshakesOwner, Hello } from './handshakes-owner.js'

@@ -1,5 +1,5 @@
-import { defaultMembershipOptions } from '../../membership/index.js'
-import type { MembershipOptions } from '../../membership/index.js'
+import { defaultMembershipOptions } from '../../core/membership/index.js'
+import type { MembershipOptions } from '../../core/membership/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
 /**

@@ -22,8 +22,8 @@ import type {
   Revision,
   Slice
 } from '../../base/index.js'
-import type { Session } from '../../kv/index.js'
-import { decodeSession } from '../../kv/index.js'
+import type { Session } from '../../core/kv/index.js'
+import { decodeSession } from '../../core/kv/index.js'
 import {
   ALL_BUCKETS,
   ALL_FRONT,
@@ -45,7 +45,7 @@ import {
   nodeKey,
   parseMetaKey,
   verifiedPayload
-} from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
 import type {
   FoundingRecord,
   InstallingRecord,
@@ -55,9 +55,9 @@ import type {
   NodeRecord,
   RetiredRecord,
   Sides
-} from '../../disk-format/index.js'
-import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../replication/index.js'
-import type { GroupBoot } from '../../replication/index.js'
+} from '../../core/disk-format/index.js'
+import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../core/replication/index.js'
+import type { GroupBoot } from '../../core/replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'

@@ -10,8 +10,8 @@ import {
   parseDataKey,
   sideRuns,
   sidesKey
-} from '../../disk-format/index.js'
-import type { Sides } from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
+import type { Sides } from '../../core/disk-format/index.js'
 import type { DiskUse, Effects, KeyRange } from '../../ports/index.js'
 import type { BootState } from './boot.js'
 import type { GroupCommit } from './group-commit.js'

@@ -1,6 +1,6 @@
-import { SETTING_NAMES, valuesOf } from '../../cluster-map/index.js'
-import type { SettingValues } from '../../cluster-map/index.js'
-import type { NodeRecord } from '../../disk-format/index.js'
+import { SETTING_NAMES, valuesOf } from '../../core/cluster-map/index.js'
+import type { SettingValues } from '../../core/cluster-map/index.js'
+import type { NodeRecord } from '../../core/disk-format/index.js'
 import { SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { SettingEdit } from '../../../protocols/cluster/index.js'
 

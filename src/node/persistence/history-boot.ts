@@ -1,6 +1,6 @@
 import { DecodeError } from '../../base/index.js'
-import { decodeHistoryLabel, decodeWatched } from '../../disk-format/index.js'
-import type { HistoryLabel, MetaKey } from '../../disk-format/index.js'
+import { decodeHistoryLabel, decodeWatched } from '../../core/disk-format/index.js'
+import type { HistoryLabel, MetaKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 
 /**

@@ -8,10 +8,10 @@ import {
   logStartKey,
   verifiedPayload,
   withChecksum
-} from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { DiskReader } from '../../ports/index.js'
-import type { GroupEffects, LogReader } from '../../replication/index.js'
+import type { GroupEffects, LogReader } from '../../core/replication/index.js'
 import { decodeLogEntries, encodeHardState, writeLogEntries } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from './group-commit.js'

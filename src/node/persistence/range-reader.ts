@@ -1,7 +1,7 @@
 import { assert, DecodeError } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
-import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../disk-format/index.js'
-import type { StoredValue, ValueOverlay } from '../../kv/index.js'
+import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../core/disk-format/index.js'
+import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
 import type {
   Completion,
   DiskReader,
@@ -20,7 +20,7 @@ const RUNNING_MAX = 4
 const WAITING_MAX = 4096
 
 /**
- * A read of record keys (`src/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with
+ * A read of record keys (`src/core/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with
  * a few bytes of overhead.
  */
 export interface BucketRead extends RangeRead {

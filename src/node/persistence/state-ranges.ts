@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { BucketRange, PartitionId } from '../../base/index.js'
-import { dataRange, sessionRange, sideRuns, systemMapRange } from '../../disk-format/index.js'
-import type { Sides } from '../../disk-format/index.js'
+import { dataRange, sessionRange, sideRuns, systemMapRange } from '../../core/disk-format/index.js'
+import type { Sides } from '../../core/disk-format/index.js'
 import type { KeyRange } from '../../ports/index.js'
 
 /**

@@ -1,8 +1,8 @@
-import type { ValueOverlay } from '../../kv/index.js'
+import type { ValueOverlay } from '../../core/kv/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
-import type { GroupView } from '../../replication/index.js'
+import type { GroupView } from '../../core/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { Machine } from '../state-machines/machine.js'
+import type { Machine } from './machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 
 /**

@@ -1,6 +1,6 @@
 import { assert } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
-import type { AppliedCommand } from '../../kv/index.js'
+import type { AppliedCommand } from '../../core/kv/index.js'
 import { failed } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
 

@@ -8,16 +8,16 @@ import {
   replicaStateKey,
   sessionKey,
   withChecksum
-} from '../../disk-format/index.js'
-import { encodeSession } from '../../kv/index.js'
-import type { KvState } from '../../kv/index.js'
-import { recoveredStart } from '../../replication/index.js'
+} from '../../core/disk-format/index.js'
+import { encodeSession } from '../../core/kv/index.js'
+import type { KvState } from '../../core/kv/index.js'
+import { recoveredStart } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
-import type { AppliedPosition } from '../state-machines/machine.js'
+import type { AppliedPosition } from './machine.js'
 
 /** What is needed to start a Raft group again after all copies of its log were lost. */
 export interface GroupRestart {

@@ -1,6 +1,6 @@
 import type { NodeTuning } from '../../ports/index.js'
-import { defaultGroupOptions } from '../../replication/index.js'
-import type { GroupTuning } from '../../replication/index.js'
+import { defaultGroupOptions } from '../../core/replication/index.js'
+import type { GroupTuning } from '../../core/replication/index.js'
 
 /** The settings of the Raft groups on a node with this tuning. */
 export function groupTuningOf(tuning: NodeTuning): GroupTuning {

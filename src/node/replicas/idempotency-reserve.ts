@@ -1,5 +1,5 @@
-import { crc32 } from '../../disk-format/index.js'
-import { IDEMPOTENCY_BYTES_MAX, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../kv/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
+import { IDEMPOTENCY_BYTES_MAX, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../core/kv/index.js'
 import { transactionBytes } from '../../../protocols/kv/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { fitsReserve, limitWithin } from '../../ports/index.js'

@@ -1,6 +1,6 @@
 import { toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId } from '../../base/index.js'
-import type { ReplicationGroup } from '../../replication/index.js'
+import type { ReplicationGroup } from '../../core/replication/index.js'
 import type { LogRecords } from '../persistence/log-records.js'
 import type { LogBudget } from './log-budget.js'
 import { LogPace } from './log-pace.js'

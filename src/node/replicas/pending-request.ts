@@ -2,7 +2,7 @@ import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/
 import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
-import type { KvMachine } from '../state-machines/kv-machine.js'
+import type { KvMachine } from './kv-machine.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =

@@ -1,4 +1,4 @@
-import type { ReplicationGroup } from '../../replication/index.js'
+import type { ReplicationGroup } from '../../core/replication/index.js'
 
 /**
  * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a refill. These are the

@@ -1,5 +1,5 @@
 import type { Logger, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
-import type { GroupEffects, NodeLiveness, SendWindows } from '../../replication/index.js'
+import type { GroupEffects, NodeLiveness, SendWindows } from '../../core/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ApplyPace } from './apply-pace.js'
 import type { LogBudget } from './log-budget.js'

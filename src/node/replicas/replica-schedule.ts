@@ -1,6 +1,6 @@
 import type { MemberId, PartitionId, Prng } from '../../base/index.js'
-import { NodeLiveness } from '../../replication/index.js'
-import type { WakeUp } from '../../replication/index.js'
+import { NodeLiveness } from '../../core/replication/index.js'
+import type { WakeUp } from '../../core/replication/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 import { DeadlineHeap } from './deadline-heap.js'

@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { ResultListener } from '../state-machines/kv-machine.js'
-import type { MapListener } from '../state-machines/map-machine.js'
+import type { ResultListener } from './kv-machine.js'
+import type { MapListener } from './map-machine.js'
 import type { QueueServices } from './queue-services.js'
 
 /**

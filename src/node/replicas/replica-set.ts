@@ -1,7 +1,7 @@
 import { assert, emptySlice, SYSTEM_PARTITION, toLogIndex, toMemberId } from '../../base/index.js'
 import type { Bucket, BucketRange, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
-import { isMergedAway, partitionAt, partitionById } from '../../cluster-map/index.js'
-import type { ValueOverlay } from '../../kv/index.js'
+import { isMergedAway, partitionAt, partitionById } from '../../core/cluster-map/index.js'
+import type { ValueOverlay } from '../../core/kv/index.js'
 import {
   encodeInstalling,
   encodeLogStart,
@@ -9,10 +9,10 @@ import {
   logRange,
   logStartKey,
   recordRanges
-} from '../../disk-format/index.js'
-import { bucketRange } from '../../placement/index.js'
-import { SendWindows } from '../../replication/index.js'
-import type { Fitness, GroupOptions } from '../../replication/index.js'
+} from '../../core/disk-format/index.js'
+import { bucketRange } from '../../core/placement/index.js'
+import { SendWindows } from '../../core/replication/index.js'
+import type { Fitness, GroupOptions } from '../../core/replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
 import { encodeMapEntry } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
@@ -28,11 +28,11 @@ import { RecoveredGroups } from './recovered-groups.js'
 import { RetiredReplicas } from './retired-replicas.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import { KvMachine } from '../state-machines/kv-machine.js'
-import type { KvMachineParts } from '../state-machines/kv-machine.js'
+import { KvMachine } from './kv-machine.js'
+import type { KvMachineParts } from './kv-machine.js'
 import { LogRecords } from '../persistence/log-records.js'
-import type { Machine } from '../state-machines/machine.js'
-import { MapMachine } from '../state-machines/map-machine.js'
+import type { Machine } from './machine.js'
+import { MapMachine } from './map-machine.js'
 import type { RequestQueue } from './request-queue.js'
 import { RequestQueues } from './request-queues.js'
 import { Replica } from './replica.js'

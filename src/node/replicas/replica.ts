@@ -1,6 +1,6 @@
 import { assert, DecodeError, toLogIndex, toTerm } from '../../base/index.js'
 import type { BatchNumber, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
-import { DamagedReplica, ReplicationGroup } from '../../replication/index.js'
+import { DamagedReplica, ReplicationGroup } from '../../core/replication/index.js'
 import type {
   ConfigurationChange,
   Fitness,
@@ -9,15 +9,15 @@ import type {
   GroupOptions,
   GroupView,
   WakeUp
-} from '../../replication/index.js'
+} from '../../core/replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError, type DiskRoom } from '../../ports/index.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
 import { releasesEntries, type LogRecords } from '../persistence/log-records.js'
-import type { AppliedPosition, Machine } from '../state-machines/machine.js'
-import { UndecodableEntry } from '../state-machines/undecodable-entry.js'
+import type { AppliedPosition, Machine } from './machine.js'
+import { UndecodableEntry } from './undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { noteMastership, type ReplicaParts } from './replica-parts.js'

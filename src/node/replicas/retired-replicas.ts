@@ -1,5 +1,5 @@
 import type { BucketRange, LogIndex, PartitionId } from '../../base/index.js'
-import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../disk-format/index.js'
+import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../core/disk-format/index.js'
 import type { HardState } from '../../../protocols/replication/index.js'
 import type { Effects, KeyRange } from '../../ports/index.js'
 import type { PartitionBoot } from '../persistence/boot.js'

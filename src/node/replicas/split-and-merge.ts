@@ -1,7 +1,7 @@
 import { assert, toLogIndex, toTerm } from '../../base/index.js'
 import type { Bucket, BucketRange, LogIndex, Logger, MemberId, PartitionId } from '../../base/index.js'
-import { isMergedAway, partitionById } from '../../cluster-map/index.js'
-import type { KvState } from '../../kv/index.js'
+import { isMergedAway, partitionById } from '../../core/cluster-map/index.js'
+import type { KvState } from '../../core/kv/index.js'
 import {
   ALL_BUCKETS,
   encodeInstalling,
@@ -13,7 +13,7 @@ import {
   retiredKey,
   sessionKey,
   withChecksum
-} from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -22,8 +22,8 @@ import type { BucketOwners } from './bucket-owners.js'
 import { storedKeys } from './group-restart.js'
 import type { RetiredReplicas } from './retired-replicas.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from '../state-machines/kv-machine.js'
-import type { AppliedPosition } from '../state-machines/machine.js'
+import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './kv-machine.js'
+import type { AppliedPosition } from './machine.js'
 import type { Replica } from './replica.js'
 import type { RequestQueue } from './request-queue.js'
 

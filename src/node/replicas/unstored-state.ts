@@ -1,5 +1,5 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
-import type { AppliedPosition } from '../state-machines/machine.js'
+import type { AppliedPosition } from './machine.js'
 
 /**
  * A slave (follower) may have no room for a snapshot. The master offers one again once its state shrinks below this

@@ -1,8 +1,8 @@
 import { PARTITION_COUNT_MAX } from '../../base/index.js'
 import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
-import { partitionAt } from '../../cluster-map/index.js'
-import type { AppliedCommand } from '../../kv/index.js'
-import { bucketOf } from '../../placement/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { AppliedCommand } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import type {
   Consistency,
   KvRequestMessage,
@@ -62,7 +62,7 @@ const IDS_PER_GENERATION = 2 ** 32
 /**
  * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
  * routed again when masterships or connections change, and is always answered by its deadline. A write keeps its
- * sequence number through all attempts, so that it is applied at most once (`../../kv/DESIGN.md`, "At most once").
+ * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
   readonly #parts: GatewayParts

@@ -1,5 +1,5 @@
 import type { Bucket } from '../../base/index.js'
-import { bucketOf } from '../../placement/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import type { NearbyRequest, NearbyValue } from '../../ports/index.js'
 import { NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, ReadableReplica } from '../replicas/pending-request.js'

@@ -1,6 +1,6 @@
 import type { Bucket } from '../../base/index.js'
-import { partitionAt } from '../../cluster-map/index.js'
-import { bucketOf } from '../../placement/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import { ACTIVITY_KEY_COUNT_MAX, ACTIVITY_LOAD_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { BucketLoad, ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 

@@ -1,5 +1,5 @@
 import type { Bucket, MemberId } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import type { ReplicaTrace } from '../../../protocols/kv/index.js'
 import type { RequestHop, RequestTrace, Turn } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'

@@ -6,7 +6,7 @@ import {
   dividedValueRecord,
   isDataKey,
   LARGE_VALUE_BYTES
-} from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { Effects, InstallCompletion, NodeTuning, Turn } from '../../ports/index.js'

@@ -10,13 +10,13 @@ import {
   replicaStateKey,
   sidesKey,
   verifiedPayload
-} from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
 import { DiskError, snapshotLimits } from '../../ports/index.js'
 import type { DiskReader, DiskSnapshot, Effects, Turn } from '../../ports/index.js'
-import { isMember } from '../../replication/index.js'
+import { isMember } from '../../core/replication/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import { watchFilling } from '../persistence/filling-disk.js'
 import type { GroupCommit } from '../persistence/group-commit.js'

@@ -1,11 +1,11 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { memberById, rolesOf } from '../../cluster-map/index.js'
+import { memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
-import type { Findings } from '../coordination/survey.js'
-import { hasData } from '../rebalancing/master-reports.js'
+import type { Findings } from '../coordinator/survey.js'
+import { hasData } from '../coordinator/master-reports.js'
 import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []

@@ -1,9 +1,9 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
-import { partitionAt, rolesOf, runningPlan } from '../../cluster-map/index.js'
+import { partitionAt, rolesOf, runningPlan } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ReadinessReport } from '../../ports/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
-import { absentNames } from '../presence/member-health.js'
+import { absentNames } from '../peers/member-health.js'
 import { partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 

@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
-import { memberById, memberByPeer } from '../../cluster-map/index.js'
+import { memberById, memberByPeer } from '../../core/cluster-map/index.js'
 import type { MemberReport, NodeCounts, NodeOptions, PartitionReport, ReplicaRole } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -10,9 +10,9 @@ import type { Gateway } from '../requests/gateway.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
-import type { Rebalancer } from '../rebalancing/rebalancer.js'
-import { masterlessCount } from '../rebalancing/tolerance.js'
-import type { MastersView, ToleranceView } from '../rebalancing/tolerance.js'
+import type { Rebalancer } from '../coordinator/rebalancer.js'
+import { masterlessCount } from '../coordinator/tolerance.js'
+import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
 
 /** Everything that a report may use. */
 export interface NodeView {

@@ -8,11 +8,11 @@ import {
   runningPlan,
   SETTING_NAMES,
   valuesOf
-} from '../../cluster-map/index.js'
+} from '../../core/cluster-map/index.js'
 import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
-import type { SettingsAnswer } from '../coordination/settings-questions.js'
+import type { SettingsAnswer } from '../coordinator/settings-questions.js'
 
 /**
  * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`

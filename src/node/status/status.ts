@@ -1,10 +1,10 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
-import { isClosed, memberById } from '../../cluster-map/index.js'
+import { isClosed, memberById } from '../../core/cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { countersOf } from './counters.js'
 import { readinessReport } from './readiness.js'
-import { failureTolerance } from '../rebalancing/tolerance.js'
+import { failureTolerance } from '../coordinator/tolerance.js'
 import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
 

@@ -1,6 +1,6 @@
 import { toMemberId, toTerm } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
 import type {
   MapPartition,
   MasteredPartition,
@@ -8,8 +8,8 @@ import type {
   ReportedMaster
 } from '../../../protocols/cluster/index.js'
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
-import { betterClaim } from '../coordination/survey.js'
-import type { Findings, MasterClaim, SurveyAnswer } from '../coordination/survey.js'
+import { betterClaim } from '../coordinator/survey.js'
+import type { Findings, MasterClaim, SurveyAnswer } from '../coordinator/survey.js'
 import { isFilledLearner } from './cluster-state.js'
 import { readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'

@@ -1,5 +1,5 @@
 import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
-import { partitionAt } from '../../cluster-map/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { QueryResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'

@@ -1,5 +1,5 @@
 import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
-import { recoveryCountOf } from '../../cluster-map/index.js'
+import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { spanBytes } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'

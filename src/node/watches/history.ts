@@ -7,8 +7,8 @@ import {
   historyChangesKey,
   historyChangesRange,
   historyLabelKey
-} from '../../disk-format/index.js'
-import type { HistoryLabel } from '../../disk-format/index.js'
+} from '../../core/disk-format/index.js'
+import type { HistoryLabel } from '../../core/disk-format/index.js'
 import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'

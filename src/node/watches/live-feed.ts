@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
-import { partitionAt } from '../../cluster-map/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
 import { EVERY_BUCKET, Position, UNKNOWN } from './position.js'

@@ -1,7 +1,7 @@
 /** How far a watch has come: for each of its buckets, the revision up to which all changes were delivered. */
 import { BUCKET_COUNT, DecodeError, Reader, toBucket, Writer } from '../../base/index.js'
 import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../base/index.js'
-import { crc32 } from '../../disk-format/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
 
 /** A position with more bytes than this comes with marks only. */
 const SHORT_LENGTH_MAX = 512

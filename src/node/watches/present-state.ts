@@ -1,4 +1,4 @@
-import { bucketOf } from '../../placement/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../../ports/index.js'
 import type { Position } from './position.js'
 import { GIVE_UP_MS } from './pulls.js'

@@ -1,5 +1,5 @@
 import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
-import { partitionAt } from '../../cluster-map/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
 import type { TransportReader } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'

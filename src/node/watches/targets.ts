@@ -1,7 +1,7 @@
 import { keyText } from '../../base/index.js'
 /** What a watch is about: checks its targets, and finds the watches that a change concerns. */
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
-import { bucketOf, tagBucket } from '../../placement/index.js'
+import { bucketOf, tagBucket } from '../../core/placement/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'

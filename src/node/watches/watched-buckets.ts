@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { BucketRange, PeerId } from '../../base/index.js'
-import { encodeWatched, watchedKey } from '../../disk-format/index.js'
+import { encodeWatched, watchedKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { GroupCommit } from '../persistence/group-commit.js'

@@ -1,6 +1,6 @@
 /**
  * What the user's token allows, so that the page offers only that. The node decides in any case
- * (`src/access/principal.ts`).
+ * (`src/server/access/principal.ts`).
  */
 import type { Rights } from '../api/index.js'
 import { type Bytes, fromText } from './bytes.js'

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { FaultKind, LabReport } from '../../lab/index.js'
+import type { FaultKind, LabReport } from '../../client/lab/index.js'
 import { type ApiError, live, useStore } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
 import { Badge, Button, Card, counted, Problem } from '../parts/index.js'

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { CheckReport, ViolationKind } from '../../lab/index.js'
+import type { CheckReport, ViolationKind } from '../../client/lab/index.js'
 import { Badge, Button, Card, counted, formatCount, Notice, StatusIcon } from '../parts/index.js'
 import type { LabProps } from './use-lab.js'
 

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { Fault } from '../../lab/index.js'
+import type { Fault } from '../../client/lab/index.js'
 import { request, useAction } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
 import { announce, Button, Card, type Column, download, formatMs, Problem, Table } from '../parts/index.js'

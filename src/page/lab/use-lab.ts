@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import type { LabReport, LabStatus } from '../../lab/index.js'
+import type { LabReport, LabStatus } from '../../client/lab/index.js'
 import {
   type ApiError,
   asApiError,

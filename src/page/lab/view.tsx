@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { LabReport } from '../../lab/index.js'
+import type { LabReport } from '../../client/lab/index.js'
 import { live, useStore } from '../api/index.js'
 import { isSigningIn } from '../api/session.js'
 import { byName, colourOf } from '../cluster/colours.js'

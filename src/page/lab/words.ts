@@ -1,4 +1,4 @@
-import type { FaultKind, LabNodeState } from '../../lab/index.js'
+import type { FaultKind, LabNodeState } from '../../client/lab/index.js'
 import type { Tone } from '../parts/index.js'
 
 /** The buttons that cause and repair each fault, the state that it leads to, and the word for its repair. */

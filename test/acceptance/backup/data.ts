@@ -1,9 +1,9 @@
-/** Keys for the checks, and a hash of a cluster's contents that uses nothing of `src/backup`. */
+/** Keys for the checks, and a hash of a cluster's contents that uses nothing of `src/client/backup`. */
 import { createHash } from 'node:crypto'
-import type { Client } from '../../../src/client/index.js'
-import { bucketOf } from '../../../src/placement/index.js'
+import type { Client } from '../../../src/client/http/index.js'
+import { bucketOf } from '../../../src/core/placement/index.js'
 import { each } from '../../process/processes.js'
-import { batch, scanLines } from '../../backup/helpers.js'
+import { batch, scanLines } from '../../client/backup/helpers.js'
 
 export const DATABASES = [0, 1, 2, 3]
 const EXPIRES_AT_MS = 2 ** 42

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { Cluster, urlFlags } from '../store/cluster.js'
-import { batch } from '../../backup/helpers.js'
+import { batch } from '../../client/backup/helpers.js'
 import { expectedHash, fill, hashOf, keepRunning, setItems } from './data.js'
 
 const MIB = 1024 * 1024

@@ -1,4 +1,4 @@
-import type { ClientError, GoKeyDbLevel } from '../../../src/level/index.js'
+import type { ClientError, GoKeyDbLevel } from '../../../src/client/level/index.js'
 import type { Cluster } from '../store/cluster.js'
 
 export type Test = (

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { bucketOf, partitionOf } from '../../../src/placement/index.js'
+import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import { endWithTests } from '../../process/processes.js'
 import type { Sight, Status } from './client.js'
 import { HTTP, PARTITIONS } from './cluster.js'

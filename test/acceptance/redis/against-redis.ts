@@ -8,10 +8,10 @@
  */
 import { spawn } from 'node:child_process'
 import { endWithTests, eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
-import { startRealNode } from '../../http/real-node.js'
-import { isSameReply, RandomCommands, shownCommand } from '../../redis/random-commands.js'
-import type { Command } from '../../redis/random-commands.js'
-import { RespClient } from '../../redis/resp-client.js'
+import { startRealNode } from '../../server/http/real-node.js'
+import { isSameReply, RandomCommands, shownCommand } from '../../server/redis/random-commands.js'
+import type { Command } from '../../server/redis/random-commands.js'
+import { RespClient } from '../../server/redis/resp-client.js'
 
 const COMMAND_COUNT = 200
 /** In database 0, only keys with a common tag can be in one transaction. */

@@ -1,4 +1,4 @@
-import type { Client } from '../../../src/client/index.js'
+import type { Client } from '../../../src/client/http/index.js'
 import { expect } from '../../harness.js'
 import { each, eventually, json, NodeProcess } from '../../process/processes.js'
 import { pause } from '../../waiting.js'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import { encoded } from '../../redis/resp-client.js'
+import { encoded } from '../../server/redis/resp-client.js'
 import { bytesOf, requestOf } from '../requests.js'
 import type { Work } from '../requests.js'
 import { ResponseReader } from '../response-reader.js'

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NOBODY } from '../../client/fake-nodes.js'
+import { NOBODY } from '../../client/http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { runInProcess } from '../in-process.js'

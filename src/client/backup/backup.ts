@@ -1,0 +1,211 @@
+import { randomUUID } from 'node:crypto'
+import type { FileHandle } from 'node:fs/promises'
+import { basename } from 'node:path'
+import { BUCKET_COUNT } from '../../base/index.js'
+import { checkFile, keysOf, openChain } from './chain.js'
+import type { Chain } from './chain.js'
+import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf, walk } from './cluster.js'
+import type { Cluster } from './cluster.js'
+import { BackupError, messageOf } from './errors.js'
+import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
+import type { Files } from './files.js'
+import type { Header, SectionClose } from './format.js'
+import { changesBetween, Tally, tapped } from './key-streams.js'
+import { timeText } from './progress.js'
+import type { Observer } from './progress.js'
+import { BackupReader } from './reader.js'
+import type { Mark } from './reader.js'
+import { BackupWriter } from './writer.js'
+import type { Sink } from './writer.js'
+
+export interface BackupRequest {
+  /** A path, or where the bytes go. */
+  readonly to: string | Sink
+  /** The backups on top of which an incremental one is made, as for a restore. Empty for a full backup. */
+  readonly bases: readonly string[]
+  /** Whether the whole partitions of an interrupted backup to the same path are kept. */
+  readonly resume: boolean
+}
+
+export interface BackupResult {
+  readonly keyCount: number
+  /** The keys in the file: all, or in an incremental backup the changed and the deleted ones. */
+  readonly recordCount: number
+  readonly partitionCount: number
+  readonly sizeBytes: number
+}
+
+interface Job {
+  readonly cluster: Cluster
+  readonly observer: Observer
+  readonly chain: Chain
+  readonly header: Header
+  /** About how many keys the cluster has. */
+  readonly keyCount: number
+}
+
+/** The sections that are written, and the first bucket that is not. */
+interface Written {
+  readonly sections: readonly SectionClose[]
+  readonly first: number
+}
+
+const NOTHING: Written = { sections: [], first: 0 }
+
+const halfRestored = (): BackupError =>
+  new BackupError(
+    `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`
+  )
+
+/**
+ * Takes a backup. If it fails, what was written has no end, so no check accepts it, and an older file at the path is
+ * untouched.
+ */
+export async function backUp(
+  cluster: Cluster,
+  files: Files,
+  { to, bases, resume }: BackupRequest,
+  observer: Observer
+): Promise<BackupResult> {
+  const chain = await openChain(files, bases, observer)
+  const { clusterId, timeMs, keyCount, unfinishedRestore } = await survey(cluster)
+  if (unfinishedRestore !== undefined) throw halfRestored()
+  const base = chain.at(-1)
+  if (base !== undefined && base.header.clusterId !== clusterId) {
+    throw new BackupError(
+      `${base.name} is a backup of the cluster ${base.header.clusterId}, and this is ${clusterId}; take a full backup, without --base`
+    )
+  }
+  const header: Header = {
+    id: randomUUID(),
+    clusterId,
+    timeMs,
+    ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
+  }
+  const job = { cluster, observer, chain, header, keyCount }
+  if (typeof to === 'string') return await toFile(job, files, to, resume)
+  try {
+    return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
+  } catch (cause) {
+    throw new BackupError(`${withSpaceAdvice(cause)}\nWhat was written to stdout is not a complete backup.`, { cause })
+  }
+}
+
+async function toFile(job: Job, files: Files, path: string, resume: boolean): Promise<BackupResult> {
+  const target = await targetOf(path)
+  for (const { file, name } of job.chain) {
+    if ((await isAt(file, target.path)) || (await isAt(file, target.partialPath)))
+      throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
+  }
+  const old = resume ? await files.existing(target.partialPath) : undefined
+  const kept = old && (await findKept(job, old, target.partialPath))
+  await refuseForeign(job, files, target.path)
+  const file = await files.partial(target)
+  let result: BackupResult
+  try {
+    const writer = new BackupWriter(file)
+    if (old !== undefined && kept !== undefined) await writer.copy(old, kept.mark)
+    await old?.close() // frees its space
+    result = await write(job, writer, kept ?? NOTHING)
+    await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
+    await publish(file, target)
+  } catch (cause) {
+    throw new BackupError(
+      `${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`,
+      { cause }
+    )
+  }
+  await syncName(target)
+  return result
+}
+
+/**
+ * After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the
+ * new, empty cluster.
+ */
+async function refuseForeign({ header }: Job, files: Files, path: string): Promise<void> {
+  const file = await files.existing(path)
+  if (file === undefined) return
+  const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
+    if (!(error instanceof BackupError)) throw error // otherwise it is no backup
+  })
+  await file.close()
+  if (old === undefined || old.clusterId === header.clusterId) return
+  throw new BackupError(
+    `${path} is a backup of another cluster (${old.clusterId}, ${timeText(old.timeMs)}), and may be its last one; move or delete it, or choose another name`
+  )
+}
+
+/** The whole sections of an interrupted backup. Undefined if it has none. */
+async function findKept(
+  { header, observer }: Job,
+  file: FileHandle,
+  name: string
+): Promise<(Written & { readonly mark: Mark }) | undefined> {
+  const reader = new BackupReader({ name, file })
+  const { size } = await file.stat()
+  try {
+    for await (const _ of reader.keys()) observer.progress(`checking ${name}`, reader.mark.sizeBytes, size, 'bytes')
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error // otherwise this is where the backup was interrupted
+  }
+  const { header: old, sections, lastSectionEnd } = reader
+  const last = sections.at(-1)
+  if (old === undefined || last === undefined) return undefined
+  if (old.clusterId !== header.clusterId || old.base?.checksum !== header.base?.checksum) {
+    throw new BackupError(
+      `${name} was begun ${old.clusterId === header.clusterId ? 'with another --base' : 'with another cluster'}; leave --resume out to begin again`
+    )
+  }
+  observer.note(
+    `${name} has ${last.last + 1} of the ${BUCKET_COUNT} buckets, from ${timeText(old.timeMs)} on; the backup continues there`
+  )
+  return { sections, first: last.last + 1, mark: lastSectionEnd }
+}
+
+async function write(
+  { cluster, observer, chain, header, keyCount }: Job,
+  writer: BackupWriter,
+  before: Written
+): Promise<BackupResult> {
+  const sections = [...before.sections]
+  const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
+  if (sections.length === 0) await writer.header(header)
+  await walk(
+    cluster,
+    {
+      clusterId: header.clusterId,
+      first: before.first,
+      saved: () => keysOf(chain),
+      visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
+        // A restore that began after the survey may have changed this partition. Its section must not be written, or a
+        // resume would keep it.
+        if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
+        const [tally, doneCount] = [new Tally(), sum('keys')]
+        const counted = tapped(live, (batch) => {
+          if (batch.some(isMark)) throw halfRestored()
+          tally.add(batch)
+          observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
+        })
+        await writer.begin({ partition, first, last, index, revision, timeMs })
+        let records = 0
+        for await (const batch of chain.length === 0 ? counted : changesBetween(saved, counted)) {
+          await writer.keys(batch)
+          records += batch.length
+        }
+        const close = { records, keys: tally.count, sha256: tally.sha256() }
+        await writer.close(close)
+        sections.push(close)
+      },
+      leave: (outcome) => (outcome === 'read' ? writer.commit() : writer.rollBack())
+    },
+    observer
+  )
+  await writer.end()
+  return {
+    keyCount: sum('keys'),
+    recordCount: sum('records'),
+    partitionCount: sections.length,
+    sizeBytes: writer.sizeBytes
+  }
+}

@@ -1,0 +1,234 @@
+/**
+ * The requests that backups and restores make. All of them can be repeated, so they are tried at one node after the
+ * other.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
+import { BUCKET_COUNT } from '../../base/index.js'
+import { ClientError, isTemporary, parseObject, pauseMs } from '../http/index.js'
+import type { Nodes } from '../http/index.js'
+import { decodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { BackupError } from './errors.js'
+import { sectionName, shaped } from './format.js'
+import type { SectionBegin } from './format.js'
+import { KeyCursor } from './key-streams.js'
+import type { Keys } from './key-streams.js'
+import type { Observer } from './progress.js'
+
+/** The key that a cluster has from the first change of a restore until its end. */
+export const RESTORE_MARK = { database: 65_535, key: 'gokeydb:restore' } as const
+const MARK_KEY = Buffer.from(RESTORE_MARK.key)
+export const isMark = ({ database, key }: SavedKey): boolean =>
+  database === RESTORE_MARK.database && MARK_KEY.equals(key)
+
+/** A page that does not come within this many ms is not waited for: a new snapshot at another replica is quicker. */
+const PAGE_TIMEOUT_MS = 15_000
+/** A snapshot that is not released ends by itself, so this is not worth a long wait. */
+const RELEASE_TIMEOUT_MS = 3000
+/** A node releases a snapshot that is not read within its first 15 s, or for 60 s later on. */
+const RENEW_EVERY_MS = 5000
+/** A partition that is ahead of the asked node by fewer ms than this shows only that no two clocks agree. */
+const AHEAD_MS_MIN = 5000
+/** How often one partition is begun. More losses than these in a row are not bad luck. */
+const ATTEMPTS_MAX = 8
+
+export type Cluster = Pick<Nodes, 'ask'>
+
+/**
+ * A snapshot that a replica holds: the answer to `POST /v1/snapshots`, but with the time of the members' clocks as
+ * `timeMs`.
+ */
+export interface Snapshot extends SectionBegin {
+  readonly id: string
+  readonly clusterId: string
+  readonly keys: number
+  /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
+  readonly aheadMs: number
+}
+
+async function hold(cluster: Cluster, first: number, clusterId: string | undefined): Promise<Snapshot> {
+  const { body } = await cluster
+    .ask({ method: 'POST', path: `/v1/snapshots?bucket=${first}`, effect: 'read' })
+    .catch((cause: unknown) => {
+      if (!(cause instanceof ClientError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
+        throw cause
+      throw new BackupError(`${cause.message}; if nodes run a version without backups, upgrade them first`, { cause })
+    })
+  const answer = parseObject(body.toString())
+  const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
+  // Older nodes do not say `aheadMs`.
+  const snapshot = shaped<Snapshot>({ aheadMs: 0, ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
+    'id',
+    'clusterId'
+  ])
+  if (snapshot?.first !== first || snapshot.last < first)
+    throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
+  if (clusterId !== undefined && snapshot.clusterId !== clusterId)
+    throw new BackupError(
+      `the addresses lead to two clusters, ${clusterId} and ${snapshot.clusterId}; name the nodes of one`
+    )
+  const aheadMs = snapshot.aheadMs < AHEAD_MS_MIN ? 0 : snapshot.aheadMs
+  return { ...snapshot, timeMs: snapshot.timeMs - aheadMs, aheadMs }
+}
+
+/**
+ * The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the
+ * clocks have caught up.
+ */
+function byTheClocks(keys: readonly SavedKey[], { timeMs, aheadMs }: Snapshot): readonly SavedKey[] {
+  if (aheadMs === 0) return keys
+  return keys.map((saved) => {
+    const leftMs = (saved.expiresAtMs ?? Infinity) - (timeMs + aheadMs)
+    return leftMs < aheadMs ? { ...saved, expiresAtMs: timeMs + 2 * Math.max(0, leftMs) } : saved
+  })
+}
+
+async function release(cluster: Cluster, { id }: Snapshot): Promise<void> {
+  await cluster
+    .ask(
+      { method: 'DELETE', path: `/v1/snapshots?id=${encodeURIComponent(id)}`, effect: 'read' },
+      { timeoutMs: RELEASE_TIMEOUT_MS }
+    )
+    .catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error
+    })
+}
+
+async function readPage(
+  cluster: Cluster,
+  snapshot: Snapshot,
+  cursor?: string,
+  signal?: AbortSignal
+): Promise<{ readonly keys: readonly SavedKey[]; readonly cursor: string }> {
+  const path = `/v1/snapshots?id=${encodeURIComponent(snapshot.id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
+  const { body, headers } = await cluster.ask(
+    { method: 'GET', path, effect: 'read' },
+    { timeoutMs: PAGE_TIMEOUT_MS, signal }
+  )
+  const next = headers['x-cursor']
+  if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
+    throw new ClientError('a page was changed on its way, or has lost its headers', {
+      code: 'snapshot_gone',
+      outcome: 'unchanged'
+    })
+  }
+  return { keys: byTheClocks(decodeSavedKeys(body), snapshot), cursor: next }
+}
+
+/**
+ * Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then.
+ * @returns a function that ends this
+ */
+function keepRenewing(cluster: Cluster, snapshot: Snapshot, everyMs: number): () => void {
+  const ended = new AbortController()
+  const { signal } = ended
+  // If the snapshot is lost, the reader finds that out with its next page.
+  const timer = setInterval(() => {
+    readPage(cluster, snapshot, undefined, signal).catch(() => {})
+  }, everyMs)
+  return () => {
+    clearInterval(timer)
+    ended.abort()
+  }
+}
+
+async function* keysIn(cluster: Cluster, snapshot: Snapshot): Keys {
+  let page = await readPage(cluster, snapshot)
+  while (page.cursor !== 'end') {
+    const next = readPage(cluster, snapshot, page.cursor) // the node reads while the caller works
+    // The error is thrown where `next` is awaited; if the caller stops before that, it does not matter.
+    next.catch(() => {})
+    yield page.keys
+    page = await next
+  }
+  yield page.keys
+}
+
+/** What a cluster has. Each partition answers for a moment of its own. */
+export interface Survey {
+  readonly clusterId: string
+  /** The cluster's time, in ms since 1970. */
+  readonly timeMs: number
+  /** Keys that have just ended may still be counted. */
+  readonly keyCount: number
+  /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
+  readonly unfinishedRestore: string | undefined
+}
+
+export async function survey(cluster: Cluster): Promise<Survey> {
+  let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
+  for (let first = 0; first < BUCKET_COUNT;) {
+    const snapshot: Snapshot = await hold(cluster, first, clusterId)
+    await release(cluster, snapshot)
+    clusterId = snapshot.clusterId
+    timeMs = Math.min(timeMs, snapshot.timeMs)
+    keyCount += snapshot.keys
+    first = snapshot.last + 1
+  }
+  return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await unfinishedRestoreOf(cluster) }
+}
+
+/** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
+export async function unfinishedRestoreOf(cluster: Cluster): Promise<string | undefined> {
+  const { database, key } = RESTORE_MARK
+  const mark = await cluster.ask({
+    method: 'GET',
+    path: `/v1/kv?db=${database}&key=${key}`,
+    effect: 'read',
+    answerCodes: ['key_missing']
+  })
+  return mark.status === 404 ? undefined : mark.body.toString()
+}
+
+/** Reads a cluster, partition by partition, beside the keys of a backup. */
+export interface Walk {
+  readonly clusterId: string
+  readonly first: number
+  /** Begins to read the backup's keys. It is called again if a partition is begun again. */
+  saved(): Keys
+  /** Has to read both streams to their ends. They have the keys of the snapshot's buckets. */
+  visit(snapshot: Snapshot, keys: { readonly live: Keys; readonly saved: Keys }): Promise<void>
+  /**
+   * Called after `visit`, when the snapshot is released. If it was lost, the same buckets are visited again, perhaps
+   * divided otherwise.
+   */
+  leave(outcome: 'read' | 'lost'): Promise<void>
+}
+
+/** Asks for buckets, never for partitions, so splits and merges cannot make it leave a key out or read one twice. */
+export async function walk(
+  cluster: Cluster,
+  plan: Walk,
+  observer: Observer,
+  renewEveryMs = RENEW_EVERY_MS
+): Promise<void> {
+  let cursor: KeyCursor | undefined
+  for (let first = plan.first, attempt = 1; first < BUCKET_COUNT;) {
+    cursor ??= await new KeyCursor(plan.saved()).skipTo(first)
+    const snapshot = await hold(cluster, first, plan.clusterId)
+    const endRenewing = keepRenewing(cluster, snapshot, renewEveryMs)
+    let loss: ClientError | undefined
+    try {
+      await plan.visit(snapshot, { live: keysIn(cluster, snapshot), saved: cursor.upTo(snapshot.last) })
+    } catch (error) {
+      if (!(error instanceof ClientError && error.code === 'snapshot_gone') && !isTemporary(error)) throw error
+      loss = error
+    } finally {
+      endRenewing()
+      await release(cluster, snapshot)
+    }
+    await plan.leave(loss === undefined ? 'read' : 'lost')
+    if (loss === undefined) {
+      ;[first, attempt] = [snapshot.last + 1, 1]
+      continue
+    }
+    if (attempt === ATTEMPTS_MAX)
+      throw new BackupError(`${sectionName(snapshot)} was begun ${attempt} times in vain: ${loss.message}`, {
+        cause: loss
+      })
+    observer.note(`${sectionName(snapshot)} is read again: ${loss.message}`)
+    cursor = undefined
+    await sleep(pauseMs(++attempt))
+  }
+}

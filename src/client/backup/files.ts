@@ -1,0 +1,165 @@
+/**
+ * Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner
+ * only.
+ */
+import { randomUUID } from 'node:crypto'
+import { open, readlink, realpath, rename, stat, unlink } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../../base/index.js'
+import { BackupError, messageOf } from './errors.js'
+
+export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
+
+const unlessMissing = (error: unknown): undefined => {
+  if (!isMissing(error)) throw error
+}
+
+export interface OpenFile {
+  readonly name: string
+  readonly file: FileHandle
+  /**
+   * Without symbolic links, since one like `latest` names another file tomorrow. Undefined if the bytes came from a
+   * pipe.
+   */
+  readonly path: string | undefined
+}
+
+/** The files of one command, which are closed together. */
+export class Files {
+  readonly #open: FileHandle[] = []
+  readonly #stdin: AsyncIterable<Buffer> | undefined
+
+  constructor(stdin?: AsyncIterable<Buffer>) {
+    this.#stdin = stdin
+  }
+
+  /** A file without a name, so that nothing is left behind however the process ends. */
+  async temporary(): Promise<FileHandle> {
+    const path = join(tmpdir(), `gokeydb-${randomUUID()}`)
+    const file = await this.#opened(path, 'wx+')
+    await unlink(path)
+    return file
+  }
+
+  /** Opens a backup for reading; `-` is stdin. A pipe is copied first, since a backup is read more than once. */
+  async input(path: string): Promise<OpenFile> {
+    const name = path === '-' ? 'stdin' : path
+    try {
+      const file = path === '-' ? undefined : await this.#opened(path, 'r')
+      if (file !== undefined && (await file.stat()).isFile())
+        return { name, file, path: await realpath(path).catch(unlessMissing) }
+      const copy = await this.temporary()
+      const pipe = file?.createReadStream({ autoClose: false }) ?? this.#stdin
+      for await (const chunk of pipe ?? []) await copy.appendFile(chunk as Buffer)
+      return { name, file: copy, path: undefined }
+    } catch (cause) {
+      throw new BackupError(`${name} cannot be read: ${withSpaceAdvice(cause)}`, { cause })
+    }
+  }
+
+  /**
+   * Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it.
+   * Undefined if there is nothing.
+   */
+  async existing(path: string): Promise<FileHandle | undefined> {
+    return (await stat(path).catch(unlessMissing))?.isFile() === true
+      ? await this.#opened(path, 'r').catch(unlessMissing)
+      : undefined
+  }
+
+  /**
+   * Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write
+   * to the same.
+   */
+  async partial({ partialPath }: Target): Promise<FileHandle> {
+    await unlink(partialPath).catch(unlessMissing)
+    return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
+      throw new BackupError(
+        `the backup cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`,
+        { cause }
+      )
+    })
+  }
+
+  async #opened(path: string, flags: string): Promise<FileHandle> {
+    const file = await open(path, flags, PRIVATE_FILE_MODE)
+    this.#open.push(file)
+    return file
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#open.splice(0).map((file) => file.close()))
+  }
+}
+
+/** The message of an error of a temporary file. */
+export const withSpaceAdvice = (error: unknown): string =>
+  `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more room` : ''}`
+
+export interface Target {
+  readonly path: string
+  readonly partialPath: string
+}
+
+/**
+ * Where a backup named `given` is written. A symbolic link is followed.
+ * @throws {BackupError} if something other than a file is there
+ */
+export async function targetOf(given: string): Promise<Target> {
+  if ((await stat(given).catch(unlessMissing))?.isFile() === false)
+    throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
+  const real = await realpath(given).catch(unlessMissing)
+  const dangling = real === undefined ? await readlink(given).catch(unlessMissing) : undefined
+  if (dangling !== undefined) return await targetOf(resolve(await realpath(dirname(given)), dangling))
+  const path = real ?? given
+  return { path, partialPath: `${path}.partial` }
+}
+
+export async function isAt(file: FileHandle, path: string): Promise<boolean> {
+  const [own, named] = [await file.stat(), await stat(path).catch(unlessMissing)]
+  return own.ino === named?.ino && own.dev === named.dev
+}
+
+/** Gives the complete backup its name. Until then, an older file of that name is untouched. */
+export async function publish(file: FileHandle, { path, partialPath }: Target): Promise<void> {
+  await file.sync()
+  const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
+  if (!(await isAt(file, partialPath))) throw replaced
+  // Another run may put its empty file there right now. So the file is checked again under a name that no other run
+  // uses.
+  const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
+  await rename(partialPath, ownPath)
+  const isOwn = await isAt(file, ownPath)
+  try {
+    if (!isOwn) throw replaced
+    await rename(ownPath, path)
+  } catch (error) {
+    await rename(ownPath, partialPath) // under its random name, no later run would resume or remove it
+    throw error
+  }
+}
+
+/**
+ * The errors of a directory that may be written but not read, and of systems that cannot sync one: Windows, and some
+ * network file systems.
+ */
+const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
+
+/** Makes the name of a published backup durable, where that is possible. @throws {BackupError} */
+export async function syncName({ path }: Target): Promise<void> {
+  let directory: FileHandle | undefined
+  try {
+    directory = await open(dirname(path), 'r')
+    await directory.sync()
+  } catch (cause) {
+    if (CANNOT_SYNC.includes((cause as NodeJS.ErrnoException).code)) return
+    throw new BackupError(
+      `${path} is complete and has replaced any older file, but may not survive a crash: its directory cannot be synced: ${messageOf(cause)}`,
+      { cause }
+    )
+  } finally {
+    await directory?.close()
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * The layout of a backup file (`docs/how-to/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old
+ * files must stay readable.
+ */
+import { createHash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
+import { BUCKET_COUNT } from '../../base/index.js'
+import { isObject, parseObject } from '../http/index.js'
+
+export const MAGIC = Buffer.from('GOKEYDB-BACKUP\n')
+export const FORMAT_VERSION = 1
+/** The magic and the version. The chain of checksums begins with these bytes. */
+export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
+
+/** A block is type(1) ‖ size(4) ‖ CRC-32 of both(4) ‖ content ‖ checksum(32). */
+export const BLOCK_HEAD_BYTES = 9
+export const CHECKSUM_BYTES = 32
+export const BLOCK_CONTENT_BYTES_MAX = 4 * 1024 * 1024
+export const BLOCK_TYPE = { header: 0x48, begin: 0x50, keys: 0x4b, close: 0x53, end: 0x45 } as const
+
+export interface Header {
+  /** Random. It makes all checksums of the file differ from those of any other. */
+  readonly id: string
+  readonly clusterId: string
+  /** When the backup began, by the cluster's clock, in ms since 1970. */
+  readonly timeMs: number
+  /**
+   * Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file
+   * had.
+   */
+  readonly base?: { readonly checksum: string; readonly file: string }
+}
+
+/** Begins a section: the buckets `first` to `last`, as they were after the entry `index` of a partition's log. */
+export interface SectionBegin {
+  readonly partition: number
+  readonly first: number
+  readonly last: number
+  readonly index: number
+  readonly revision: number
+  readonly timeMs: number
+}
+
+export interface SectionClose {
+  /** The keys in this section of the file. In an incremental backup, these are the changed and the deleted ones. */
+  readonly records: number
+  /**
+   * The number and the SHA-256 of all keys that the buckets had. In an incremental backup, these are known only
+   * together with its bases.
+   */
+  readonly keys: number
+  readonly sha256: string
+}
+
+export type Section = SectionBegin & SectionClose
+
+/** Covers the checksum before it, so a block is valid only at its place in its file. */
+export const checksumOf = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer =>
+  createHash('sha256').update(before).update(head).update(content).digest()
+
+/** The head has a CRC of its own, so that a damaged size is reported as such, and not as a file that ends too early. */
+export function headOf(type: number, sizeBytes: number): Buffer {
+  const head = Buffer.alloc(BLOCK_HEAD_BYTES, type)
+  head.writeUInt32BE(sizeBytes, 1)
+  head.writeUInt32BE(crc32(head.subarray(0, 5)), 5)
+  return head
+}
+
+/**
+ * Undefined unless the value is an object with these whole numbers and texts. Other fields are allowed, for later
+ * versions.
+ */
+export function shaped<Shape>(
+  value: unknown,
+  numbers: readonly string[],
+  texts: readonly string[] = []
+): Shape | undefined {
+  if (!isObject(value)) return undefined
+  const isRight =
+    numbers.every((name) => Number.isSafeInteger(value[name]) && (value[name] as number) >= 0) &&
+    texts.every((name) => typeof value[name] === 'string')
+  return isRight ? (value as Shape) : undefined
+}
+
+export function parseHeader(content: Buffer): Header | undefined {
+  const header = shaped<Header>(parseObject(content.toString()), ['timeMs'], ['id', 'clusterId'])
+  return header?.base === undefined || shaped(header.base, [], ['checksum', 'file']) !== undefined ? header : undefined
+}
+
+export function parseSectionBegin(content: Buffer): SectionBegin | undefined {
+  const begin = shaped<SectionBegin>(parseObject(content.toString()), [
+    'partition',
+    'first',
+    'last',
+    'index',
+    'revision',
+    'timeMs'
+  ])
+  return begin !== undefined && begin.first <= begin.last && begin.last < BUCKET_COUNT ? begin : undefined
+}
+
+export const parseSectionClose = (content: Buffer): SectionClose | undefined =>
+  shaped(parseObject(content.toString()), ['records', 'keys'], ['sha256'])
+
+export const sectionName = ({ partition, first, last }: Pick<SectionBegin, 'partition' | 'first' | 'last'>): string =>
+  `partition ${partition} (buckets ${first} to ${last})`

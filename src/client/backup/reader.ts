@@ -1,0 +1,207 @@
+import { createHash } from 'node:crypto'
+import type { FileHandle } from 'node:fs/promises'
+import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { compareSavedKeys, decodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { BackupError, messageOf } from './errors.js'
+import {
+  BLOCK_CONTENT_BYTES_MAX,
+  BLOCK_HEAD_BYTES,
+  BLOCK_TYPE,
+  CHECKSUM_BYTES,
+  checksumOf,
+  FORMAT_VERSION,
+  headOf,
+  MAGIC,
+  parseHeader,
+  parseSectionBegin,
+  parseSectionClose,
+  PREAMBLE,
+  sectionName
+} from './format.js'
+import type { Header, Section, SectionBegin } from './format.js'
+
+/**
+ * An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one
+ * takes its name.
+ */
+export interface Input {
+  readonly name: string
+  readonly file: Pick<FileHandle, 'read'>
+}
+
+/** A place between two blocks: its offset, and the checksum of the block before. */
+export interface Mark {
+  readonly sizeBytes: number
+  readonly checksum: Buffer
+}
+
+export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
+
+/**
+ * Reads a backup from its beginning. It returns nothing before its checksum was checked. Damage is thrown as a
+ * `BackupError` with its place.
+ */
+export class BackupReader {
+  /** Undefined until `keys` has read it. */
+  header: Header | undefined
+  /** The sections that were read to their ends. */
+  readonly sections: Section[] = []
+  lastSectionEnd = START
+  readonly #input: Input
+  #mark = START
+  /** Where the block begins that is being read or was read last. */
+  #blockAt = 0
+  #begun: SectionBegin | undefined
+
+  constructor(input: Input) {
+    this.#input = input
+  }
+
+  /** How far the file was read. */
+  get mark(): Mark {
+    return this.#mark
+  }
+
+  /** Instead of `keys`: reads no further than the header. */
+  async readHeader(): Promise<Header> {
+    await this.#readPreamble()
+    return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
+  }
+
+  /** All keys in their order, block by block. Only if this ends without an error, the file is complete. */
+  async *keys(): AsyncGenerator<readonly SavedKey[], void> {
+    this.header = await this.readHeader()
+    for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {
+      const begin = await this.#expect(BLOCK_TYPE.begin, 'the beginning of a partition', parseSectionBegin)
+      if (begin.first !== first) throw this.#damaged(`bucket ${first} is due, but ${sectionName(begin)} follows`)
+      yield* this.#section(begin, this.header.base !== undefined)
+      this.lastSectionEnd = this.#mark
+    }
+    await this.#expect(BLOCK_TYPE.end, 'the end', (content) => content)
+    this.#blockAt = this.#mark.sizeBytes
+    if ((await this.#read(this.#blockAt, 1)).length > 0) throw this.#damaged('bytes follow the end of the backup')
+  }
+
+  async *#section(begin: SectionBegin, isIncremental: boolean): AsyncGenerator<readonly SavedKey[], void> {
+    this.#begun = begin
+    const hash = createHash('sha256')
+    let count = 0
+    let last: SavedKey | undefined
+    let block = await this.#block()
+    for (; block.type === BLOCK_TYPE.keys; block = await this.#block()) {
+      const keys = this.#decode(block.content)
+      for (const saved of keys) {
+        const isInPlace =
+          saved.bucket >= begin.first &&
+          saved.bucket <= begin.last &&
+          (last === undefined || compareSavedKeys(last, saved) < 0)
+        if (!isInPlace || (saved.value === undefined && !isIncremental))
+          throw this.#damaged('a key does not belong here')
+        const bucket = bucketOf(saved.key, saved.database) // where a restore would put it
+        if (bucket !== saved.bucket) throw this.#damaged(`a key of bucket ${bucket} is saved in bucket ${saved.bucket}`)
+        last = saved
+      }
+      if (!isIncremental) hash.update(block.content)
+      count += keys.length
+      yield keys
+    }
+    const close = block.type === BLOCK_TYPE.close ? parseSectionClose(block.content) : undefined
+    if (close === undefined) throw this.#damaged('the block is not the end of a partition')
+    if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
+    if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex')))
+      throw this.#damaged('the checksum of the partition does not match its keys')
+    this.sections.push({ ...begin, ...close })
+    this.#begun = undefined
+  }
+
+  #decode(content: Buffer): SavedKey[] {
+    try {
+      return decodeSavedKeys(content)
+    } catch (error) {
+      throw error instanceof DecodeError ? this.#damaged(error.message) : error
+    }
+  }
+
+  async #readPreamble(): Promise<void> {
+    const { name } = this.#input
+    const bytes = await this.#read(0, PREAMBLE.length)
+    const wrongAt = bytes.findIndex((byte, at) => byte !== PREAMBLE[at])
+    if (wrongAt === MAGIC.length) {
+      throw new BackupError(
+        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads format ${FORMAT_VERSION}`
+      )
+    }
+    if (wrongAt !== -1)
+      throw new BackupError(
+        `${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`
+      )
+    if (bytes.length < PREAMBLE.length) throw this.#cutOff(bytes.length)
+  }
+
+  async #expect<Parsed>(type: number, what: string, parse: (content: Buffer) => Parsed | undefined): Promise<Parsed> {
+    const block = await this.#block()
+    const parsed = block.type === type ? parse(block.content) : undefined
+    if (parsed === undefined) throw this.#damaged(`the block is not ${what}`)
+    return parsed
+  }
+
+  async #block(): Promise<{ readonly type: number; readonly content: Buffer }> {
+    const at = (this.#blockAt = this.#mark.sizeBytes)
+    const head = await this.#read(at, BLOCK_HEAD_BYTES)
+    if (head.length < BLOCK_HEAD_BYTES) throw this.#cutOff(at + head.length)
+    const [type, sizeBytes] = [head.readUInt8(), head.readUInt32BE(1)]
+    if (!head.equals(headOf(type, sizeBytes)) || sizeBytes > BLOCK_CONTENT_BYTES_MAX)
+      throw this.#damaged('the head of a block is wrong', at + BLOCK_HEAD_BYTES)
+    const rest = await this.#read(at + BLOCK_HEAD_BYTES, sizeBytes + CHECKSUM_BYTES)
+    const end = at + BLOCK_HEAD_BYTES + rest.length
+    if (rest.length < sizeBytes + CHECKSUM_BYTES) throw this.#cutOff(end)
+    const content = rest.subarray(0, sizeBytes)
+    const checksum = checksumOf(this.#mark.checksum, head, content)
+    if (!checksum.equals(rest.subarray(sizeBytes)))
+      throw this.#damaged('the checksum does not match, so this block was changed or does not belong here', end)
+    this.#mark = { sizeBytes: end, checksum }
+    return { type, content }
+  }
+
+  /** Returns fewer bytes only at the end of the file. */
+  async #read(position: number, sizeBytes: number): Promise<Buffer> {
+    const bytes = Buffer.allocUnsafe(sizeBytes)
+    let filled = 0
+    while (filled < sizeBytes) {
+      const { bytesRead } = await this.#input.file
+        .read(bytes, filled, sizeBytes - filled, position + filled)
+        .catch((cause: unknown) => {
+          throw new BackupError(
+            `${this.#input.name} cannot be read at byte ${position + filled}, ${this.#place}: ${messageOf(cause)}`,
+            { cause }
+          )
+        })
+      if (bytesRead === 0) break
+      filled += bytesRead
+    }
+    return bytes.subarray(0, filled)
+  }
+
+  get #place(): string {
+    const before = this.sections.at(-1)
+    if (this.#begun !== undefined) return `in ${sectionName(this.#begun)}`
+    return before !== undefined
+      ? `after ${sectionName(before)}`
+      : this.header === undefined
+        ? 'in the header'
+        : 'before the first partition'
+  }
+
+  #damaged(what: string, end?: number): BackupError {
+    const bytes = end === undefined ? `at byte ${this.#blockAt}` : `in bytes ${this.#blockAt} to ${end - 1}`
+    return new BackupError(`${this.#input.name} is damaged ${bytes}, ${this.#place}: ${what}`)
+  }
+
+  #cutOff(at: number): BackupError {
+    return new BackupError(
+      `${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was cut off`
+    )
+  }
+}

@@ -1,0 +1,113 @@
+import type { FileHandle } from 'node:fs/promises'
+import { encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { BLOCK_TYPE, checksumOf, headOf, PREAMBLE } from './format.js'
+import type { Header, SectionBegin, SectionClose } from './format.js'
+import { inGroups } from './key-streams.js'
+import { START } from './reader.js'
+import type { Mark } from './reader.js'
+
+/**
+ * A block of keys ends with the key that reaches this size. A reader holds one block of each file, and names damage no
+ * closer than by its block.
+ */
+const BLOCK_BYTES_TARGET = 256 * 1024
+const COPY_BYTES = 256 * 1024
+
+export type Sink = (bytes: Buffer) => Promise<void>
+
+/** Passes on the first bytes of a file. */
+async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
+  for (let at = 0; at < sizeBytes;) {
+    const { buffer, bytesRead } = await file.read({
+      buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)),
+      position: at
+    })
+    if (bytesRead === 0) throw new Error('a file has become shorter while it was copied')
+    await sink(buffer.subarray(0, bytesRead))
+    at += bytesRead
+  }
+}
+
+/**
+ * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose
+ * snapshot is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
+ * keeps a snapshot open.
+ */
+export class BackupWriter {
+  readonly #file: FileHandle
+  readonly #sink: Sink | undefined
+  #committed: Mark
+  #mark: Mark
+
+  constructor(file: FileHandle, sink?: Sink) {
+    this.#file = file
+    this.#sink = sink
+    this.#committed = this.#mark = { ...START, sizeBytes: 0 }
+  }
+
+  get sizeBytes(): number {
+    return this.#mark.sizeBytes
+  }
+
+  async header(header: Header): Promise<void> {
+    await this.#write(PREAMBLE, START.checksum)
+    await this.#json(BLOCK_TYPE.header, header)
+    await this.commit()
+  }
+
+  /** Instead of `header`: begins with a copy of another file, up to `end`. */
+  async copy(from: FileHandle, end: Mark): Promise<void> {
+    await pour(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
+    await this.commit()
+  }
+
+  begin(begin: SectionBegin): Promise<void> {
+    return this.#json(BLOCK_TYPE.begin, begin)
+  }
+
+  /** Keeps none of the keys for a later block, because they are views of much larger pages. */
+  async keys(keys: readonly SavedKey[]): Promise<void> {
+    for (const block of inGroups(keys, { sizeBytesTarget: BLOCK_BYTES_TARGET }))
+      await this.#block(BLOCK_TYPE.keys, encodeSavedKeys(block))
+  }
+
+  close(close: SectionClose): Promise<void> {
+    return this.#json(BLOCK_TYPE.close, close)
+  }
+
+  async end(): Promise<void> {
+    await this.#json(BLOCK_TYPE.end, {})
+    await this.commit()
+  }
+
+  async commit(): Promise<void> {
+    if (this.#sink !== undefined) await pour(this.#file, this.#mark.sizeBytes - this.#committed.sizeBytes, this.#sink)
+    this.#committed = this.#mark
+  }
+
+  async rollBack(): Promise<void> {
+    this.#mark = this.#committed
+    await this.#file.truncate(this.#position)
+  }
+
+  get #position(): number {
+    return this.#mark.sizeBytes - (this.#sink === undefined ? 0 : this.#committed.sizeBytes)
+  }
+
+  #json(type: number, content: object): Promise<void> {
+    return this.#block(type, Buffer.from(JSON.stringify(content)))
+  }
+
+  async #block(type: number, content: Buffer): Promise<void> {
+    const head = headOf(type, content.length)
+    const checksum = checksumOf(this.#mark.checksum, head, content)
+    await this.#write(Buffer.concat([head, content, checksum]), checksum)
+  }
+
+  async #write(bytes: Buffer, checksum: Buffer): Promise<void> {
+    for (let at = 0; at < bytes.length;)
+      at += (await this.#file.write(bytes, at, bytes.length - at, this.#position + at)).bytesWritten
+    this.#mark = { sizeBytes: this.#mark.sizeBytes + bytes.length, checksum }
+  }
+}

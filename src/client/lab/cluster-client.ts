@@ -1,0 +1,144 @@
+import { Agent, request } from 'node:http'
+import { Agent as TlsAgent, request as tlsRequest } from 'node:https'
+import { text } from 'node:stream/consumers'
+import { errorIn, isObject, parseObject } from '../http/index.js'
+import type { WriteOutcome } from './ledger.js'
+
+/** The deadline that a node is given. It is short, so that a node without a quorum is seen to refuse. */
+const DEADLINE_MS = 2000
+/**
+ * A node that is silent for this long is given up. A frozen one therefore has the requests of the last seconds waiting
+ * when it thaws.
+ */
+const SILENCE_MS = 3000
+
+/**
+ * What a key was found to hold; `value` is undefined if there is no such key. Undefined stands for a read without an
+ * answer.
+ */
+export type Found = { readonly value: string | undefined } | undefined
+
+/** The requests of the check. Each goes to one node, once, and never rejects. */
+export interface ClusterClient {
+  set(
+    node: string,
+    entry: { readonly key: string; readonly value: string; readonly ttlMs: number }
+  ): Promise<WriteOutcome>
+  get(node: string, key: string): Promise<Found>
+  /** At most 128 keys. */
+  getMany(node: string, keys: readonly string[]): Promise<readonly Found[]>
+  deleteMany(node: string, keys: readonly string[]): Promise<void>
+  deletePrefix(node: string, prefix: string): Promise<void>
+  close(): void
+}
+
+/** How to reach a node of this machine. */
+export interface Door {
+  readonly url: string
+  readonly token: string
+}
+
+type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'unanswered'
+
+/** Not `Client`, whose retries and failover would hide the very answers that are to be judged. */
+export class HttpClusterClient implements ClusterClient {
+  readonly #doorOf: (node: string) => Promise<Door | undefined>
+  readonly #agent = new Agent({ keepAlive: true })
+  /** The address is one of this machine, at which our own child listens. Its certificate need not name that address. */
+  readonly #tlsAgent = new TlsAgent({ keepAlive: true, rejectUnauthorized: false })
+  #isClosed = false
+
+  /** @param doorOf undefined if the node cannot be asked; must not reject */
+  constructor(doorOf: (node: string) => Promise<Door | undefined>) {
+    this.#doorOf = doorOf
+  }
+
+  async set(node: string, { key, value, ttlMs }: Parameters<ClusterClient['set']>[1]): Promise<WriteOutcome> {
+    const reply = await this.#ask(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
+    if (typeof reply === 'string') return reply === 'unsent' ? 'refused' : 'unknown'
+    if (reply.status === 200) return 'acknowledged'
+    return errorIn(parseObject(reply.body))?.outcome === 'unchanged' ? 'refused' : 'unknown'
+  }
+
+  async get(node: string, key: string): Promise<Found> {
+    const reply = await this.#ask(node, 'GET', `/v1/kv?key=${encodeURIComponent(key)}&`)
+    if (typeof reply === 'string') return undefined
+    if (reply.status === 200) return { value: reply.body }
+    return errorIn(parseObject(reply.body))?.code === 'key_missing' ? { value: undefined } : undefined
+  }
+
+  async getMany(node: string, keys: readonly string[]): Promise<readonly Found[]> {
+    const reply = await this.#batch(node, 'get', keys)
+    const results = typeof reply === 'string' ? undefined : parseObject(reply.body)?.['results']
+    return keys.map((_key, index) => {
+      const result: unknown = Array.isArray(results) ? results[index] : undefined
+      if (!isObject(result)) return undefined
+      return typeof result['value'] === 'string'
+        ? { value: result['value'] }
+        : result['missing'] === true
+          ? { value: undefined }
+          : undefined
+    })
+  }
+
+  async deleteMany(node: string, keys: readonly string[]): Promise<void> {
+    await this.#batch(node, 'delete', keys)
+  }
+
+  async deletePrefix(node: string, prefix: string): Promise<void> {
+    await this.#ask(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#agent.destroy()
+    this.#tlsAgent.destroy()
+  }
+
+  #batch(node: string, op: 'get' | 'delete', keys: readonly string[]): Promise<Reply> {
+    return this.#ask(node, 'POST', '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
+  }
+
+  /** @param path ends with `?` or `&` */
+  async #ask(node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
+    const door = await this.#doorOf(node)
+    if (door === undefined || this.#isClosed) return 'unsent'
+    const isTls = door.url.startsWith('https:')
+    return await new Promise((resolve) => {
+      let isConnected = false
+      const sent = (isTls ? tlsRequest : request)(
+        `${door.url}${path}timeout=${DEADLINE_MS}`,
+        {
+          method,
+          headers: {
+            authorization: `Bearer ${door.token}`,
+            ...(json === undefined ? {} : { 'content-type': 'application/json' })
+          },
+          agent: isTls ? this.#tlsAgent : this.#agent,
+          signal: AbortSignal.timeout(SILENCE_MS)
+        },
+        (response) => {
+          text(response).then(
+            (body) => {
+              resolve({ status: response.statusCode ?? 0, body })
+            },
+            () => {
+              resolve('unanswered')
+            }
+          )
+        }
+      )
+      sent.on('socket', (socket) => {
+        if (socket.connecting)
+          socket.once('connect', () => {
+            isConnected = true
+          })
+        else isConnected = true
+      })
+      sent.on('error', () => {
+        resolve(isConnected ? 'unanswered' : 'unsent')
+      })
+      sent.end(json === undefined ? undefined : JSON.stringify(json))
+    })
+  }
+}

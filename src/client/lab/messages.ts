@@ -1,0 +1,32 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import type { FaultKind, LabReport } from './report.js'
+
+/** What a client asks of the lab. */
+export type LabCall =
+  | { readonly do: 'report' }
+  | { readonly do: 'fault'; readonly kind: FaultKind; readonly node: string; readonly forMs: number | undefined }
+  /** Without a node: all of them. */
+  | { readonly do: 'repair'; readonly node: string | undefined }
+  | { readonly do: 'start-check' | 'stop-check' | 'clear' }
+  /** `partitions` is their present number, if the node knows it. */
+  | { readonly do: 'scenario'; readonly partitions: number | undefined }
+
+export type LabAnswer =
+  | { readonly kind: 'report'; readonly report: LabReport }
+  | { readonly kind: 'scenario'; readonly yaml: string }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
+
+/** Messages over the ipc channel of a node. The field `lab` tells them from those of other process managers. */
+export type ToNode =
+  | { readonly lab: 'hello' }
+  | { readonly lab: 'answer'; readonly id: number; readonly answer: LabAnswer }
+  | { readonly lab: 'cut'; readonly isCut: boolean }
+
+export type ToSupervisor =
+  | { readonly lab: 'call'; readonly id: number; readonly call: LabCall }
+  /** The answer to a call that caused a fault has been written to the client's socket. */
+  | { readonly lab: 'delivered'; readonly id: number }
+
+/** Both ends of the channel are this program, so the field `lab` is proof enough. */
+export const isLabMessage = <Message extends ToNode | ToSupervisor>(message: unknown): message is Message =>
+  typeof message === 'object' && message !== null && 'lab' in message

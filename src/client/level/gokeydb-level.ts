@@ -1,0 +1,198 @@
+import { AbstractLevel } from 'abstract-level'
+import type { AbstractDatabaseOptions } from 'abstract-level'
+import { bytesIn, Client, ClientError } from '../http/index.js'
+import type { ClientOptions, Operation } from '../http/index.js'
+import { storedKeyOf } from './keys.js'
+import { RangeIterator, scanOf } from './range-iterator.js'
+import type { RangeOptions } from './range-iterator.js'
+
+export interface GoKeyDbLevelOptions<K, V> extends AbstractDatabaseOptions<K, V>, ClientOptions {
+  /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
+  readonly database: number
+  /**
+   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `refuse`. With
+   * `split` it is written in parts, in order, and is not atomic: others may see a part, and after a failure the first
+   * parts stay.
+   */
+  readonly largeBatches?: 'refuse' | 'split' | undefined
+}
+
+type BatchOperation =
+  | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
+  | { readonly type: 'del'; readonly key: Buffer }
+
+const DATABASE_MAX = 65_535
+/** The most operations in one transaction, and the most bytes of its keys and values. */
+const OPERATION_COUNT_MAX = 128
+const TRANSACTION_BYTES_MAX = 4 * 1024 * 1024
+
+const MANIFEST = {
+  encodings: { buffer: true },
+  permanence: true,
+  has: true,
+  implicitSnapshots: false,
+  explicitSnapshots: false,
+  createIfMissing: false,
+  errorIfExists: false
+}
+
+/**
+ * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to
+ * 1,024 bytes and values up to 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no
+ * snapshots. A failure of the cluster is a `ClientError`, whose `outcome` says whether a write may have taken effect.
+ */
+export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {
+  readonly database: number
+  readonly #client: Client
+  readonly #splits: boolean
+  /** The requests that `close` waits for. */
+  readonly #running = new Set<Promise<unknown>>()
+
+  /** @throws {TypeError} if `urls`, `database`, `token` or `certificate` is wrong */
+  constructor({
+    urls,
+    token,
+    certificate,
+    timeoutMs,
+    idempotencyKeys,
+    database,
+    largeBatches,
+    ...options
+  }: GoKeyDbLevelOptions<K, V>) {
+    if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX)
+      throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
+    const client = new Client({ urls, token, certificate, timeoutMs, idempotencyKeys })
+    super(MANIFEST, options)
+    this.database = database
+    this.#client = client
+    this.#splits = largeBatches === 'split'
+  }
+
+  /** Fails if the cluster cannot read the database. */
+  async _open(): Promise<void> {
+    await this._get(Buffer.alloc(0))
+  }
+
+  async _close(): Promise<void> {
+    await Promise.allSettled(this.#running)
+    this.#client.close()
+  }
+
+  async _get(key: Buffer): Promise<Buffer | undefined> {
+    return (await this.#track(this.#client.get(this.database, storedKeyOf(key))))?.value
+  }
+
+  _getMany(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
+    return this.#track(this.#readAll(keys))
+  }
+
+  async _has(key: Buffer): Promise<boolean> {
+    return (await this._get(key)) !== undefined
+  }
+
+  async _hasMany(keys: readonly Buffer[]): Promise<boolean[]> {
+    return (await this._getMany(keys)).map((value) => value !== undefined)
+  }
+
+  _put(key: Buffer, value: Buffer): Promise<void> {
+    return this._batch([{ type: 'put', key, value }])
+  }
+
+  _del(key: Buffer): Promise<void> {
+    return this._batch([{ type: 'del', key }])
+  }
+
+  _batch(batch: readonly BatchOperation[]): Promise<void> {
+    const stored = batch.map((each) => ({ ...each, key: storedKeyOf(each.key) }))
+    return this.#track(this.#write(this.#splits ? partsOf(stored) : [stored]))
+  }
+
+  _iterator(options: RangeOptions): RangeIterator<this> {
+    return new RangeIterator(this, options, this.#client, this.database)
+  }
+
+  _clear(options: RangeOptions): Promise<void> {
+    return this.#track(this.#deleteRange(options))
+  }
+
+  async #write(parts: ReadonlyArray<readonly BatchOperation[]>): Promise<void> {
+    for (const [index, part] of parts.entries()) {
+      const operations = part.map((each): Operation =>
+        each.type === 'put' ? { op: 'set', key: each.key, value: each.value } : { op: 'delete', key: each.key }
+      )
+      try {
+        await this.#client.transact({ database: this.database, operations })
+      } catch (error) {
+        if (index === 0 || !(error instanceof ClientError)) throw error
+        throw new ClientError(`${index} of the batch's ${parts.length} parts were written, then: ${error.message}`, {
+          code: error.code,
+          outcome: 'unknown',
+          cause: error
+        })
+      }
+    }
+  }
+
+  async #readAll(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
+    const values: Array<Buffer | undefined> = []
+    for (let at = 0; at < keys.length; at += OPERATION_COUNT_MAX)
+      values.push(...(await this.#read(keys.slice(at, at + OPERATION_COUNT_MAX))))
+    return values
+  }
+
+  /** Reads keys in one transaction, or in halves if their values are too large for one answer. */
+  async #read(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
+    try {
+      const answer = await this.#client.transact({
+        database: this.database,
+        operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
+      })
+      if (answer.kind === 'committed' && answer.results?.length === keys.length)
+        return answer.results.map((result) => bytesIn(result, 'value'))
+      throw new ClientError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
+      const half = keys.length >> 1
+      return [...(await this.#read(keys.slice(0, half))), ...(await this.#read(keys.slice(half)))]
+    }
+  }
+
+  async #deleteRange(options: RangeOptions): Promise<void> {
+    const scan = scanOf(this.database, options)
+    if (scan.lower === undefined && scan.upper === undefined && scan.limit === undefined) {
+      await this.#client.clear(this.database, '')
+      return
+    }
+    for await (const page of this.#client.scan({ ...scan, withValues: false, pageKeyCount: OPERATION_COUNT_MAX })) {
+      await this.#client.transact({
+        database: this.database,
+        operations: page.map(({ key }) => ({ op: 'delete', key }))
+      })
+    }
+  }
+
+  async #track<Result>(request: Promise<Result>): Promise<Result> {
+    this.#running.add(request)
+    try {
+      return await request
+    } finally {
+      this.#running.delete(request)
+    }
+  }
+}
+
+/** Cuts a batch into as few transactions as possible. */
+function partsOf(batch: readonly BatchOperation[]): BatchOperation[][] {
+  const parts: BatchOperation[][] = []
+  let partBytes = 0
+  for (const operation of batch) {
+    const sizeBytes = operation.key.length + (operation.type === 'put' ? operation.value.length : 0)
+    const part = parts.at(-1)
+    const fits =
+      part !== undefined && part.length < OPERATION_COUNT_MAX && partBytes + sizeBytes <= TRANSACTION_BYTES_MAX
+    if (fits) part.push(operation)
+    else parts.push([operation])
+    partBytes = fits ? partBytes + sizeBytes : sizeBytes
+  }
+  return parts
+}

@@ -1,0 +1,94 @@
+import { AbstractIterator } from 'abstract-level'
+import type { Bound, Client, Entry, ScanRequest } from '../http/index.js'
+import { levelKeyOf, storedKeyOf } from './keys.js'
+
+/** What abstract-level passes to `_iterator` and `_clear`. A `limit` of -1 means none. */
+export interface RangeOptions {
+  readonly gt?: Buffer
+  readonly gte?: Buffer
+  readonly lt?: Buffer
+  readonly lte?: Buffer
+  readonly reverse: boolean
+  readonly limit: number
+  readonly keys?: boolean
+  readonly values?: boolean
+}
+
+type Pair = readonly [Buffer | undefined, Buffer | undefined]
+
+/** The scan of a range. As in LevelDB's adapters, `gte` wins over `gt`, and `lte` over `lt`. */
+export function scanOf(
+  database: number,
+  { gt, gte, lt, lte, reverse, limit, values = false }: RangeOptions
+): ScanRequest {
+  const bound = (
+    included: Buffer | undefined,
+    excluded: Buffer | undefined
+  ): (Bound & { readonly key: Buffer }) | undefined => {
+    const key = included ?? excluded
+    return key === undefined ? undefined : { key: storedKeyOf(key), isIncluded: included !== undefined }
+  }
+  const [lower, upper] = [bound(gte, gt), bound(lte, lt)]
+  // The store would refuse this range.
+  const isEmpty = lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0
+  return { database, lower, upper, reverse, withValues: values, limit: isEmpty ? 0 : limit < 0 ? undefined : limit }
+}
+
+/** Reads a range page by page. It has no snapshot: each page shows the database as it is then. */
+export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, Buffer> {
+  readonly #client: Client
+  readonly #scan: ScanRequest
+  readonly #withKeys: boolean
+  /** Undefined after a seek to a key outside the range. */
+  #pages: AsyncGenerator<readonly Entry[], void> | undefined
+  #page: readonly Entry[] = []
+  #index = 0
+  /** Once a page has failed, so do all later ones. Otherwise the failure would look like the end of the range. */
+  #failure: { readonly error: unknown } | undefined
+
+  constructor(db: Database, options: RangeOptions, client: Client, database: number) {
+    super(db, options)
+    this.#client = client
+    this.#scan = scanOf(database, options)
+    this.#withKeys = options.keys !== false
+    this.#pages = client.scan(this.#scan)
+  }
+
+  async _next(): Promise<Pair | undefined> {
+    return (await this._nextv(1))[0]
+  }
+
+  async _nextv(count: number): Promise<Pair[]> {
+    if (this.#index === this.#page.length) await this.#turnPage()
+    const entries = this.#page.slice(this.#index, this.#index + count)
+    this.#index += entries.length
+    return entries.map(({ key, value }) => [this.#withKeys ? levelKeyOf(key) : undefined, value])
+  }
+
+  _seek(target: Buffer): void {
+    const key = storedKeyOf(target)
+    const { lower, upper, reverse } = this.#scan
+    const isBeyond = (bound: Bound | undefined, side: number): boolean => {
+      const order = bound === undefined ? -side : Buffer.compare(key, Buffer.from(bound.key))
+      return order === side || (order === 0 && bound?.isIncluded === false)
+    }
+    const isOutside = isBeyond(lower, -1) || isBeyond(upper, 1)
+    this.#pages = isOutside
+      ? undefined
+      : this.#client.scan({ ...this.#scan, [reverse === true ? 'upper' : 'lower']: { key, isIncluded: true } })
+    this.#page = []
+    this.#index = 0
+    this.#failure = undefined
+  }
+
+  async #turnPage(): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure.error
+    try {
+      this.#page = (await this.#pages?.next())?.value ?? []
+      this.#index = 0
+    } catch (error) {
+      this.#failure = { error }
+      throw error
+    }
+  }
+}

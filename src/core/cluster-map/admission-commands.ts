@@ -1,0 +1,130 @@
+/** The commands that decide who may become a member (`DESIGN.md`, "Invites and revoked nodes"). */
+import { toEpoch } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import { INVITE_COUNT_MAX, REVOKED_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { AdmissionCommand, ClusterMap, MapAdmission, MapInvite } from '../../../protocols/cluster/index.js'
+import { isClosed, isRevoked, memberByPeer } from './lookup.js'
+import { applyLose } from './lost-members.js'
+import { changed, refuse, unchanged } from './map-step.js'
+import type { MapStep } from './map-step.js'
+
+type Command<Kind> = Extract<AdmissionCommand, { readonly kind: Kind }>
+
+const OPEN: MapAdmission = { closedEpoch: undefined, invites: [], revoked: [] }
+
+/** What a refused node is told to do. */
+export const NEW_INVITE_ADVICE = 'run "gokeydb invite" on a member, and "gokeydb join" with what it prints'
+export const REVOKED_TEXT = `this node was revoked; to use its machine again, move its data directory away, ${NEW_INVITE_ADVICE}`
+
+export function applyAdmissionCommand(map: ClusterMap, command: AdmissionCommand): MapStep {
+  const { admission = OPEN } = map
+  switch (command.kind) {
+    case 'add-invite':
+      return addInvite(map, admission, command)
+    case 'cancel-invites':
+      return cancelInvites(map, admission, command)
+    case 'revoke-node':
+      return revokeNode(map, admission, command)
+  }
+}
+
+function addInvite(
+  map: ClusterMap,
+  admission: MapAdmission,
+  { key, expiresAtMs, createdAtMs }: Command<'add-invite'>
+): MapStep {
+  if (admission.invites.some((invite) => invite.key === key)) return unchanged(map)
+  const kept = admission.invites.filter((invite) => invite.expiresAtMs > createdAtMs)
+  if (kept.length >= INVITE_COUNT_MAX)
+    return refuse(
+      map,
+      'cluster_full',
+      `${INVITE_COUNT_MAX} invites have not expired yet, which is the most; wait for some to expire`
+    )
+  return changed(map, {
+    admission: {
+      ...admission,
+      closedEpoch: toEpoch(map.epoch + 1),
+      invites: [...kept, { key, expiresAtMs, state: 'unused' }]
+    }
+  })
+}
+
+const cancelled = (invites: readonly MapInvite[]): MapInvite[] =>
+  invites.map((invite) => (invite.state === 'unused' ? { ...invite, state: 'cancelled' } : invite))
+
+function cancelInvites(
+  map: ClusterMap,
+  admission: MapAdmission,
+  { epoch, reopens }: Command<'cancel-invites'>
+): MapStep {
+  const { closedEpoch, invites } = admission
+  if (closedEpoch === undefined || (!reopens && invites.every(({ state }) => state !== 'unused'))) return unchanged(map)
+  if (epoch < closedEpoch) return refuse(map, 'outdated', 'a node was invited or revoked at the same time; try again')
+  return changed(map, {
+    admission: { ...admission, closedEpoch: reopens ? undefined : closedEpoch, invites: cancelled(invites) }
+  })
+}
+
+/**
+ * A stolen machine knows the secret, can make a new identity, and may have made invites. So its peer id alone would not
+ * keep it out.
+ */
+function revokeNode(
+  map: ClusterMap,
+  { invites, revoked }: MapAdmission,
+  { peer, force }: Command<'revoke-node'>
+): MapStep {
+  if (isRevoked(map, peer)) return unchanged(map)
+  const member = memberByPeer(map, peer)
+  const lost = member === undefined || force ? unchanged(map) : applyLose(map, member.id)
+  if (typeof lost.outcome === 'object') return lost
+  const epoch = toEpoch(map.epoch + 1)
+  return changed(map, {
+    ...lost.map,
+    revokedEpoch: epoch,
+    admission: {
+      closedEpoch: epoch,
+      invites: cancelled(invites),
+      revoked: [...revoked, peer].slice(-REVOKED_COUNT_MAX)
+    }
+  })
+}
+
+/**
+ * Why a closed cluster admits no node with this invite, as text for that node's operator. Undefined if the invite is
+ * unused. The map has no clock, so the caller checks the expiry.
+ * @param key undefined if the node has no invite
+ */
+export function inviteProblem(map: ClusterMap, key: PeerId | undefined): string | undefined {
+  if (key === undefined) return `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`
+  const state = map.admission?.invites.find((invite) => invite.key === key)?.state
+  if (state === 'unused') return undefined
+  const why =
+    state === undefined
+      ? 'is unknown to this cluster'
+      : state === 'used'
+        ? 'has been used already'
+        : 'was cancelled, by "gokeydb invite" or "gokeydb revoke"'
+  return `the invite ${why}: ${NEW_INVITE_ADVICE}`
+}
+
+/**
+ * Completes the step that admits `peer`. In a closed cluster, the same step uses up the invite, so that only one of two
+ * nodes that have it gets in.
+ */
+export function withInviteUsed(
+  map: ClusterMap,
+  step: MapStep,
+  { peer, invite }: { readonly peer: PeerId; readonly invite?: PeerId }
+): MapStep {
+  if (step.outcome !== 'changed' || map.admission === undefined) return step
+  if (isRevoked(map, peer)) return refuse(map, 'revoked', REVOKED_TEXT)
+  if (!isClosed(map)) return step
+  const problem = inviteProblem(map, invite)
+  if (problem !== undefined) return refuse(map, 'not_invited', problem)
+  const invites = map.admission.invites.map((each): MapInvite =>
+    each.key === invite ? { ...each, state: 'used' } : each
+  )
+  return { ...step, map: { ...step.map, admission: { ...map.admission, invites } } }
+}

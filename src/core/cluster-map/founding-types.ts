@@ -1,0 +1,176 @@
+import type { ClusterId, NodeName, PeerId } from '../../base/index.js'
+import type { ClusterMap, ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
+
+/**
+ * How a node takes part in founding a cluster (`DESIGN.md`, "Founding"):
+ * - The `first-listed` node of the configuration file proposes the cluster.
+ * - The other nodes in that file are `named`, and accept the proposal.
+ * - A `lone` node has no configuration file, no `join` option and no data. It founds a cluster immediately.
+ * - A `joiner` was started with `join`, and never founds a cluster.
+ */
+export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner'
+
+/** The settings that a process takes from its configuration; constant while the process runs. */
+export interface FoundingSetup {
+  readonly role: FoundingRole
+  readonly ownName: NodeName
+  readonly ownPeer: PeerId
+  readonly clusterName: string
+  /**
+   * All nodes that the configuration names, in its order. For a lone node, only its own name. Empty for a joiner
+   * without a configuration file.
+   */
+  readonly names: readonly NodeName[]
+  /**
+   * The configuration's `cluster` section in a normalised form: it is equal on two nodes if their sections have the
+   * same meaning.
+   */
+  readonly configuration: string
+  readonly partitionCount: number
+  /**
+   * For each partition, positions in `names`, the preferred master first. Undefined if the configuration does not place
+   * the replicas.
+   */
+  readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
+  /**
+   * How many replicas each partition should have, if the cluster places them automatically. Ignored if the
+   * configuration places the replicas.
+   */
+  readonly replicaCount: number
+  /** The level of commands with which this node would found a cluster. Default: 1. */
+  readonly level?: number
+  /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
+  readonly freshClusterId: ClusterId
+}
+
+/**
+ * A node's promises to the others while a cluster is founded. They are durable before a message that relies on them is
+ * sent.
+ */
+export interface FoundingRecord {
+  /** The only cluster id that this node ever proposes. Only set on the first-listed node. */
+  readonly proposed: ClusterId | undefined
+  /**
+   * The cluster id that this node has accepted. A proposal of another cluster replaces this id only if the proposal
+   * names it in `supersedes`. Such a proposal needs the acceptance of all nodes, not just of a majority. Cleared if the
+   * proposer withdraws the accepted cluster.
+   */
+  readonly accepted: ClusterId | undefined
+  /**
+   * A rival cluster that was proposed and might have been founded. The first-listed node sets this field when it learns
+   * of a rival. Another node sets it to the cluster that it had accepted, when it accepts a different one. While this
+   * field is set, all nodes have to accept a proposal, not only a majority.
+   */
+  readonly contender: ClusterId | undefined
+}
+
+/** The records on disk at the start. */
+export interface FoundingStored {
+  readonly record: FoundingRecord
+  /** The founded cluster whose map this node holds. */
+  readonly clusterId: ClusterId | undefined
+}
+
+export type FoundingPhase =
+  /**
+   * This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a
+   * proposal or a cluster map.
+   */
+  | { readonly kind: 'waiting' }
+  | {
+      readonly kind: 'proposing'
+      readonly clusterId: ClusterId
+      /**
+       * Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and
+       * repeated.
+       */
+      readonly introduced: ReadonlyMap<NodeName, PeerId>
+      /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
+      readonly acceptances: ReadonlyMap<NodeName, PeerId>
+      /** For each peer that has accepted another cluster before, the id of that cluster. */
+      readonly promised: ReadonlyMap<PeerId, ClusterId>
+      /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
+      readonly majorityAtMs: number | undefined
+      readonly askAgainAtMs: number
+    }
+  /**
+   * This node has accepted the proposal of cluster `clusterId`. It refuses other clusters, unless a proposal names
+   * `clusterId` in `supersedes`.
+   */
+  | { readonly kind: 'promised'; readonly clusterId: ClusterId }
+  /** This node will not found a cluster, and waits for the map of any existing one. */
+  | { readonly kind: 'joining' }
+  /** This node holds the map of a founded cluster. */
+  | { readonly kind: 'member'; readonly clusterId: ClusterId }
+
+export interface FoundingState {
+  readonly record: FoundingRecord
+  readonly phase: FoundingPhase
+}
+
+/** An event. `name` is the name that the peer sent in its handshake. */
+export type FoundingInput =
+  | {
+      readonly kind: 'hello'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly clusterName: string
+      readonly clusterId: ClusterId | undefined
+    }
+  | {
+      readonly kind: 'proposal'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly clusterId: ClusterId
+      readonly configuration: string
+      readonly supersedes: ClusterId | undefined
+    }
+  | { readonly kind: 'acceptance'; readonly peer: PeerId; readonly name: NodeName; readonly clusterId: ClusterId }
+  /**
+   * `isFounded` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its
+   * proposal.
+   */
+  | {
+      readonly kind: 'refusal'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly code: RefusalCode
+      readonly clusterId: ClusterId | undefined
+      readonly isFounded?: boolean
+    }
+  | { readonly kind: 'map'; readonly peer: PeerId; readonly name: NodeName; readonly map: ClusterMap }
+  | { readonly kind: 'tick' }
+
+/**
+ * An action that the caller has to carry out. The order matters: the message of a `send` or `offer-map` may be sent
+ * only when every `persist`, `found` and `adopt` before it is durable. If a message contains a promise, the `persist`
+ * of that promise is in the same step.
+ */
+export type FoundingEffect =
+  | { readonly kind: 'persist'; readonly record: FoundingRecord }
+  | { readonly kind: 'send'; readonly peer: PeerId; readonly message: ClusterMessage }
+  /** Send this node's newest map to the peer. */
+  | { readonly kind: 'offer-map'; readonly peer: PeerId }
+  /** The cluster exists once this map and the cluster's id are durable. Both are written in one batch. */
+  | { readonly kind: 'found'; readonly map: ClusterMap }
+  /** Adopt the map and the id of its cluster, in one batch. */
+  | { readonly kind: 'adopt'; readonly map: ClusterMap }
+  /** Call `stepFounding` with a `tick` at this time. An earlier call does no harm. */
+  | { readonly kind: 'wake'; readonly atMs: number }
+
+export interface FoundingStep {
+  readonly state: FoundingState
+  readonly effects: readonly FoundingEffect[]
+}
+
+/**
+ * How long the first-listed node waits for the other nodes once a majority has accepted, in ms, so that as many nodes
+ * as possible are in the first map. With a higher value, a cluster with a missing node starts later. With a lower
+ * value, nodes that are a little late have to be added one by one afterwards.
+ */
+export const FOUNDING_GRACE_MS = 1500
+/**
+ * How long the first-listed node waits before it repeats unanswered proposals, in ms. A full queue might have dropped
+ * them.
+ */
+export const PROPOSAL_RETRY_MS = 1000

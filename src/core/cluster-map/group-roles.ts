@@ -1,0 +1,48 @@
+import type { MemberId } from '../../base/index.js'
+
+/** The roles of a Raft group's members. */
+export interface GroupRoles {
+  readonly voters: readonly MemberId[]
+  /** They replicate the log and can serve reads, but no commit waits for them. */
+  readonly learners: readonly MemberId[]
+}
+
+/**
+ * Roles for a partition's desired replicas. The number of voters is odd, so if the number of replicas is even, the last
+ * one is a learner. As a voter, that replica would make the quorum larger, but the group would tolerate no more
+ * failures. A group with two voters would even stop when one of them fails.
+ */
+export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
+  replicas.length % 2 === 1
+    ? { voters: replicas, learners: [] }
+    : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
+
+/**
+ * With at least this many replicas, every acknowledged write is on two disks. Two replicas are not enough, because only
+ * one of them votes.
+ */
+export const SAFE_VOTER_COUNT = 3
+
+/**
+ * Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred
+ * master (leader).
+ */
+export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
+  a.length === b.length && a.every((member, position) => member === b[position])
+
+/** Whether two partitions have their replicas on the same members, in any order. */
+export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
+  a.length === b.length && a.every((member) => b.includes(member))
+
+/** Whether two groups have the same voters and the same learners. */
+export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean =>
+  hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
+
+/**
+ * Whether a member has its desired role in a group. For a member that should be a learner, being a voter counts as
+ * well.
+ */
+export const hasDesiredRole = ({ voters, learners }: GroupRoles, desired: GroupRoles, member: MemberId): boolean =>
+  desired.voters.includes(member)
+    ? voters.includes(member)
+    : desired.learners.includes(member) && (learners.includes(member) || voters.includes(member))

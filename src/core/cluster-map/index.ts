@@ -1,0 +1,66 @@
+/**
+ * The cluster map: how it is founded, the commands that change it, and lookups. One Raft group, the system partition,
+ * replicates it.
+ */
+export {
+  FOUNDING_GRACE_MS,
+  PROPOSAL_RETRY_MS,
+  type FoundingEffect,
+  type FoundingInput,
+  type FoundingPhase,
+  type FoundingRecord,
+  type FoundingRole,
+  type FoundingSetup,
+  type FoundingState,
+  type FoundingStep,
+  type FoundingStored
+} from './founding-types.js'
+export { describeFounding } from './founding-report.js'
+export { startFounding, stepFounding } from './founding.js'
+export { recoveryCountOf, remainingMembers } from './lost-members.js'
+export { inviteProblem, NEW_INVITE_ADVICE, REVOKED_TEXT } from './admission-commands.js'
+export {
+  isClosed,
+  isMergedAway,
+  isRevoked,
+  levelOf,
+  memberById,
+  memberByName,
+  memberByPeer,
+  membersBeside,
+  partitionAt,
+  partitionById,
+  type PlacedPartition
+} from './lookup.js'
+export { clusterMapProblem as findMapProblem } from '../../../protocols/cluster/index.js'
+export { foundMap, type FoundingPlan } from './map.js'
+export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
+export type { MapOutcome, MapStep } from './map-step.js'
+export { stayingMembers } from './member-steps.js'
+export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
+export { decideOnFile, recordScale } from './setting-decisions.js'
+export {
+  describeRequest,
+  describeSource,
+  editTo,
+  fileShapeOf,
+  followedRequest,
+  fullValuesOf,
+  namedShapeOf,
+  newestRequest,
+  placementOf,
+  requestsOf,
+  SETTING_NAMES,
+  valuesOf,
+  type SettingValues
+} from './settings.js'
+export {
+  hasDesiredRole,
+  hasSameReplicas,
+  hasSameRoles,
+  isSameList,
+  rolesOf,
+  type GroupRoles,
+  SAFE_VOTER_COUNT
+} from './group-roles.js'
+export { bucketCountOf, isMerging, mergeTarget, nextPartitionId } from './slice-commands.js'

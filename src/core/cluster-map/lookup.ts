@@ -1,0 +1,110 @@
+import { assert } from '../../base/index.js'
+import type { Bucket, MemberId, NodeName, PartitionId, PeerId } from '../../base/index.js'
+import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
+
+/**
+ * A partition and its position in the map's list of partitions, which is also its position in the key space, from 0.
+ */
+export interface PlacedPartition extends MapPartition {
+  readonly position: number
+}
+
+interface MemberIndex {
+  readonly byId: ReadonlyMap<MemberId, MapMember>
+  readonly byName: ReadonlyMap<NodeName, MapMember>
+  readonly byPeer: ReadonlyMap<PeerId, MapMember>
+}
+
+/**
+ * Memoizes `build`, so that one part of a cluster map (its members or its partitions) is indexed only once, on first
+ * use. Maps are immutable, and each epoch (version) shares its unchanged parts with the previous one, so little has to
+ * be indexed when hundreds of epochs are applied in a row.
+ */
+function indexed<Part extends object, Index>(build: (part: Part) => Index): (part: Part) => Index {
+  const indexes = new WeakMap<Part, Index>()
+  return (part) => {
+    let index = indexes.get(part)
+    if (index === undefined) {
+      index = build(part)
+      indexes.set(part, index)
+    }
+    return index
+  }
+}
+
+const membersOf = indexed((members: readonly MapMember[]): MemberIndex => ({
+  byId: new Map(members.map((member) => [member.id, member])),
+  byName: new Map(members.map((member) => [member.name, member])),
+  byPeer: new Map(members.flatMap((member) => (member.peer === undefined ? [] : [[member.peer, member]])))
+}))
+
+const partitionsOf = indexed(
+  (partitions: readonly MapPartition[]): ReadonlyMap<PartitionId, PlacedPartition> =>
+    new Map(partitions.map((partition, position) => [partition.id, { ...partition, position }]))
+)
+
+const bucketsOf = indexed((partitions: readonly MapPartition[]): readonly PlacedPartition[] =>
+  [...partitionsOf(partitions).values()].flatMap((partition) =>
+    new Array<PlacedPartition>(partition.range.last - partition.range.first + 1).fill(partition)
+  )
+)
+
+/** The member with this id, or undefined if the map has no such member. */
+export const memberById = (map: ClusterMap, id: MemberId): MapMember | undefined => membersOf(map.members).byId.get(id)
+
+/** The member with this name, or undefined if the map has no such member. */
+export const memberByName = (map: ClusterMap, name: NodeName): MapMember | undefined =>
+  membersOf(map.members).byName.get(name)
+
+/** The member whose node is this peer, or undefined if the peer is not a member in this epoch of the map. */
+export const memberByPeer = (map: ClusterMap, peer: PeerId): MapMember | undefined =>
+  membersOf(map.members).byPeer.get(peer)
+
+/** The partition with this id, or undefined if it was merged into another, or does not exist yet. */
+export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition | undefined =>
+  partitionsOf(map.partitions).get(id)
+
+/**
+ * Like `partitionById`, but builds no index. An index does not pay off for a map that is only read to compute the next
+ * epoch.
+ */
+export function findPartition({ partitions }: ClusterMap, id: PartitionId): PlacedPartition | undefined {
+  const position = partitions.findIndex((partition) => partition.id === id)
+  const partition = partitions[position]
+  return partition && { ...partition, position }
+}
+
+/** The partition to which the map assigns a bucket (a part of the key space). */
+export function partitionAt(map: ClusterMap, bucket: Bucket): PlacedPartition {
+  const partition = bucketsOf(map.partitions)[bucket]
+  assert(partition !== undefined, 'the partitions of a map cover all buckets')
+  return partition
+}
+
+/** Whether a partition no longer exists, because it was merged into another one. */
+export const isMergedAway = (map: ClusterMap, id: PartitionId): boolean =>
+  id <= map.partitionIdMax && !partitionsOf(map.partitions).has(id)
+
+/**
+ * All members that share a Raft group with `member` according to the map. This includes `member` itself, unless it is
+ * in no group.
+ */
+export function membersBeside(map: ClusterMap, member: MemberId): readonly MemberId[] {
+  const groups = [map.systemVoters, ...map.partitions.map(({ replicas }) => replicas)]
+  return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
+}
+
+/** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL_KNOWN`); 1 without a map. */
+export const levelOf = (map: ClusterMap | undefined): number => map?.level ?? 1
+
+/** Whether the cluster admits only invited nodes. */
+export const isClosed = (map: ClusterMap | undefined): boolean => map?.admission?.closedEpoch !== undefined
+
+const revokedOf = indexed((revoked: readonly PeerId[]): ReadonlySet<PeerId> => new Set(revoked))
+
+/**
+ * Whether an operator has shut a peer out. The map still lists its member, as a lost one, until that member's copies
+ * are replaced.
+ */
+export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean =>
+  map?.admission !== undefined && revokedOf(map.admission.revoked).has(peer)

@@ -1,0 +1,237 @@
+import {
+  SYSTEM_PARTITION,
+  toMemberId,
+  toNodeName,
+  type Epoch,
+  type Generation,
+  type MemberId,
+  type NodeName,
+  type PartitionId,
+  type PeerId
+} from '../../base/index.js'
+import {
+  MAP_MEMBER_COUNT_MAX,
+  PLACED_BY_FILE,
+  clusterMapProblem,
+  type ClusterMap,
+  type MapCommand,
+  type MapMember
+} from '../../../protocols/cluster/index.js'
+import { applyAdmissionCommand, withInviteUsed } from './admission-commands.js'
+import { isSameList } from './group-roles.js'
+import { findPartition, isRevoked, levelOf, memberById, memberByName, memberByPeer } from './lookup.js'
+import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
+import { changed, refuse, unchanged, type MapStep } from './map-step.js'
+import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
+import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
+import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
+import { applyAddToken, applyRevokeToken } from './token-commands.js'
+
+const NAME_LENGTH_MAX = 64
+
+/**
+ * Limit of the cluster map's epoch (version number). No correct map reaches it, although recovery from a lost quorum
+ * skips a million epochs.
+ */
+const EPOCH_MAX = 2 ** 52
+
+/**
+ * Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any
+ * member could send one.
+ */
+export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
+  if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
+  switch (command.kind) {
+    case 'bind':
+      return withInviteUsed(map, applyBind(map, command.name, command.peer), command)
+    case 'admit':
+      return withInviteUsed(map, applyAdmit(map, command.name, command.peer), command)
+    case 'place':
+      return applyPlace(map, command.partition, command.from, command.to)
+    case 'leave':
+      return applyLeave(map, command.member, command.generation)
+    case 'lose':
+      return applyLose(map, command.member)
+    case 'stay':
+      return applyStay(map, command.member)
+    case 'remove':
+      return applyRemove(map, command.member)
+    case 'scale':
+      return applyScale(map, command)
+    case 'cancel':
+      return applyCancel(map, command)
+    case 'finish':
+      return applyFinish(map, command.epoch)
+    case 'split':
+      return applySplit(map, command.partitionCount)
+    case 'seal':
+      return applySeal(map, command.partition)
+    case 'commit-merge':
+      return applyDecision(map, command.partition, command.epoch, command.sealedAt)
+    case 'unseal':
+      return applyDecision(map, command.partition, command.epoch, undefined)
+    case 'merged':
+      return applyMerged(map, command.partition, command.epoch)
+    case 'recover':
+      return applyRecover(map, command)
+    case 'raise':
+      return applyRaise(map, command.level, command.epoch)
+    case 'add-token':
+      return applyAddToken(map, command)
+    case 'revoke-token':
+      return applyRevokeToken(map, command.hash)
+    case 'add-invite':
+    case 'cancel-invites':
+    case 'revoke-node':
+      return applyAdmissionCommand(map, command)
+  }
+}
+
+function applyRaise(map: ClusterMap, level: number, epoch: Epoch): MapStep {
+  if (level <= levelOf(map)) return unchanged(map)
+  return epoch === map.epoch
+    ? changed(map, { level })
+    : refuse(map, 'outdated', 'the map has changed since its members promised the level')
+}
+
+function applyBind(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
+  const member = memberByName(map, name)
+  if (member === undefined) return refuse(map, 'configuration_differs', `the cluster has no member named ${name}`)
+  if (member.peer === peer) return { map, outcome: 'unchanged' }
+  if (member.peer !== undefined) return refuse(map, 'name_taken', `${name} is the name of peer ${member.peer}`)
+  const other = memberByPeer(map, peer)
+  if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
+  // A node has now joined under this name, so the member stays, even if it was marked as leaving before.
+  return withMember(map, { ...stayingMember(member), peer })
+}
+
+function applyAdmit(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
+  const former = memberByName(map, name)
+  if (former !== undefined && (!former.leaving || former.peer === undefined || former.peer === peer))
+    return applyBind(map, name, peer)
+  const other = memberByPeer(map, peer)
+  if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
+  if (map.members.length >= MAP_MEMBER_COUNT_MAX)
+    return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
+  const id = map.memberIdMax + 1
+  if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
+  // If a leaving member (`former`) still has this name, the new member takes the name over at once. `former` is
+  // renamed, and keeps its replicas until its Raft groups have removed it. The new member also replaces `former` in
+  // `map.plan`, which describes the latest change to the number of partitions. That matters because the plan stores the
+  // replica groups that the cluster returns to if the change is cancelled.
+  const others = map.members.map((each) => (each === former ? { ...former, name: formerName(map, former) } : each))
+  return changed(map, {
+    members: [...others, { id: toMemberId(id), name, peer, leaving: false }],
+    memberIdMax: toMemberId(id),
+    plan: former === undefined ? map.plan : replacedPlan(map.plan, new Map([[former.id, toMemberId(id)]]))
+  })
+}
+
+/**
+ * Makes a new name for a leaving member, because its successor takes over the old one. The new name contains the member
+ * id. Hyphens are appended until the name is unique.
+ */
+function formerName(map: ClusterMap, { id, name }: MapMember): NodeName {
+  for (let ending = `.was-${id}`; ; ending += '-') {
+    const found = toNodeName(`${name.slice(0, NAME_LENGTH_MAX - ending.length)}${ending}`)
+    if (memberByName(map, found) === undefined) return found
+  }
+}
+
+function applyPlace(
+  map: ClusterMap,
+  partition: PartitionId,
+  from: readonly MemberId[],
+  to: readonly MemberId[]
+): MapStep {
+  const position = partition === SYSTEM_PARTITION ? undefined : findPartition(map, partition)?.position
+  const present =
+    partition === SYSTEM_PARTITION
+      ? map.systemVoters
+      : position === undefined
+        ? undefined
+        : map.partitions[position]?.replicas
+  if (present === undefined) return refuse(map, 'outdated', `there is no partition ${partition}`)
+  if (isSameList(present, to)) return { map, outcome: 'unchanged' }
+  if (!isSameList(present, from))
+    return refuse(map, 'outdated', `the desired replicas of partition ${partition} have changed`)
+  if (position !== undefined && isMerging(map, position))
+    return refuse(map, 'outdated', `partition ${partition} is being merged`)
+  const absent = to.find(
+    (id) => !present.includes(id) && (memberById(map, id)?.peer === undefined || memberById(map, id)?.leaving === true)
+  )
+  if (absent !== undefined) return refuse(map, 'placement_impossible', `member ${absent} has not joined or is leaving`)
+  const step =
+    position === undefined
+      ? changed(map, { systemVoters: [...to] })
+      : changed(map, {
+          partitions: map.partitions.map((each, at) => (at === position ? { ...each, replicas: [...to] } : each))
+        })
+  const problem = clusterMapProblem(step.map)
+  return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
+}
+
+/**
+ * A hint for refusals. A failed member counts as running until the failure detector notices, and until then it cannot
+ * be declared lost.
+ */
+const justFailedText = (name: string): string =>
+  `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
+
+/**
+ * Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about
+ * that.
+ */
+export const placedByFileText = (name: string): string =>
+  `the configuration places replicas on ${name}: first take it out of master_slaves and restart a member with that file, or ${justFailedText(name)}`
+
+function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | undefined): MapStep {
+  const member = memberById(map, id)
+  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  if (member.leaving) {
+    // A leave request from an operator (`leavingProcess` is undefined) takes precedence over one from the member's own
+    // process.
+    const isCovered =
+      member.leavingProcess === undefined || (leavingProcess !== undefined && leavingProcess <= member.leavingProcess)
+    return isCovered ? unchanged(map) : withMember(map, leavingMember(member, leavingProcess))
+  }
+  const staying = stayingMembers(map).filter((each) => each !== member)
+  if (staying.length === 0)
+    return refuse(
+      map,
+      'placement_impossible',
+      `${member.name} is the last member: to shut the cluster down, stop its process`
+    )
+  if (map.replicaCount === PLACED_BY_FILE && map.partitions.some(({ replicas }) => replicas.includes(id))) {
+    return refuse(map, 'placement_impossible', placedByFileText(member.name))
+  }
+  if (staying.length < map.replicaCount && staying.length + 1 >= map.replicaCount) {
+    return refuse(
+      map,
+      'placement_impossible',
+      `every partition should have ${map.replicaCount} replicas, each on another member, and without ${member.name} there would be only ${staying.length}: let another node join first, or ${justFailedText(member.name)}`
+    )
+  }
+  return withMember(map, leavingMember(member, leavingProcess))
+}
+
+function applyStay(map: ClusterMap, id: MemberId): MapStep {
+  const member = memberById(map, id)
+  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  if (!member.leaving) return { map, outcome: 'unchanged' }
+  if (member.peer !== undefined && isRevoked(map, member.peer))
+    return refuse(map, 'revoked', `${member.name} was revoked, which cannot be undone`)
+  return withMember(map, stayingMember(member))
+}
+
+function applyRemove(map: ClusterMap, id: MemberId): MapStep {
+  const member = memberById(map, id)
+  if (member === undefined) return { map, outcome: 'unchanged' }
+  if (!member.leaving) return refuse(map, 'outdated', `${member.name} is not leaving`)
+  if (isSystemVoter(map, id) || map.partitions.some(({ replicas }) => replicas.includes(id))) {
+    return refuse(map, 'outdated', `the map still places replicas on ${member.name}`)
+  }
+  return changed(map, { members: map.members.filter((each) => each !== member) })
+}
+
+export const isSystemVoter = (map: ClusterMap, member: MemberId): boolean => map.systemVoters.includes(member)

@@ -1,0 +1,25 @@
+import { toEpoch } from '../../base/index.js'
+import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
+
+/** The effect of a command on the map. */
+export type MapOutcome =
+  | 'changed'
+  /** The map is already as the command requests, for instance because the command was repeated. */
+  | 'unchanged'
+  | { readonly refused: RefusalCode; readonly reason: string }
+
+export interface MapStep {
+  /** The map of the next epoch (version); if nothing has changed, the same object as before. */
+  readonly map: ClusterMap
+  readonly outcome: MapOutcome
+}
+
+export function changed(map: ClusterMap, change: Partial<ClusterMap>): MapStep {
+  return { map: { ...map, ...change, epoch: toEpoch(map.epoch + 1) }, outcome: 'changed' }
+}
+
+export const unchanged = (map: ClusterMap): MapStep => ({ map, outcome: 'unchanged' })
+
+export function refuse(map: ClusterMap, refused: RefusalCode, reason: string): MapStep {
+  return { map, outcome: { refused, reason } }
+}

@@ -1,0 +1,121 @@
+import {
+  assert,
+  BUCKET_COUNT,
+  toBucket,
+  toEpoch,
+  toMemberId,
+  toPartitionId,
+  type ClusterId,
+  type MemberId,
+  type NodeName,
+  type PeerId
+} from '../../base/index.js'
+import { rolesOf } from './group-roles.js'
+import {
+  PLACED_BY_FILE,
+  SYSTEM_VOTER_COUNT_MAX,
+  clusterMapProblem,
+  type ClusterMap,
+  type MapMember,
+  type MapPartition
+} from '../../../protocols/cluster/index.js'
+
+/** Input for a new cluster's first map. */
+export interface FoundingPlan {
+  readonly clusterId: ClusterId
+  readonly clusterName: string
+  /**
+   * The names of the nodes (at least one), in the order of the configuration file. The first node is the founder, which
+   * creates the map.
+   */
+  readonly names: readonly NodeName[]
+  /** The peer ids of the nodes that have joined so far, including the founder, by name. */
+  readonly bound: ReadonlyMap<NodeName, PeerId>
+  /** A power of two. */
+  readonly partitionCount: number
+  /**
+   * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes
+   * them). Undefined if the configuration file does not say where replicas go. The founder then has the only replica of
+   * each partition until others join.
+   */
+  readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
+  /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
+  readonly replicaCount: number
+  /** The highest level of commands that all nodes in `bound` know. Default: 1. */
+  readonly level?: number
+}
+
+/**
+ * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration
+ * file. That file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
+ */
+export function foundMap(plan: FoundingPlan): ClusterMap {
+  const { names, bound, replicaSets, replicaCount, partitionCount, level = 1 } = plan
+  assert(
+    [...bound.keys()].every((name) => names.includes(name)),
+    'a peer is bound to a name that is not in the configuration'
+  )
+  assert(
+    BUCKET_COUNT % partitionCount === 0,
+    'the first map would be refused by every other node: partitions must divide the buckets evenly'
+  )
+  assert(
+    replicaSets === undefined || replicaSets.length === partitionCount,
+    'there must be one replica set per partition'
+  )
+  const members = names.map((name, position): MapMember => ({
+    id: memberIdAt(position),
+    name,
+    peer: bound.get(name),
+    leaving: false
+  }))
+  const partitions = Array.from({ length: partitionCount }, (_, partition): MapPartition => {
+    const positions = replicaSets === undefined ? [0] : (replicaSets[partition] as readonly number[])
+    assert(
+      positions.length > 0 && positions.every((position) => position < names.length),
+      `the replicas of partition ${partition} are not all members`
+    )
+    const replicas = positions.map(memberIdAt)
+    const size = BUCKET_COUNT / partitionCount
+    const range = { first: toBucket(partition * size), last: toBucket((partition + 1) * size - 1) }
+    return { id: toPartitionId(partition), range, replicas, initialVoters: rolesOf(replicas).voters, merge: undefined }
+  })
+  const systemVoters = chooseSystemVoters(members)
+  const map: ClusterMap = {
+    clusterId: plan.clusterId,
+    clusterName: plan.clusterName,
+    epoch: toEpoch(1),
+    members,
+    memberIdMax: memberIdAt(names.length - 1),
+    systemVoters,
+    systemInitialVoters: systemVoters,
+    replicaCount: replicaSets === undefined ? replicaCount : PLACED_BY_FILE,
+    partitions,
+    partitionIdMax: toPartitionId(partitionCount - 1),
+    foundingPartitionCount: partitionCount,
+    plan: undefined,
+    ...(level > 1 ? { level } : {})
+  }
+  const problem = clusterMapProblem(map)
+  assert(problem === undefined, `the first map would be refused by every other node: ${problem}`)
+  return map
+}
+
+const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
+
+/** The smallest number of voters that tolerates the loss of one. */
+const SAFE_VOTER_COUNT = 3
+
+/**
+ * Chooses the first voters of the system partition, which replicates the map. There are as many voters as possible, up
+ * to five, and their number is odd: an even number would need one more vote and tolerate no more failures. Members
+ * whose nodes have joined are chosen first. A member whose node has not joined yet may never show up, so it becomes a
+ * voter only if that is needed to reach three voters.
+ */
+function chooseSystemVoters(members: readonly MapMember[]): MemberId[] {
+  const bound = members.filter((member) => member.peer !== undefined)
+  const unbound = members.filter((member) => member.peer === undefined)
+  const available = Math.min(SYSTEM_VOTER_COUNT_MAX, members.length, Math.max(bound.length, SAFE_VOTER_COUNT))
+  const count = available % 2 === 1 ? available : available - 1
+  return [...bound, ...unbound].slice(0, count).map((member) => member.id)
+}

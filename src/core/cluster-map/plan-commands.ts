@@ -1,0 +1,145 @@
+import { toEpoch, toMemberId } from '../../base/index.js'
+import type { Epoch, MemberId, NodeName } from '../../base/index.js'
+import { clusterMapProblem, PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterShape,
+  ConfiguredPlacement,
+  MapCommand,
+  MapMember,
+  ScalePlan
+} from '../../../protocols/cluster/index.js'
+import { isSameList } from './group-roles.js'
+import { memberByName } from './lookup.js'
+import { changed, refuse, unchanged } from './map-step.js'
+import type { MapStep } from './map-step.js'
+
+/** The plan (a change of the number of partitions) that is in progress, if any. */
+export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined =>
+  plan?.state === 'running' || plan?.state === 'cancelling' ? plan : undefined
+
+/**
+ * The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape
+ * before it.
+ */
+export const goalOf = (plan: ScalePlan): ClusterShape =>
+  plan.state === 'running' || plan.state === 'done' ? plan.to : plan.from
+
+/** How many partitions a cluster has and on which members they are now. Only meaningful while no plan runs. */
+function shapeOf(map: ClusterMap): ClusterShape {
+  const groups: Array<readonly MemberId[]> = []
+  if (map.replicaCount === PLACED_BY_FILE) {
+    for (const { replicas } of map.partitions)
+      if (!groups.some((group) => isSameList(group, replicas))) groups.push(replicas)
+  }
+  return { partitionCount: map.partitions.length, replicaCount: map.replicaCount, groups }
+}
+
+const isSameShape = (a: ClusterShape, b: ClusterShape): boolean =>
+  a.partitionCount === b.partitionCount &&
+  a.replicaCount === b.replicaCount &&
+  a.groups.length === b.groups.length &&
+  a.groups.every((group, position) => isSameList(group, b.groups[position] ?? []))
+
+/** Starts a plan. Changes nothing if the same plan is already running or has been completed. */
+export function applyScale(map: ClusterMap, command: MapCommand & { readonly kind: 'scale' }): MapStep {
+  const { partitionCount, placement } = command
+  const running = runningPlan(map)
+  const { members, memberIdMax } = withNames(map, placement?.names ?? [])
+  // Start from the shape that the last plan leads to, not from where the replicas are now. The two can differ: a member
+  // that was unreachable while a plan was being cancelled might still lack replicas that the configuration file assigns
+  // to it.
+  const from = desiredShapeOf(map)
+  const shape =
+    placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
+  if (running !== undefined) {
+    if (running.state === 'running' && isSameShape(running.to, shape)) return unchanged(map)
+    return refuse(
+      map,
+      'outdated',
+      `the cluster is already scaling to ${goalOf(running).partitionCount} partitions; let that end, or cancel it first`
+    )
+  }
+  if (isSameShape(from, shape))
+    return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
+  const copies = shape.replicaCount
+  const holders = members.filter(({ leaving }) => !leaving).length
+  if (copies > holders && copies !== map.replicaCount)
+    return refuse(
+      map,
+      'placement_impossible',
+      `${copies} replicas of every partition need ${copies} members, and the cluster has ${holders}`
+    )
+  const plan: ScalePlan = {
+    epoch: toEpoch(map.epoch + 1),
+    state: 'running',
+    from,
+    to: shape,
+    stepCount: command.stepCount,
+    sizeBytes: command.sizeBytes,
+    reason: ''
+  }
+  const step = changed(map, { members, memberIdMax, replicaCount: copies, plan })
+  const problem = clusterMapProblem(step.map)
+  return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
+}
+
+/**
+ * The map's members, plus a new member for each of `names` that is not in the map yet. The nodes of these new members
+ * have not joined yet.
+ */
+function withNames(map: ClusterMap, names: readonly NodeName[]): Pick<ClusterMap, 'members' | 'memberIdMax'> {
+  const members: MapMember[] = [...map.members]
+  let idMax: number = map.memberIdMax
+  for (const name of names) {
+    if (memberByName(map, name) === undefined)
+      members.push({ id: toMemberId(++idMax), name, peer: undefined, leaving: false })
+  }
+  return { members, memberIdMax: toMemberId(idMax) }
+}
+
+function configuredShape(
+  members: readonly MapMember[],
+  partitionCount: number,
+  { replicaCount, names, groups }: ConfiguredPlacement
+): ClusterShape {
+  const idOf = (position: number): MemberId => members.find(({ name }) => name === names[position])?.id as MemberId
+  return { partitionCount, replicaCount, groups: groups.map((group) => group.map(idOf)) }
+}
+
+/** The shape that the last plan leads to, or the current shape if there has never been a plan. */
+export const desiredShapeOf = (map: ClusterMap): ClusterShape =>
+  map.plan === undefined ? shapeOf(map) : goalOf(map.plan)
+
+/**
+ * Whether the configuration file assigns replicas to a member, now or at the end of the plan in progress. Such a member
+ * cannot leave: a replica can be moved only if it was placed by the coordinator (the leader of the cluster map's Raft
+ * group).
+ */
+export const isInConfiguredGroup = (map: ClusterMap, member: MemberId): boolean =>
+  desiredShapeOf(map).groups.some((group) => group.includes(member))
+
+export function applyCancel(
+  map: ClusterMap,
+  { epoch, reason, byOperator }: MapCommand & { readonly kind: 'cancel' }
+): MapStep {
+  const plan = runningPlan(map)
+  if (plan === undefined || (epoch !== undefined && epoch !== plan.epoch)) {
+    return map.plan?.state === 'cancelled' ? unchanged(map) : refuse(map, 'outdated', 'no such plan runs')
+  }
+  if (plan.state === 'cancelling') return unchanged(map)
+  return changed(map, {
+    replicaCount: plan.from.replicaCount,
+    plan: { ...plan, state: 'cancelling', reason, ...(byOperator === true ? { cancelledByOperator: true } : {}) }
+  })
+}
+
+export function applyFinish(map: ClusterMap, epoch: Epoch): MapStep {
+  const plan = runningPlan(map)
+  if (plan?.epoch !== epoch)
+    return map.plan?.epoch === epoch ? unchanged(map) : refuse(map, 'outdated', 'no such plan runs')
+  const { partitionCount } = goalOf(plan)
+  if (map.partitions.length !== partitionCount || map.partitions.some(({ merge }) => merge !== undefined))
+    return refuse(map, 'outdated', `the cluster does not have ${partitionCount} partitions yet`)
+  return changed(map, { plan: { ...plan, state: plan.state === 'running' ? 'done' : 'cancelled' } })
+}

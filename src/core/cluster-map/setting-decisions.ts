@@ -1,0 +1,199 @@
+import type { NodeName } from '../../base/index.js'
+import { SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  FileSettings,
+  MapCommand,
+  SettingEdit,
+  SettingName,
+  SettingRequest
+} from '../../../protocols/cluster/index.js'
+import { memberByName } from './lookup.js'
+import { applyMapCommand } from './map-commands.js'
+import {
+  editTo,
+  fileShapeOf,
+  followedRequest,
+  namedShapeOf,
+  newestRequest,
+  requestsOf,
+  SETTING_NAMES,
+  valuesOf,
+  withRequest
+} from './settings.js'
+
+/**
+ * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of
+ * partitions, or their placement. A request is an edit of a node's configuration file, or an operator's command
+ * (`DESIGN.md`, "Files and commands").
+ */
+
+type Scale = MapCommand & { readonly kind: 'scale' }
+type Requests = readonly SettingRequest[]
+
+/** What the coordinator does about the edits in a node's configuration file. */
+export interface FileDecision {
+  /** The new record of requests, or undefined if there is nothing to record. */
+  readonly requests: Requests | undefined
+  /** The command that begins a plan (the steps that take the cluster to the new settings), if any. */
+  readonly command: Scale | undefined
+  /** Why the edits have to wait; empty if they do not. */
+  readonly refusal: string
+}
+
+/**
+ * Records the file's new edits, and carries out each of its edits that is still the newest request for that setting.
+ * @param objection a reason not to begin a plan now even if the map allows it, or undefined
+ */
+export function decideOnFile(
+  map: ClusterMap,
+  node: NodeName,
+  file: FileSettings,
+  objection: string | undefined
+): FileDecision {
+  const known = requestsOf(map)
+  const values = valuesOf(fileShapeOf(file.partitionCount, file.placement))
+  const present = valuesOf(namedShapeOf(map))
+  const due = new Map<SettingName, SettingRequest>()
+  let requests = known
+  const update = (request: SettingRequest, change: Partial<SettingRequest>): void => {
+    requests = requests.map((each) => (each === request ? { ...each, ...change } : each))
+  }
+  for (const edit of file.edits) {
+    const { setting } = edit
+    const value = values[setting]
+    const outsiders = outsidersOf(map, setting === 'placement' ? file.placement.names : [])
+    if (isNew(requests, edit, value))
+      requests = withRequest(requests, {
+        setting,
+        value,
+        source: 'file',
+        node,
+        state: 'waiting',
+        epoch: map.epoch,
+        ...outsiders
+      })
+    const request = newestRequest(requests, setting)
+    if (request?.state !== 'waiting' || request.value !== value) continue
+    const leftSince = newOutsiders(request, outsiders)
+    if (value === present[setting]) update(request, { state: 'accepted', epoch: map.epoch })
+    else if (leftSince.length > 0) update(request, { state: 'overruled', leaving: leftSince })
+    else due.set(setting, request)
+  }
+  const decision = (command: Scale | undefined, refusal: string): FileDecision => ({
+    requests: requests === known ? undefined : requests,
+    command,
+    refusal
+  })
+  if (due.size === 0) return decision(undefined, '')
+  const isCompleted = !due.has('placement') && completesFoundingGroups(map, requests, file)
+  const command: Scale = {
+    kind: 'scale',
+    partitionCount: due.has('partitions') ? file.partitionCount : namedShapeOf(map).partitionCount,
+    placement: due.has('placement') || isCompleted ? file.placement : undefined,
+    stepCount: 0,
+    sizeBytes: 0
+  }
+  const { map: after, outcome } = applyMapCommand(map, command)
+  const refusal = typeof outcome === 'object' ? outcome.reason : objection
+  if (refusal !== undefined) return decision(undefined, refusal)
+  for (const request of due.values()) update(request, { state: 'accepted', epoch: after.epoch })
+  const founding = isCompleted ? followedRequest(requests, 'placement') : undefined
+  if (founding !== undefined) update(founding, { value: values.placement })
+  return decision(command, '')
+}
+
+/**
+ * Whether an edit is a new request, rather than an earlier edit being copied to one more node's file. An edit from
+ * value A to value B counts as such a copy if some file was already edited to B, and no file has been edited to A since
+ * then.
+ */
+function isNew(requests: Requests, { setting, before }: SettingEdit, value: string): boolean {
+  const positionOf = (wanted: string): number => {
+    const edit = editTo(requests, setting, wanted)
+    return edit === undefined ? -1 : requests.indexOf(edit)
+  }
+  return before.some((earlier) => positionOf(earlier) >= positionOf(value))
+}
+
+type Outsiders = Pick<SettingRequest, 'leaving' | 'missing'>
+
+/** Returns the names that belong to leaving members, and the names that belong to no member. */
+function outsidersOf(map: ClusterMap, names: readonly NodeName[]): Outsiders {
+  return {
+    leaving: names.filter((name) => memberByName(map, name)?.leaving === true).slice(0, SETTING_NAME_COUNT_MAX),
+    missing: names.filter((name) => memberByName(map, name) === undefined).slice(0, SETTING_NAME_COUNT_MAX)
+  }
+}
+
+/**
+ * The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may
+ * have been truncated.
+ */
+function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
+  if (Math.max(then.leaving.length, then.missing.length) >= SETTING_NAME_COUNT_MAX) return []
+  return [...now.leaving, ...now.missing]
+    .filter((name) => !then.leaving.includes(name) && !then.missing.includes(name))
+    .slice(0, SETTING_NAME_COUNT_MAX)
+}
+
+/**
+ * A cluster can be founded from a file that lists more groups (each a master and its slaves) than partitions. The
+ * cluster map omits the extra groups, so they must be taken from the file when partitions are added. Returns whether
+ * this file lists the founding groups followed by such extra groups. Returns false if another placement was requested
+ * since the founding, or if a node in the file's groups is leaving or has left.
+ */
+function completesFoundingGroups(
+  map: ClusterMap,
+  requests: Requests,
+  { partitionCount, placement }: FileSettings
+): boolean {
+  const { groups } = fileShapeOf(partitionCount, placement)
+  const used = [...new Set(groups.slice(0, map.foundingPartitionCount).map((group) => group.join()))]
+  const { leaving, missing } = outsidersOf(map, placement.names)
+  return (
+    newestRequest(requests, 'placement')?.source === 'founding' &&
+    used.length < groups.length &&
+    leaving.length + missing.length === 0 &&
+    used.join(';') ===
+      namedShapeOf(map)
+        .groups.map((group) => group.join())
+        .join(';')
+  )
+}
+
+/**
+ * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is
+ * already recorded.
+ * @param asked the command as the node sent it
+ * @param complete the command as it is applied
+ */
+export function recordScale(
+  map: ClusterMap,
+  node: NodeName | undefined,
+  asked: Scale,
+  complete: MapCommand
+): Requests | undefined {
+  const known = requestsOf(map)
+  const after = applyMapCommand(map, complete).map
+  const values = valuesOf(namedShapeOf(after))
+  const { placement } = asked
+  const source = placement === undefined ? 'command' : 'file'
+  let requests = known
+  for (const setting of SETTING_NAMES) {
+    if (setting !== 'partitions' && placement === undefined) continue
+    const newest = newestRequest(requests, setting)
+    if (newest?.state === 'accepted' && newest.source === source && newest.value === values[setting]) continue
+    requests = withRequest(requests, {
+      setting,
+      value: values[setting],
+      source,
+      node,
+      state: 'accepted',
+      epoch: after.epoch,
+      leaving: [],
+      missing: []
+    })
+  }
+  return requests === known ? undefined : requests
+}

@@ -1,0 +1,189 @@
+import { toEpoch } from '../../base/index.js'
+import type { NodeName } from '../../base/index.js'
+import {
+  PLACED_BY_FILE,
+  SETTING_REQUEST_COUNT_MAX,
+  SETTING_VALUE_SIZE_BYTES_MAX
+} from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterShape,
+  ConfiguredPlacement,
+  SettingName,
+  SettingRequest
+} from '../../../protocols/cluster/index.js'
+import { memberById } from './lookup.js'
+import { desiredShapeOf } from './plan-commands.js'
+
+/**
+ * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an
+ * operator's command, that asks for a value of a setting: the number of partitions, or the placement of their replicas
+ * (`DESIGN.md`, "Files and commands").
+ */
+
+export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
+
+/** The value of each setting, as text in the words of the configuration file. */
+export type SettingValues = Readonly<Record<SettingName, string>>
+
+/**
+ * A shape (the values of both settings) that refers to nodes by name. Each of `groups` lists nodes that hold replicas
+ * of the same partition, the preferred master first. `groups` is empty if the coordinator chooses the nodes itself,
+ * `replicaCount` of them for each partition.
+ */
+export interface NamedShape {
+  readonly partitionCount: number
+  readonly replicaCount: number
+  readonly groups: ReadonlyArray<readonly string[]>
+}
+
+/** How many characters are reserved for the checksum at the end of a shortened value. */
+const CHECKSUM_LENGTH_MAX = 24
+
+/** The values in full, without shortening, for display. */
+export function fullValuesOf({ partitionCount, replicaCount, groups }: NamedShape): SettingValues {
+  const groupTexts = groups.map(([master, ...slaves]) => `${master} [${slaves.join(', ')}]`)
+  return {
+    partitions: `nodes: ${partitionCount}`,
+    placement: groups.length === 0 ? `replicas: ${replicaCount}` : `master_slaves: ${groupTexts.join(', ')}`
+  }
+}
+
+/**
+ * The values as they are recorded and compared. The end of a long list of groups is replaced by a checksum (FNV-1a) of
+ * the whole list.
+ */
+export function valuesOf(shape: NamedShape): SettingValues {
+  const { partitions, placement } = fullValuesOf(shape)
+  if (placement.length <= SETTING_VALUE_SIZE_BYTES_MAX) return { partitions, placement }
+  let checksum = 0x811c9dc5
+  for (let index = 0; index < placement.length; index++)
+    checksum = Math.imul(checksum ^ placement.charCodeAt(index), 0x01000193) >>> 0
+  return {
+    partitions,
+    placement: `${placement.slice(0, SETTING_VALUE_SIZE_BYTES_MAX - CHECKSUM_LENGTH_MAX)}... (checksum ${checksum.toString(16)})`
+  }
+}
+
+/** Replaces the member ids in `shape` by names. The default is the shape that the cluster has or is changing to. */
+export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShapeOf(map)): NamedShape => ({
+  ...shape,
+  groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`))
+})
+
+/** The shape that a file describes. */
+export const fileShapeOf = (
+  partitionCount: number,
+  { replicaCount, names, groups }: ConfiguredPlacement
+): NamedShape => ({
+  partitionCount,
+  replicaCount,
+  groups: groups.map((group) => group.map((position) => names[position] ?? ''))
+})
+
+/**
+ * The placement that a file requests. Its `names` lists only the nodes in the groups, not every node in the file.
+ * Unknown names in that list get added to the cluster map, so listing every node could bring back a member that has
+ * left.
+ */
+export function placementOf(replicaCount: number, groups: ReadonlyArray<readonly NodeName[]>): ConfiguredPlacement {
+  const names = [...new Set(groups.flat())]
+  return {
+    replicaCount: groups.length === 0 ? replicaCount : PLACED_BY_FILE,
+    names,
+    groups: groups.map((group) => group.map((name) => names.indexOf(name)))
+  }
+}
+
+/** The newest request for a setting, whatever came of it. */
+export const newestRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
+  requests.findLast((request) => request.setting === setting)
+
+/** The request that the cluster follows: the newest accepted one for the setting. */
+export const followedRequest = (
+  requests: readonly SettingRequest[],
+  setting: SettingName
+): SettingRequest | undefined =>
+  requests.findLast((request) => request.setting === setting && request.state === 'accepted')
+
+/** The newest request that came from changing `setting` to `value` in the configuration file of any node. */
+export const editTo = (
+  requests: readonly SettingRequest[],
+  setting: SettingName,
+  value: string
+): SettingRequest | undefined =>
+  requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
+
+/**
+ * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, and the
+ * cancellation of a plan (the steps towards new settings). In the returned list, the newest accepted request for each
+ * setting has the value that the cluster has or is changing to.
+ */
+export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
+  const values = valuesOf(namedShapeOf(map))
+  let requests = withCancellation(map)
+  for (const setting of SETTING_NAMES) {
+    if (followedRequest(requests, setting)?.value === values[setting]) continue
+    const source = map.plan === undefined ? 'founding' : 'unknown'
+    const epoch = map.plan?.epoch ?? toEpoch(1)
+    requests = withRequest(requests, {
+      setting,
+      value: values[setting],
+      source,
+      node: undefined,
+      state: 'accepted',
+      epoch,
+      leaving: [],
+      missing: []
+    })
+  }
+  return requests
+}
+
+/**
+ * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the
+ * coordinator itself gave up on the plan: that request goes back to `waiting`.
+ */
+function withCancellation(map: ClusterMap): readonly SettingRequest[] {
+  const { plan, requests = [] } = map
+  if (plan?.state !== 'cancelling' && plan?.state !== 'cancelled') return requests
+  const restored = valuesOf(namedShapeOf(map, plan.from))
+  const abandoned = valuesOf(namedShapeOf(map, plan.to))
+  return requests.map((request) => {
+    const { setting, value, source, state, epoch } = request
+    if (state !== 'accepted' || epoch < plan.epoch || value !== abandoned[setting] || value === restored[setting])
+      return request
+    return { ...request, state: source === 'file' && plan.cancelledByOperator !== true ? 'waiting' : 'cancelled' }
+  })
+}
+
+/**
+ * Appends a request. If its setting then has more than its share of `SETTING_REQUEST_COUNT_MAX`, the setting's oldest
+ * request is dropped. Two are exempt: the request that the cluster follows, and the newest edit, which operators might
+ * still be copying to other nodes' files.
+ */
+export function withRequest(requests: readonly SettingRequest[], request: SettingRequest): readonly SettingRequest[] {
+  const all = [...requests, request]
+  const same = all.filter(({ setting }) => setting === request.setting)
+  if (same.length <= SETTING_REQUEST_COUNT_MAX / SETTING_NAMES.length) return all.slice(-SETTING_REQUEST_COUNT_MAX)
+  const kept = [followedRequest(same, request.setting), same.findLast(({ source }) => source === 'file')]
+  const dropped = same.find((each) => !kept.includes(each))
+  return all.filter((each) => each !== dropped)
+}
+
+/** Names a request for operators, such as `"nodes: 8" from the file of node2`. */
+export const describeRequest = (request: SettingRequest): string => `"${request.value}" from ${describeSource(request)}`
+
+/** Where a request came from, as text for operators. */
+export function describeSource({ source, node }: SettingRequest): string {
+  switch (source) {
+    case 'founding':
+      return 'the founding of the cluster'
+    case 'file':
+      return `the file of ${node ?? 'a node'}`
+    case 'command':
+      return `the command "gokeydb scale"${node === undefined ? '' : ` through ${node}`}`
+    case 'unknown':
+      return 'a change that was not recorded'
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * The format of a node's database: its keys and records. Every record has a CRC over its key and its payload:
+ * `withChecksum` adds it, and `verifiedPayload` checks it. The code that encodes payloads is in protocols/ for log
+ * entries, hard states and cluster maps, in src/core/kv for sessions, and in this folder for all other records.
+ */
+export { crc32, crc32OfPart } from './crc32.js'
+export {
+  ALL_BUCKETS,
+  ALL_FRONT,
+  DATA_KEY_OVERHEAD_BYTES,
+  KEY_PREFIX,
+  batchKey,
+  dataKey,
+  dataKeyOn,
+  dataRange,
+  draftKey,
+  foundingKey,
+  hardStateKey,
+  installingKey,
+  isDataKey,
+  levelKey,
+  logKey,
+  logRange,
+  logStartKey,
+  mapKey,
+  allLogsRange,
+  metaRange,
+  nodeKey,
+  recordRanges,
+  peerKey,
+  replicaStateKey,
+  retiredKey,
+  sessionKey,
+  sessionRange,
+  sidesKey,
+  systemMapKey,
+  systemMapRange,
+  type KeyRange,
+  type Sides
+} from './key-layout.js'
+export { historyChangesKey, historyChangesRange, historyLabelKey, watchedKey } from './key-layout.js'
+export {
+  decodeHistoryChanges,
+  decodeHistoryLabel,
+  decodeWatched,
+  encodeHistoryChanges,
+  encodeHistoryLabel,
+  encodeWatched,
+  type HistoryLabel
+} from './history-records.js'
+export { describeKey, parseDataKey, parseMetaKey, type DataKey, type MetaKey } from './key-parser.js'
+export {
+  CONFIGURATION_BYTES_MAX,
+  KNOWN_ADDRESS_COUNT_MAX,
+  decodeBatchNumber,
+  decodeFoundingRecord,
+  decodeKnownPeer,
+  decodeLevel,
+  decodeNodeRecord,
+  encodeBatchNumber,
+  encodeFoundingRecord,
+  encodeKnownPeer,
+  encodeLevel,
+  encodeNodeRecord,
+  type FoundingRecord,
+  type KnownPeerRecord,
+  type NodeRecord
+} from './node-records.js'
+export {
+  decodeInstalling,
+  decodeLogStart,
+  decodeReplicaState,
+  decodeRetired,
+  encodeInstalling,
+  encodeLogStart,
+  encodeReplicaState,
+  encodeRetired,
+  type InstallingRecord,
+  type LogPosition,
+  type LogStartRecord,
+  type ReplicaStateRecord,
+  type RetiredRecord
+} from './replica-records.js'
+export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
+export { verifiedPayload, withChecksum } from './checksum.js'
+export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
+export {
+  decodeValueHead,
+  decodeValueRecord,
+  dividedValueRecord,
+  encodeValueRecord,
+  valueRecordParts,
+  type ValueRecord
+} from './value-record.js'

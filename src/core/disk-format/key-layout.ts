@@ -1,0 +1,236 @@
+import {
+  BUCKET_COUNT,
+  PARTITION_ID_MAX,
+  assert,
+  toBucket,
+  type Bucket,
+  type BucketRange,
+  type LogIndex,
+  type PartitionId,
+  type PeerId
+} from '../../base/index.js'
+
+/**
+ * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's
+ * data. The other is empty, except while a snapshot replaces the data (`BucketSides`). This array says for each bucket
+ * whether its data is on the back side (`KEY_PREFIX.backData`).
+ */
+export type Sides = readonly boolean[]
+
+export const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+
+export const ALL_FRONT: Sides = Object.freeze(new Array<boolean>(BUCKET_COUNT).fill(false))
+
+/**
+ * The first byte of each key in a node's database, which says what the record is. The comments show the other bytes:
+ * `‖` means "followed by", and the number of bytes is in parentheses. Numbers are big-endian, so that byte order is
+ * numeric order. Clients' data has the highest prefixes, so that a node can read all other records with one range scan
+ * when it starts. A prefix is never reused for another kind of record.
+ */
+export const KEY_PREFIX = {
+  /** The node's identity. */
+  node: 0x01,
+  /** The number of the newest batch (atomic, synced write). Every batch contains this record. */
+  batch: 0x02,
+  /** The cluster ids that this node has proposed or accepted while a cluster was being founded. */
+  founding: 0x03,
+  /** This node's copy of the cluster map. */
+  map: 0x04,
+  /**
+   * The state machine of the system partition (the Raft group that replicates the map): the cluster map at this node's
+   * last applied entry.
+   */
+  systemMap: 0x06,
+  /** The buckets whose data is on the back side. Missing if there are none. */
+  sides: 0x07,
+  /**
+   * The level of commands that a version must know to start on this disk. Missing at level 1. The version before levels
+   * refuses the disk because it does not know this key.
+   */
+  level: 0x08,
+  /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
+  watched: 0x09,
+  /**
+   * Up to where the database has the contents of the log's files (`../segment-log`). Versions without such files refuse
+   * the disk because of this key.
+   */
+  checkpoint: 0x0a,
+  /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
+  peer: 0x10,
+  /** `‖ partition(4)`: term, vote and commit index. */
+  hardState: 0x21,
+  /** `‖ partition(4)`: the last log entry that was removed by compaction or replaced by a snapshot. */
+  logStart: 0x22,
+  /** `‖ partition(4)`: the index of the last applied log entry, and the state machine's counters. */
+  replicaState: 0x23,
+  /**
+   * `‖ partition(4)`: a snapshot is being installed, and the replica's data is invalid until the snapshot is complete.
+   */
+  installing: 0x24,
+  /**
+   * `‖ partition(4)`: the partition's Raft group has removed this node's replica, so the replica's data is no longer
+   * valid.
+   */
+  retired: 0x25,
+  /**
+   * `‖ partition(4)`: both sides of some buckets are in use, one for the partition's old data and one for the snapshot
+   * that replaces it.
+   */
+  draft: 0x26,
+  /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
+  log: 0x30,
+  /**
+   * `‖ partition(4) ‖ peer id`: a session, which ensures that each write from the peer is applied at most once.
+   */
+  session: 0x41,
+  /** `‖ sequence(8)`: which buckets and revisions a chunk of the history for watches covers. */
+  historyLabel: 0x50,
+  /** `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is. */
+  data: 0x80,
+  /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
+  backData: 0x81,
+  /**
+   * `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts.
+   */
+  historyChanges: 0x90,
+  /** `‖ segment(4) ‖ checkpoint(8)`: keys whose values have bytes in that file of the log. */
+  referrers: 0xa0
+} as const
+
+/** Bytes that a data key has in addition to the client's key. */
+export const DATA_KEY_OVERHEAD_BYTES = 3
+
+/** The keys from `from` (included) to `to` (excluded), in byte order. */
+export interface KeyRange {
+  readonly from: Buffer
+  readonly to: Buffer
+}
+
+const single = (prefix: number): Buffer => Buffer.of(prefix)
+const NODE_KEY = single(KEY_PREFIX.node)
+const BATCH_KEY = single(KEY_PREFIX.batch)
+const FOUNDING_KEY = single(KEY_PREFIX.founding)
+const MAP_KEY = single(KEY_PREFIX.map)
+const SYSTEM_MAP_KEY = single(KEY_PREFIX.systemMap)
+const SIDES_KEY = single(KEY_PREFIX.sides)
+
+const dataPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backData : KEY_PREFIX.data)
+
+/**
+ * The first bytes of all data keys on one side of a bucket. `bucket` may be `BUCKET_COUNT`, which gives a key after all
+ * data of this side.
+ */
+const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
+  Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
+
+/** A prefix and a partition id. `partition` may be 2^32, which gives a key after all others with this prefix. */
+function numbered(prefix: number, partition: number): Buffer {
+  if (partition > PARTITION_ID_MAX) return Buffer.of(prefix + 1)
+  return Buffer.of(prefix, partition >>> 24, (partition >>> 16) & 0xff, (partition >>> 8) & 0xff, partition & 0xff)
+}
+
+function withText(prefix: Buffer, text: string): Buffer {
+  return Buffer.concat([prefix, Buffer.from(text, 'utf8')])
+}
+
+export const nodeKey = (): Buffer => NODE_KEY
+export const batchKey = (): Buffer => BATCH_KEY
+export const foundingKey = (): Buffer => FOUNDING_KEY
+export const mapKey = (): Buffer => MAP_KEY
+export const systemMapKey = (): Buffer => SYSTEM_MAP_KEY
+export const sidesKey = (): Buffer => SIDES_KEY
+export const levelKey = (): Buffer => single(KEY_PREFIX.level)
+export const peerKey = (peer: PeerId): Buffer => withText(single(KEY_PREFIX.peer), peer)
+export const hardStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.hardState, partition)
+export const logStartKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.logStart, partition)
+export const replicaStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.replicaState, partition)
+export const installingKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.installing, partition)
+export const retiredKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.retired, partition)
+export const draftKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.draft, partition)
+export const sessionKey = (partition: PartitionId, peer: PeerId): Buffer =>
+  withText(numbered(KEY_PREFIX.session, partition), peer)
+
+/** The key of the log record whose first entry has `firstIndex`. */
+export function logKey(partition: PartitionId, firstIndex: LogIndex): Buffer {
+  const key = Buffer.allocUnsafe(13)
+  key[0] = KEY_PREFIX.log
+  key.writeUInt32BE(partition, 1)
+  key.writeUInt32BE(Math.floor(firstIndex / 0x100000000), 5)
+  key.writeUInt32BE(firstIndex % 0x100000000, 9)
+  return key
+}
+
+function sequenced(prefix: number, sequence: number): Buffer {
+  const key = Buffer.alloc(9, prefix)
+  key.writeBigUInt64BE(BigInt(sequence), 1)
+  return key
+}
+
+export const watchedKey = (): Buffer => single(KEY_PREFIX.watched)
+export const historyLabelKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyLabel, sequence)
+export const historyChangesKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyChanges, sequence)
+export const historyChangesRange = (): KeyRange => ({
+  from: single(KEY_PREFIX.historyChanges),
+  to: single(KEY_PREFIX.historyChanges + 1)
+})
+
+/** The key under which a client's key is stored on one side of its bucket. */
+export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
+  const stored = Buffer.allocUnsafe(DATA_KEY_OVERHEAD_BYTES + key.length)
+  stored[0] = dataPrefix(isBack)
+  stored[1] = bucket >>> 8
+  stored[2] = bucket & 0xff
+  stored.set(key, DATA_KEY_OVERHEAD_BYTES)
+  return stored
+}
+
+/** Whether this is the key of a client's value. All other keys are parsed by `parseMetaKey`. */
+export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
+
+/**
+ * Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides.
+ */
+export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
+  const prefix = dataPrefix(isBack)
+  if (key[0] === prefix) return key
+  const moved = Buffer.from(key)
+  moved[0] = prefix
+  return moved
+}
+
+/** The range of the system partition's state, which is a single record. */
+export const systemMapRange = (): KeyRange => ({ from: SYSTEM_MAP_KEY, to: single(KEY_PREFIX.systemMap + 1) })
+
+/** Everything except client data and the changes in the history. */
+export const metaRange = (): KeyRange => ({ from: single(0), to: single(KEY_PREFIX.data) })
+
+/** Everything except client data and logs: records of limited size that are overwritten repeatedly. */
+export const recordRanges = (): readonly KeyRange[] => [
+  { from: single(0), to: single(KEY_PREFIX.log) },
+  { from: single(KEY_PREFIX.log + 1), to: single(KEY_PREFIX.data) }
+]
+
+/** The log records of all partitions. */
+export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
+
+/**
+ * The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the
+ * whole log.
+ */
+export function logRange(partition: PartitionId, from?: LogIndex): KeyRange {
+  return {
+    from: from === undefined ? numbered(KEY_PREFIX.log, partition) : logKey(partition, from),
+    to: numbered(KEY_PREFIX.log, partition + 1)
+  }
+}
+
+export const sessionRange = (partition: PartitionId): KeyRange => ({
+  from: numbered(KEY_PREFIX.session, partition),
+  to: numbered(KEY_PREFIX.session, partition + 1)
+})
+
+/** One side of the buckets `first` to `last`, both included. */
+export function dataRange({ first, last }: BucketRange, isBack = false): KeyRange {
+  assert(first <= last && last < BUCKET_COUNT, `an invalid bucket range: ${first} to ${last}`)
+  return { from: bucketPrefix(first, isBack), to: bucketPrefix(last + 1, isBack) }
+}

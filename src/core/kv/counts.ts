@@ -1,0 +1,303 @@
+import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
+import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice } from '../../base/index.js'
+
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
+
+/** A number of keys, and the bytes of these keys and their values. */
+export interface Amount {
+  readonly keyCount: number
+  readonly sizeBytes: number
+}
+
+/** Database 0 has an entry for each bucket, and every other database has one. */
+const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
+
+/** What `Counts` takes from a slice, and gives back. */
+export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
+
+/**
+ * What a partition knows about its records without reading them: its buckets, how many keys and bytes each database has
+ * in them, the databases' generations, and the logged time. All of it is replicated state.
+ */
+export class Counts {
+  /** The logged time, in ms since 1970. It never falls. */
+  timeMs: number
+  readonly first: Bucket
+  /** Number of keys in each bucket, from the first bucket on. */
+  readonly #keyCounts: number[]
+  #keyCount: number
+  #sizeBytes: number
+  readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
+  readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
+  /**
+   * The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted.
+   */
+  #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
+  /** Sums over all buckets. */
+  #expiryBytes = 0
+  #idempotencyBytes = 0
+  #clearedCount = 0
+
+  constructor({ range, keyCounts, sizeBytes, catalog }: CountedSlice) {
+    assert(keyCounts.length === range.last - range.first + 1, 'a slice counts the keys of each of its buckets')
+    this.first = range.first
+    this.#keyCounts = [...keyCounts]
+    this.#keyCount = keyCounts.reduce((sum, count) => sum + count, 0)
+    this.#sizeBytes = sizeBytes
+    this.timeMs = catalog?.timeMs ?? 0
+    if (catalog !== undefined) this.#enter(catalog)
+  }
+
+  #enter({ databases, buckets }: Pick<Catalog, 'databases' | 'buckets'>): void {
+    for (const each of databases) {
+      this.#databases.set(idOf(each.bucket, each.database), { ...each })
+      this.#clearedCount += each.clearedCount
+    }
+    for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
+      this.countOthers(bucket, expiryBytes, idempotencyBytes)
+    this.#sorted = undefined
+  }
+
+  get last(): Bucket {
+    return toBucket(this.first + this.#keyCounts.length - 1)
+  }
+
+  /** All keys on the disk, also those that have ended or were cleared. */
+  get keyCount(): number {
+    return this.#keyCount
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  /** The bytes of the order by expiry. It is 0 exactly if nothing in the partition is going to end. */
+  get expiryBytes(): number {
+    return this.#expiryBytes
+  }
+
+  get idempotencyBytes(): number {
+    return this.#idempotencyBytes
+  }
+
+  /** The keys of old generations that are still on the disk. */
+  get clearedCount(): number {
+    return this.#clearedCount
+  }
+
+  /** The lists in the result are not copies: they change with this object. */
+  get slice(): CountedSlice {
+    const counted = {
+      range: { first: this.first, last: this.last },
+      keyCounts: this.#keyCounts,
+      sizeBytes: this.#sizeBytes
+    }
+    return this.timeMs === 0 && this.#databases.size === 0 && this.#buckets.size === 0
+      ? counted
+      : { ...counted, catalog: { timeMs: this.timeMs, ...this.entries } }
+  }
+
+  get entries(): Pick<Catalog, 'databases' | 'buckets'> {
+    return (this.#sorted ??= {
+      databases: [...this.#databases.values()].sort(
+        (left, right) => left.bucket - right.bucket || left.database - right.database
+      ),
+      buckets: [...this.#buckets.values()].sort((left, right) => left.bucket - right.bucket)
+    })
+  }
+
+  holds(bucket: Bucket): boolean {
+    return bucket >= this.first && bucket < this.first + this.#keyCounts.length
+  }
+
+  /**
+   * The keys of all databases in a bucket, also those that have ended or were cleared. 0 for a bucket of another
+   * partition.
+   */
+  keyCountIn(bucket: Bucket): number {
+    return this.#keyCounts[bucket - this.first] ?? 0
+  }
+
+  /** The generation in which the database's keys of this bucket are read and written. */
+  generation(bucket: Bucket, database: number): number {
+    return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
+  }
+
+  /**
+   * Counts a change of a client's key.
+   * @param keys 1 if the key is new, -1 if it is gone
+   * @throws {DecodeError} if the counts contradict the data
+   */
+  count(bucket: Bucket, database: number, generation: number, keys: number, bytes: number): void {
+    const at = bucket - this.first
+    const count = (this.#keyCounts[at] as number) + keys
+    if (count < 0)
+      throw new DecodeError(
+        `a key exists although the key count of bucket ${bucket} is 0: the replica state is damaged`
+      )
+    this.#keyCounts[at] = count
+    this.#keyCount += keys
+    // A split only estimates the bytes of plain keys in each half, so more bytes may be deleted later than were
+    // counted.
+    this.#sizeBytes = Math.max(0, this.#sizeBytes + bytes)
+    if (database !== 0 || (this.#databases.size > 0 && this.#databases.has(bucket)))
+      this.#countInDatabase(this.#entry(bucket, database), generation, keys, bytes)
+  }
+
+  #countInDatabase(entry: Mutable<DatabaseCounts>, generation: number, keys: number, bytes: number): void {
+    if (generation === entry.generation) {
+      entry.keyCount += keys
+      entry.sizeBytes += bytes
+    } else {
+      entry.clearedCount += keys
+      entry.clearedBytes = entry.clearedCount === 0 ? 0 : Math.max(0, entry.clearedBytes + bytes)
+      this.#clearedCount += keys
+    }
+    if (Math.min(entry.keyCount, entry.sizeBytes, entry.clearedCount) < 0)
+      throw new DecodeError(`database ${entry.database} has more keys than were counted: the replica state is damaged`)
+    if (entry.keyCount > 0 || entry.generation > 0) return
+    this.#databases.delete(idOf(entry.bucket, entry.database))
+    this.#sorted = undefined
+  }
+
+  #entry(bucket: Bucket, database: number): Mutable<DatabaseCounts> {
+    let entry = this.#databases.get(idOf(bucket, database))
+    if (entry === undefined) {
+      entry = { bucket, database, generation: 0, keyCount: 0, sizeBytes: 0, clearedCount: 0, clearedBytes: 0 }
+      this.#databases.set(idOf(bucket, database), entry)
+      this.#sorted = undefined
+    }
+    return entry
+  }
+
+  /** Counts a change of records that hold no client's key. @throws {DecodeError} if the counts contradict the data */
+  countOthers(bucket: Bucket, expiryBytes: number, idempotencyBytes: number): void {
+    let entry = this.#buckets.get(bucket)
+    if (entry === undefined) {
+      entry = { bucket, expiryBytes: 0, idempotencyBytes: 0 }
+      this.#buckets.set(bucket, entry)
+      this.#sorted = undefined
+    }
+    entry.expiryBytes += expiryBytes
+    entry.idempotencyBytes += idempotencyBytes
+    this.#expiryBytes += expiryBytes
+    this.#idempotencyBytes += idempotencyBytes
+    if (entry.expiryBytes < 0 || entry.idempotencyBytes < 0)
+      throw new DecodeError(`bucket ${bucket} has more records than were counted: the replica state is damaged`)
+    if (entry.expiryBytes > 0 || entry.idempotencyBytes > 0) return
+    this.#buckets.delete(bucket)
+    this.#sorted = undefined
+  }
+
+  /**
+   * Generation 0 of database 0, which has no entries so that plain writes need none: the keys in each bucket, and their
+   * average size. The bytes in all are exact until the partition's first split.
+   */
+  #plain(): { readonly keyCounts: readonly number[]; readonly bytesPerKey: number } {
+    const keyCounts = [...this.#keyCounts]
+    let keyCount = this.#keyCount
+    let sizeBytes = this.#sizeBytes
+    for (const each of this.#databases.values()) {
+      keyCounts[each.bucket - this.first] =
+        (keyCounts[each.bucket - this.first] as number) - each.keyCount - each.clearedCount
+      keyCount -= each.keyCount + each.clearedCount
+      sizeBytes -= each.sizeBytes + each.clearedBytes
+    }
+    return { keyCounts, bytesPerKey: keyCount <= 0 ? 0 : Math.max(0, sizeBytes) / keyCount }
+  }
+
+  /**
+   * The keys of a database in those of these buckets that the partition has. Keys that have ended are counted until
+   * they are removed.
+   */
+  amountOf(database: number, { first, last }: BucketRange): Amount {
+    if (database !== 0) {
+      const entry = this.#databases.get(BUCKET_COUNT + database)
+      return entry === undefined || entry.bucket < first || entry.bucket > last
+        ? { keyCount: 0, sizeBytes: 0 }
+        : { keyCount: entry.keyCount, sizeBytes: entry.sizeBytes }
+    }
+    const plain = this.#plain()
+    let keyCount = 0
+    let sizeBytes = 0
+    for (let bucket = Math.max(first, this.first); bucket <= Math.min(last, this.last); bucket++) {
+      const entry = this.#databases.get(bucket)
+      const count = entry?.keyCount ?? plain.keyCounts[bucket - this.first] ?? 0
+      keyCount += count
+      sizeBytes += entry?.sizeBytes ?? count * plain.bytesPerKey
+    }
+    return { keyCount, sizeBytes: Math.round(sizeBytes) }
+  }
+
+  /**
+   * Begins a new generation wherever the database has keys in these buckets, all of which the partition must have.
+   * @returns how many keys each database had, if it had any
+   */
+  clear(which: number | 'all', { first, last }: BucketRange): ReadonlyMap<number, number> {
+    if (which === 0 || which === 'all') {
+      const { keyCounts, bytesPerKey } = this.#plain()
+      for (let bucket: number = first; bucket <= last; bucket++) {
+        const keyCount = keyCounts[bucket - this.first] as number
+        if (keyCount > 0)
+          Object.assign(this.#entry(toBucket(bucket), 0), { keyCount, sizeBytes: Math.round(keyCount * bytesPerKey) })
+      }
+    }
+    const cleared = new Map<number, number>()
+    for (const entry of this.entries.databases as ReadonlyArray<Mutable<DatabaseCounts>>) {
+      const { bucket, database, keyCount } = entry
+      if (keyCount === 0 || bucket < first || bucket > last || (which !== 'all' && database !== which)) continue
+      cleared.set(database, (cleared.get(database) ?? 0) + keyCount)
+      this.#clearedCount += keyCount
+      entry.clearedCount += keyCount
+      entry.clearedBytes += entry.sizeBytes
+      entry.keyCount = entry.sizeBytes = 0
+      entry.generation++
+    }
+    return cleared
+  }
+
+  /** Gives up bucket `at` and all higher ones. @returns their counts, with the same logged time */
+  split(at: Bucket): CountedSlice {
+    const plain = this.#plain()
+    const range = { first: at, last: this.last }
+    const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
+    const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
+    const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
+    // Without databases the bytes are divided exactly as by versions that know none, which may hold other replicas of
+    // this partition.
+    let sizeBytes =
+      this.#databases.size > 0
+        ? Math.floor(plainCount * plain.bytesPerKey)
+        : Math.floor(this.#sizeBytes * (plainCount / Math.max(1, this.#keyCount)))
+    for (const each of databases) {
+      sizeBytes += each.sizeBytes + each.clearedBytes
+      this.#clearedCount -= each.clearedCount
+      this.#databases.delete(idOf(each.bucket, each.database))
+    }
+    for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
+      this.countOthers(bucket, -expiryBytes, -idempotencyBytes)
+    this.#sorted = undefined
+    const keyCounts = this.#keyCounts.splice(at - this.first)
+    this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
+    this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
+    return new Counts({ range, keyCounts, sizeBytes, catalog: { timeMs: this.timeMs, databases, buckets } }).slice
+  }
+
+  /**
+   * Takes over the buckets that follow this partition's. The greater logged time goes on, so that no key that has ended
+   * comes back.
+   */
+  absorb(right: Counts): void {
+    assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')
+    this.#keyCounts.push(...right.#keyCounts)
+    this.#keyCount += right.#keyCount
+    this.#sizeBytes += right.#sizeBytes
+    this.timeMs = Math.max(this.timeMs, right.timeMs)
+    this.#enter(right.entries)
+  }
+
+  /** Adds empty buckets up to the one before `end`. */
+  padUntil(end: number): void {
+    while (this.first + this.#keyCounts.length < end) this.#keyCounts.push(0)
+  }
+}

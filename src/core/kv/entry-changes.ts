@@ -1,0 +1,234 @@
+import { DecodeError, toBucket, toRevision } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import { TIME_MS_MAX, withExpiry } from '../../../protocols/kv/index.js'
+import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import type { Counts } from './counts.js'
+import { Evaluation, isChanged } from './evaluation.js'
+import { encodeFirstResult, fingerprintOf, IDEMPOTENCY_MS, repeatedResult } from './idempotency.js'
+import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
+import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
+import type { Place } from './records.js'
+import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+
+const NO_KEY = new Uint8Array(0)
+/**
+ * The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise
+ * hold a GiB of them.
+ */
+const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
+
+export interface EntryOptions {
+  readonly revision: Revision
+  /** See `CommandEntry.aheadMs`. */
+  readonly aheadMs: number
+  readonly listsChanges: boolean
+  readonly idempotencyBytesMax: number
+  readonly sizeOf: SizeReader
+}
+
+/**
+ * Carries out the commands and removals of one log entry. Whether a command may take effect at all is decided before,
+ * by `KvState`.
+ */
+export class EntryChanges {
+  /** The partition's newest revision. */
+  revision: Revision
+  /** For watchers. Undefined unless `listsChanges` was asked for. */
+  readonly changes: KvChange[] | undefined
+  readonly #counts: Counts
+  readonly #records: Records
+  readonly #options: EntryOptions
+  #previousBytes = 0
+
+  constructor(counts: Counts, read: ValueReader, options: EntryOptions) {
+    this.revision = options.revision
+    this.changes = options.listsChanges ? [] : undefined
+    this.#counts = counts
+    this.#records = new Records(counts, read)
+    this.#options = options
+  }
+
+  get writes(): readonly KvWrite[] {
+    return this.#records.writes
+  }
+
+  /** @param bucket the bucket of the write, which the partition owns */
+  run(write: LoggedWrite, bucket: Bucket): Exclude<CommandResult, { readonly kind: 'expired' }> {
+    switch (write.op) {
+      case 'set':
+        return this.#set(placeOf(this.#counts, bucket, 0, write.key), write.value)
+      case 'delete':
+        return this.#delete(placeOf(this.#counts, bucket, 0, write.key))
+      case 'transaction':
+        return this.#runOnce(write.transaction, bucket)
+      case 'clear':
+        return this.#clear(write)
+      case 'time':
+        return { kind: 'time-logged' }
+    }
+  }
+
+  /**
+   * This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that
+   * several operations need.
+   */
+  #set(place: Place, value: Uint8Array): CommandResult & { readonly kind: 'set' } {
+    const after = { value, revision: this.#nextRevision() }
+    // Watchers get the previous value.
+    const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf)
+    if (!isDone) this.#change(place, this.#records.read(place.bucket, place.record, place.text), after)
+    return { kind: 'set', revision: after.revision }
+  }
+
+  #delete(place: Place): CommandResult & { readonly kind: 'delete' } {
+    const stored = this.#records.read(place.bucket, place.record, place.text)
+    if (stored === undefined) return { kind: 'delete', deleted: false, revision: this.revision }
+    const revision = this.#nextRevision()
+    this.#change(place, stored, undefined)
+    return { kind: 'delete', deleted: !hasEnded(stored, this.#counts.timeMs), revision }
+  }
+
+  /**
+   * Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the
+   * changes.
+   */
+  #runOnce(transaction: Transaction, bucket: Bucket): StoreResult {
+    const { idempotencyKey, database } = transaction
+    if (idempotencyKey === undefined) return this.#transact(transaction, bucket)
+    const { timeMs, idempotencyBytes } = this.#counts
+    const record = idempotencyRecordKey(database, idempotencyKey)
+    const stored = this.#records.read(bucket, record, recordText(bucket, record))
+    const fingerprint = fingerprintOf(transaction)
+    if (stored !== undefined && !hasEnded(stored, timeMs)) return repeatedResult(fingerprint, stored.value)
+    if (idempotencyBytes >= this.#options.idempotencyBytesMax) return { kind: 'refused', reason: 'idempotency_full' }
+    const result = this.#transact(transaction, bucket)
+    const first = {
+      value: encodeFirstResult(fingerprint, result),
+      revision: toRevision(0),
+      expiresAtMs: Math.min(TIME_MS_MAX, timeMs + IDEMPOTENCY_MS)
+    }
+    this.#records.replaceIdempotency(bucket, record, stored, first)
+    return result
+  }
+
+  #transact(transaction: Transaction, bucket: Bucket): StoreResult {
+    const counts = this.#counts
+    const { result, keys } = new Evaluation(transaction, {
+      counts,
+      bucket,
+      read: this.#records.read,
+      revision: this.revision,
+      timeMs: counts.timeMs,
+      aheadMs: this.#options.aheadMs
+    })
+    if (result.kind !== 'committed') return result
+    if (result.revision !== this.revision) this.#nextRevision()
+    for (const touched of keys) {
+      const { place, stored, now, written } = touched
+      if (isChanged(touched)) this.#change(place, stored, now)
+      else if (written === 'expiry' && now?.expiresAtMs !== stored?.expiresAtMs)
+        this.#records.replace(place, stored, now)
+    }
+    return result
+  }
+
+  /** Changes a key at the newest revision. If it had ended, watchers are told that first. */
+  #change(place: Place, stored: StoredValue | undefined, after: StoredValue | undefined): void {
+    if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+    this.#records.replace(place, stored, after)
+  }
+
+  #list(
+    changes: KvChange[],
+    { bucket, database, key }: Place,
+    stored: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    const { revision } = this
+    const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
+    if (fits) this.#previousBytes += valueBytesOf(stored)
+    let previous: KvChange['previous'] = fits ? previousOf(stored) : 'omitted'
+    if (stored !== undefined && hasEnded(stored, this.#counts.timeMs)) {
+      changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
+      previous = undefined
+    }
+    if (after !== undefined)
+      changes.push(
+        withExpiry(
+          { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value },
+          after.expiresAtMs
+        )
+      )
+    else if (previous !== undefined)
+      changes.push({ kind: 'delete', bucket, lastBucket: bucket, database, key, revision, previous })
+  }
+
+  #clear({ database: which, buckets }: LoggedWrite & { op: 'clear' }): StoreResult {
+    const { first } = buckets
+    const last = toBucket(Math.min(buckets.last, this.#counts.last))
+    const cleared = this.#counts.clear(which, { first, last })
+    const revision = cleared.size === 0 ? this.revision : this.#nextRevision()
+    for (const { bucket, database } of this.changes === undefined ? [] : this.#counts.entries.databases) {
+      if (database !== 0 && cleared.has(database))
+        this.changes?.push({
+          kind: 'cleared',
+          bucket,
+          lastBucket: bucket,
+          database,
+          key: NO_KEY,
+          revision,
+          previous: undefined
+        })
+    }
+    if (cleared.has(0))
+      this.changes?.push({
+        kind: 'cleared',
+        bucket: first,
+        lastBucket: last,
+        database: 0,
+        key: NO_KEY,
+        revision,
+        previous: undefined
+      })
+    return { kind: 'cleared', revision, keyCount: [...cleared.values()].reduce((sum, count) => sum + count, 0), last }
+  }
+
+  /**
+   * Removes a record if it has ended or belongs to an old generation. The master's word is not enough: the key may have
+   * been written again since the master found it. Each key that ends is a change with a revision of its own.
+   */
+  remove({ bucket, record }: Removal): void {
+    const text = recordText(bucket, record)
+    const stored = isExpiryRecord(record) ? undefined : this.#records.read(bucket, record, text)
+    if (stored === undefined) return
+    const parsed = parseRecordKey(record)
+    const isEnded = hasEnded(stored, this.#counts.timeMs)
+    if (parsed.kind !== 'value') {
+      if (isEnded) this.#records.replaceIdempotency(bucket, record, stored, undefined)
+      return
+    }
+    const { database, generation, key } = parsed
+    const place = { bucket, database, generation, key, record, text }
+    if (generation !== this.#counts.generation(bucket, database)) this.#records.replace(place, stored, undefined)
+    else if (isEnded) {
+      this.#nextRevision()
+      this.#change(place, stored, undefined)
+    }
+  }
+
+  #nextRevision(): Revision {
+    if (this.revision === Number.MAX_SAFE_INTEGER)
+      throw new DecodeError('the revision counter has reached 2^53: the replica state is damaged')
+    this.revision = toRevision(this.revision + 1)
+    return this.revision
+  }
+}
+
+/** A damaged value must not keep its key from being replaced or deleted just because someone watches it. */
+function previousOf(stored: StoredValue | undefined): KvChange['previous'] {
+  try {
+    return stored?.value
+  } catch {
+    return 'omitted'
+  }
+}

@@ -1,0 +1,173 @@
+import { assert, type Revision } from '../../base/index.js'
+import { decodeStoreResult, encodeStoreResult, resultValueBytes } from '../../../protocols/kv/index.js'
+import type { CommandResult } from '../../../protocols/kv/index.js'
+import { withoutResults } from './idempotency.js'
+
+/**
+ * A session keeps this many bytes of its newest committed transactions' results. Of older ones it only keeps that they
+ * were committed.
+ */
+const RESULT_BYTES_MAX = 64 * 1024
+
+/**
+ * The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. Other commands
+ * have an `Answer`.
+ */
+export type OutcomeKind = 0 | 1 | 2
+
+/** The encoded result of a command other than a plain set or delete. */
+export interface Answer {
+  readonly bytes: Uint8Array
+  /**
+   * Whether it has the results of a committed transaction's operations. Only those can be dropped: all other answers
+   * take a few bytes.
+   */
+  readonly hasResults: boolean
+}
+
+export const answerOf = (bytes: Uint8Array, result = decodeStoreResult(bytes)): Answer =>
+  // a copy of exactly this size, which keeps no larger buffer alive
+  ({ bytes: new Uint8Array(bytes), hasResults: result.kind === 'committed' && result.results !== undefined })
+
+/** A result that can be stored. `expired` is never stored: it means that the result was dropped. */
+export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
+
+/**
+ * The results of the commands that came from one node (its session), sorted by sequence number. They are kept so that a
+ * retried command is not applied twice. There may be thousands, and all are read each time the session is written to
+ * disk. So they are stored as three arrays instead of objects. Commands mostly arrive in order, so a new result is
+ * usually added at the end.
+ */
+export class Outcomes {
+  readonly #sequences: number[] = []
+  readonly #revisions: number[] = []
+  readonly #kinds: OutcomeKind[] = []
+  /** By sequence number. In the arrays, these commands have the kind 0 and the revision 0. */
+  readonly #answers = new Map<number, Answer>()
+  /** The bytes of the answers that have results. */
+  #resultBytes = 0
+
+  clone(): Outcomes {
+    const copy = new Outcomes()
+    copy.#sequences.push(...this.#sequences)
+    copy.#revisions.push(...this.#revisions)
+    copy.#kinds.push(...this.#kinds)
+    for (const [sequence, answer] of this.#answers) copy.setAnswer(sequence, answer)
+    return copy
+  }
+
+  get count(): number {
+    return this.#sequences.length
+  }
+
+  /**
+   * This method and the next two read the result at a position from 0 to count - 1. They are used to encode the
+   * session.
+   */
+  sequenceAt(position: number): number {
+    return this.#sequences[position] as number
+  }
+
+  revisionAt(position: number): number {
+    return this.#revisions[position] as number
+  }
+
+  kindAt(position: number): OutcomeKind {
+    return this.#kinds[position] as OutcomeKind
+  }
+
+  get(sequence: number): KeptResult | undefined {
+    if (this.#isNewest(sequence)) return undefined
+    const position = this.#positionOf(sequence)
+    if (this.#sequences[position] !== sequence) return undefined
+    const answer = this.answer(sequence)
+    if (answer !== undefined) return decodeStoreResult(answer.bytes)
+    const revision = this.#revisions[position] as Revision
+    const kind = this.#kinds[position]
+    return kind === 0 ? { kind: 'set', revision } : { kind: 'delete', deleted: kind === 1, revision }
+  }
+
+  answer(sequence: number): Answer | undefined {
+    return this.#answers.size === 0 ? undefined : this.#answers.get(sequence)
+  }
+
+  get answerCount(): number {
+    return this.#answers.size
+  }
+
+  /** Sets or removes the answer of a command that was added. */
+  setAnswer(sequence: number, answer: Answer | undefined): void {
+    const before = this.answer(sequence)
+    if (before?.hasResults === true) this.#resultBytes -= before.bytes.length
+    if (answer?.hasResults === true) this.#resultBytes += answer.bytes.length
+    if (answer === undefined) this.#answers.delete(sequence)
+    else this.#answers.set(sequence, answer)
+  }
+
+  /** Drops the results of the oldest committed transactions until the others fit into `RESULT_BYTES_MAX`. */
+  trimAnswers(): void {
+    for (let position = 0; this.#resultBytes > RESULT_BYTES_MAX; position++) {
+      const sequence = this.sequenceAt(position)
+      const answer = this.answer(sequence)
+      if (answer?.hasResults === true)
+        this.setAnswer(sequence, answerOf(encodeStoreResult(withoutResults(decodeStoreResult(answer.bytes)))))
+    }
+  }
+
+  /** @param sequence must not have a result yet */
+  record(sequence: number, result: KeptResult): void {
+    if (result.kind === 'set' || result.kind === 'delete') {
+      this.add(sequence, result.kind === 'set' ? 0 : result.deleted ? 1 : 2, result.revision)
+      return
+    }
+    const kept = resultValueBytes(result) > RESULT_BYTES_MAX ? withoutResults(result) : result
+    this.add(sequence, 0, 0)
+    this.setAnswer(sequence, answerOf(encodeStoreResult(kept), kept))
+  }
+
+  /** @param sequence must not have a result yet */
+  add(sequence: number, kind: OutcomeKind, revision: number): void {
+    if (this.#isNewest(sequence)) {
+      this.#sequences.push(sequence)
+      this.#revisions.push(revision)
+      this.#kinds.push(kind)
+      return
+    }
+    const position = this.#positionOf(sequence)
+    assert(this.#sequences[position] !== sequence, `sequence ${sequence} has a result already`)
+    this.#sequences.splice(position, 0, sequence)
+    this.#revisions.splice(position, 0, revision)
+    this.#kinds.splice(position, 0, kind)
+  }
+
+  /** Removes every sequence number below `floor`. */
+  dropBelow(floor: number): void {
+    this.dropLowest(this.#positionOf(floor))
+  }
+
+  /** Removes the `count` lowest sequence numbers. */
+  dropLowest(count: number): void {
+    if (count === 0) return
+    for (let position = 0; position < count && this.#answers.size > 0; position++)
+      this.setAnswer(this.sequenceAt(position), undefined)
+    this.#sequences.splice(0, count)
+    this.#revisions.splice(0, count)
+    this.#kinds.splice(0, count)
+  }
+
+  #isNewest(sequence: number): boolean {
+    return this.count === 0 || sequence > this.sequenceAt(this.count - 1)
+  }
+
+  /** The position of the first sequence number that is not lower than `sequence`. */
+  #positionOf(sequence: number): number {
+    let low = 0
+    let high = this.#sequences.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#sequences[middle] as number) < sequence) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * The keys of the records in one bucket. Everything that belongs to a bucket lies under the bucket's prefix on the
+ * disk, so snapshots, splits, merges and moves carry it without knowing what it is. Numbers are big-endian, with their
+ * bytes in parentheses.
+ *
+ *     key                                      generation 0 of database 0, as all versions have stored it
+ *     FF 00 ‖ key without its first byte       the same, if the key begins with FF. UTF-8 never does
+ *     FF 01 ‖ database(2) ‖ generation(6) ‖ key
+ *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
+ *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
+ */
+import { DecodeError, keyText, type Bucket } from '../../base/index.js'
+import type { KeySpan } from '../../../protocols/kv/index.js'
+
+const ESCAPE = 0xff
+const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3 } as const
+const DATABASE_HEAD_BYTES = 10
+const EXPIRY_HEAD_BYTES = 8
+
+/** Record keys from `from` (included) to `to` (excluded), in byte order. */
+export interface RecordRange {
+  readonly from: Uint8Array
+  readonly to: Uint8Array
+}
+
+export type ParsedRecordKey =
+  | { readonly kind: 'value'; readonly database: number; readonly generation: number; readonly key: Uint8Array }
+  | { readonly kind: 'expiry'; readonly expiresAtMs: number; readonly record: Uint8Array }
+  | { readonly kind: 'idempotency' }
+
+function withHead(kind: number, headBytes: number, rest: Uint8Array): Buffer {
+  const record = Buffer.allocUnsafe(headBytes + rest.length)
+  record[0] = ESCAPE
+  record[1] = kind
+  record.set(rest, headBytes)
+  return record
+}
+
+/**
+ * The record key of a client's key. Within one generation of a database, record keys are in the order of the clients'
+ * keys.
+ */
+export function valueRecordKey(database: number, generation: number, key: Uint8Array): Uint8Array {
+  if (database === 0 && generation === 0) return key[0] === ESCAPE ? withHead(KIND.escaped, 2, key.subarray(1)) : key
+  const record = withHead(KIND.database, DATABASE_HEAD_BYTES, key)
+  record.writeUInt16BE(database, 2)
+  record.writeUIntBE(generation, 4, 6)
+  return record
+}
+
+const NO_KEY = new Uint8Array(0)
+
+/** The records of a database's generations `first` to `last`, both included. */
+export const generationRange = (database: number, first: number, last = first): RecordRange => ({
+  from: valueRecordKey(database, first, NO_KEY),
+  to: valueRecordKey(database, last + 1, NO_KEY)
+})
+
+/**
+ * The records of the clients' keys from `from` (included) to `to` (excluded, or undefined for no end) in one generation
+ * of a database.
+ */
+export const valueRecordRange = (database: number, generation: number, { from, to }: KeySpan): RecordRange => ({
+  from: valueRecordKey(database, generation, from),
+  to: to === undefined ? valueRecordKey(database, generation + 1, NO_KEY) : valueRecordKey(database, generation, to)
+})
+
+export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY): Buffer {
+  const key = withHead(KIND.expiry, EXPIRY_HEAD_BYTES, record)
+  key.writeUIntBE(expiresAtMs, 2, 6)
+  return key
+}
+
+/** The first record key after all that hold clients' keys. */
+export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
+
+/** The first record key after the order by expiry. */
+export const EXPIRY_ORDER_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
+
+export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Array): Buffer {
+  const record = withHead(KIND.idempotency, 4, idempotencyKey)
+  record.writeUInt16BE(database, 2)
+  return record
+}
+
+/** Whether the record holds a client's key and value. Only such records are counted as keys. */
+export const isValueRecord = (record: Uint8Array): boolean =>
+  record[0] !== ESCAPE || (record[1] as number) <= KIND.database
+
+/** Whether the record belongs to the order by expiry. Such records are only ever read in ranges. */
+export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
+
+/**
+ * The parts of the result are views of `record` where possible.
+ * @throws {DecodeError} if this version writes no such key
+ */
+export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
+  if (record[0] !== ESCAPE) return { kind: 'value', database: 0, generation: 0, key: record }
+  const kind = record[1]
+  if (kind === KIND.escaped)
+    return {
+      kind: 'value',
+      database: 0,
+      generation: 0,
+      key: Buffer.concat([Uint8Array.of(ESCAPE), record.subarray(2)])
+    }
+  if (kind === KIND.database && record.length > DATABASE_HEAD_BYTES) {
+    return {
+      kind: 'value',
+      database: numberAt(record, 2, 2),
+      generation: numberAt(record, 4, 6),
+      key: record.subarray(DATABASE_HEAD_BYTES)
+    }
+  }
+  if (kind === KIND.expiry && record.length > EXPIRY_HEAD_BYTES)
+    return { kind: 'expiry', expiresAtMs: numberAt(record, 2, 6), record: record.subarray(EXPIRY_HEAD_BYTES) }
+  if (kind === KIND.idempotency) return { kind: 'idempotency' }
+  throw new DecodeError(`not a record key of this format: ${Buffer.from(record.subarray(0, 64)).toString('hex')}`)
+}
+
+function numberAt(bytes: Uint8Array, start: number, count: number): number {
+  let number = 0
+  for (let at = start; at < start + count; at++) number = number * 0x100 + (bytes[at] as number)
+  return number
+}
+
+/**
+ * A string that stands for a record in the Maps of a whole node. A plain key determines its bucket. Other record keys
+ * may occur in every bucket.
+ */
+export const recordText = (bucket: Bucket, record: Uint8Array): string =>
+  record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
+
+/** Whether a `recordText` is that of a record in the order by expiry. Such records are only ever read in ranges. */
+export const isExpiryText = (text: string): boolean =>
+  text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry

@@ -1,0 +1,168 @@
+import { DecodeError, toRevision } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import type { Counts } from './counts.js'
+import { expiryRecordKey, recordText, valueRecordKey } from './record-keys.js'
+import type { KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+
+/** Where a client's key is stored. */
+export interface Place {
+  readonly bucket: Bucket
+  readonly database: number
+  readonly generation: number
+  readonly key: Uint8Array
+  /** The record's key, and `recordText` of it. */
+  readonly record: Uint8Array
+  readonly text: string
+}
+
+/** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
+export const RECORD_OVERHEAD_BYTES = 32
+
+/** Where a key is read and written at present. */
+export function placeOf(counts: Counts, bucket: Bucket, database: number, key: Uint8Array): Place {
+  const generation = counts.generation(bucket, database)
+  const record = valueRecordKey(database, generation, key)
+  return { bucket, database, generation, key, record, text: recordText(bucket, record) }
+}
+
+/**
+ * Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record
+ * must not have been written since.
+ */
+export class UnloadedValue implements StoredValue {
+  readonly revision: Revision
+  declare readonly expiresAtMs?: number
+  readonly sizeBytes: number
+  readonly #read: () => StoredValue | undefined
+
+  constructor(
+    { revision, expiresAtMs }: Omit<StoredValue, 'value'>,
+    sizeBytes: number,
+    read: () => StoredValue | undefined
+  ) {
+    this.revision = revision
+    if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
+    this.sizeBytes = sizeBytes
+    this.#read = read
+  }
+
+  /** @throws what the reader throws, and {DecodeError} if the record is gone */
+  get value(): Uint8Array {
+    const stored = this.#read()
+    if (stored === undefined)
+      throw new DecodeError('a record that was just read is missing: the replica state is damaged')
+    return stored.value
+  }
+}
+
+/** The bytes of a record's value, or 0 if there is no record. Loads nothing. */
+export const valueBytesOf = (stored: StoredValue | undefined): number =>
+  stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
+
+/** Whether a key is gone at this time, although its record may still be there. */
+export const hasEnded = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, timeMs: number): boolean =>
+  expiresAtMs !== undefined && expiresAtMs <= timeMs
+
+/**
+ * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes
+ * through this class, which keeps the counts and the order by expiry in step with it.
+ */
+export class Records {
+  readonly writes: KvWrite[] = []
+  readonly #counts: Counts
+  readonly #read: ValueReader
+  /** The newest of `writes` for each record. They are entered only when something is read. */
+  readonly #written = new Map<string, StoredValue | undefined>()
+  #enteredCount = 0
+
+  /** @param read reads records as they were before the entry */
+  constructor(counts: Counts, read: ValueReader) {
+    this.#counts = counts
+    this.#read = read
+  }
+
+  /** The newest value of a record, even if it has ended. */
+  readonly read: ValueReader = (bucket, record, text) =>
+    this.#isWritten(text) ? this.#written.get(text) : this.#read(bucket, record, text)
+
+  #isWritten(text: string): boolean {
+    for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
+      const write = this.writes[this.#enteredCount] as KvWrite
+      this.#written.set(write.text, write.value)
+    }
+    return this.#written.has(text)
+  }
+
+  /**
+   * Does what `replace` does, without reading the record.
+   * @param sizeOf knows records as they were before the entry
+   * @returns false, and does nothing, if the record has to be read
+   */
+  overwrite({ bucket, database, generation, record, text }: Place, after: StoredValue, sizeOf: SizeReader): boolean {
+    const beforeBytes = sizeOf(text)
+    if (beforeBytes === undefined || this.#isWritten(text)) return false
+    this.#counts.count(bucket, database, generation, 0, after.value.length - beforeBytes)
+    this.#write(bucket, record, text, undefined, after)
+    return true
+  }
+
+  /** Writes or deletes a client's key. @param before what `read` returns for it */
+  replace(
+    { bucket, database, generation, key, record, text }: Place,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    const keys = (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
+    this.#counts.count(
+      bucket,
+      database,
+      generation,
+      keys,
+      keys * key.length + valueBytesOf(after) - valueBytesOf(before)
+    )
+    this.#write(bucket, record, text, before, after)
+  }
+
+  /** Writes or deletes the record of an idempotency key. */
+  replaceIdempotency(
+    bucket: Bucket,
+    record: Uint8Array,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    const sizeOf = (stored: StoredValue | undefined): number =>
+      stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + valueBytesOf(stored)
+    this.#counts.countOthers(bucket, 0, sizeOf(after) - sizeOf(before))
+    this.#write(bucket, record, recordText(bucket, record), before, after)
+  }
+
+  #write(
+    bucket: Bucket,
+    record: Uint8Array,
+    text: string,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    this.writes.push({ bucket, key: record, text, value: after })
+    if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
+    // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
+    if (after?.expiresAtMs !== undefined) {
+      const size = Buffer.allocUnsafe(4)
+      size.writeUInt32BE(after.value.length)
+      this.#order(
+        bucket,
+        expiryRecordKey(after.expiresAtMs, record),
+        { value: size, revision: toRevision(0) },
+        before?.expiresAtMs !== after.expiresAtMs
+      )
+    }
+    if (before?.expiresAtMs !== undefined && before.expiresAtMs !== after?.expiresAtMs)
+      this.#order(bucket, expiryRecordKey(before.expiresAtMs, record), undefined, true)
+  }
+
+  #order(bucket: Bucket, key: Uint8Array, value: StoredValue | undefined, isCounted: boolean): void {
+    this.writes.push({ bucket, key, text: recordText(bucket, key), value })
+    if (isCounted)
+      this.#counts.countOthers(bucket, (value === undefined ? -1 : 1) * (RECORD_OVERHEAD_BYTES + key.length), 0)
+  }
+}

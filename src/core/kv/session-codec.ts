@@ -1,0 +1,166 @@
+import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId } from '../../base/index.js'
+import { answerOf, Outcomes, type OutcomeKind } from './outcomes.js'
+import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
+
+const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisions: 6, answers: 7 } as const
+
+/**
+ * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is
+ * in the record's key. Under load, sessions are written all the time, so the format is compact: each result takes about
+ * two bytes. The results are stored in three columns:
+ * - the differences between successive sequence numbers;
+ * - the absolute differences between successive revisions (a revision is the partition's change counter);
+ * - the kind of each result and the sign of its revision difference, run-length encoded.
+ *
+ * The answers to transactions and clears follow, if there are any: each with its position in the columns.
+ *
+ * Equal sessions give equal bytes.
+ */
+export function encodeSession(session: Session): Buffer {
+  const { outcomes } = session
+  const writer = new Writer(64 + 4 * outcomes.count)
+  writer.uint(FIELD.generation, session.generation).uint(FIELD.floor, session.floor).uint(FIELD.stamp, session.stamp)
+  if (outcomes.count === 0) return writer.finish()
+  writer
+    .message(FIELD.runs, (runs) => {
+      writeRuns(runs, outcomes)
+    })
+    .message(FIELD.sequences, (sequences) => {
+      writeSequences(sequences, outcomes, session.floor)
+    })
+    .message(FIELD.revisions, (revisions) => {
+      writeRevisions(revisions, outcomes)
+    })
+  if (outcomes.answerCount > 0)
+    writer.message(FIELD.answers, (answers) => {
+      writeAnswers(answers, outcomes)
+    })
+  return writer.finish()
+}
+
+function writeAnswers(writer: Writer, outcomes: Outcomes): void {
+  for (let at = 0; at < outcomes.count; at++) {
+    const answer = outcomes.answer(outcomes.sequenceAt(at))
+    if (answer !== undefined) writer.bytes(at + 1, answer.bytes)
+  }
+}
+
+function readAnswers(reader: Reader, outcomes: Outcomes): void {
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field > outcomes.count) throw new DecodeError('an answer to a command that the session does not have')
+    outcomes.setAnswer(outcomes.sequenceAt(field - 1), answerOf(reader.bytes()))
+  }
+}
+
+/**
+ * The run-length encoded column uses symbols 0 to 2 for the three kinds of result. It uses 3 to 5 for the same kinds if
+ * the result's revision is lower than that of the previous result.
+ */
+const SYMBOL_COUNT = 6
+
+function writeRuns(writer: Writer, outcomes: Outcomes): void {
+  let symbol = outcomes.kindAt(0) as number
+  let length = 1
+  for (let at = 1; at < outcomes.count; at++) {
+    const next = outcomes.kindAt(at) + (outcomes.revisionAt(at) < outcomes.revisionAt(at - 1) ? 3 : 0)
+    if (next !== symbol) {
+      writer.varint(length * SYMBOL_COUNT + symbol)
+      symbol = next
+      length = 0
+    }
+    length++
+  }
+  writer.varint(length * SYMBOL_COUNT + symbol)
+}
+
+function writeSequences(writer: Writer, outcomes: Outcomes, floor: number): void {
+  let lowest = floor
+  for (let at = 0; at < outcomes.count; at++) {
+    const sequence = outcomes.sequenceAt(at)
+    writer.varint(sequence - lowest)
+    lowest = sequence + 1
+  }
+}
+
+function writeRevisions(writer: Writer, outcomes: Outcomes): void {
+  let before = 0
+  for (let at = 0; at < outcomes.count; at++) {
+    const revision = outcomes.revisionAt(at)
+    writer.varint(Math.abs(revision - before))
+    before = revision
+  }
+}
+
+/** Uses memory only in proportion to the payload's size. @throws {DecodeError} if the payload is not a session */
+export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
+  const reader = new Reader(payload)
+  let generation: Generation | undefined
+  let floor: number | undefined
+  let stamp: number | undefined
+  let runs = EMPTY
+  let sequences = EMPTY
+  let revisions = EMPTY
+  let answers = EMPTY
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case FIELD.generation:
+        generation = toGeneration(reader.uint())
+        break
+      case FIELD.floor:
+        floor = reader.uint()
+        break
+      case FIELD.stamp:
+        stamp = reader.uint()
+        break
+      case FIELD.runs:
+        runs = reader.message()
+        break
+      case FIELD.sequences:
+        sequences = reader.message()
+        break
+      case FIELD.revisions:
+        revisions = reader.message()
+        break
+      case FIELD.answers:
+        answers = reader.message()
+        break
+      default:
+        reader.skip()
+    }
+  }
+  if (generation === undefined || floor === undefined || stamp === undefined)
+    throw new DecodeError('a session lacks generation, floor or stamp')
+  if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
+  const outcomes = readOutcomes(floor, runs, sequences, revisions)
+  readAnswers(answers, outcomes)
+  return new Session({ peer, generation, floor, stamp, outcomes })
+}
+
+const EMPTY = new Reader(new Uint8Array(0))
+
+function readOutcomes(floor: number, runs: Reader, sequences: Reader, revisions: Reader): Outcomes {
+  const outcomes = new Outcomes()
+  let lowest = floor
+  let revision = 0
+  let symbol = 0
+  let runLength = 0
+  while (sequences.remaining > 0) {
+    if (runLength === 0) {
+      const run = runs.varint()
+      symbol = run % SYMBOL_COUNT
+      runLength = (run - symbol) / SYMBOL_COUNT
+      if (runLength === 0) throw new DecodeError('an empty run of results')
+    }
+    runLength--
+    const sequence = lowest + sequences.varint()
+    if (sequence > SEQUENCE_MAX) throw new DecodeError('a sequence number beyond 2^53')
+    const distance = revisions.varint()
+    revision += symbol >= 3 ? -distance : distance
+    if (revision < 0 || revision > Number.MAX_SAFE_INTEGER) throw new DecodeError('a revision out of range')
+    outcomes.add(sequence, (symbol % 3) as OutcomeKind, revision)
+    lowest = sequence + 1
+  }
+  if (runLength !== 0 || runs.remaining > 0 || revisions.remaining > 0)
+    throw new DecodeError('the columns of a session differ in length')
+  return outcomes
+}

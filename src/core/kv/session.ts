@@ -1,0 +1,146 @@
+import { assert, type Generation, type PeerId } from '../../base/index.js'
+import { Outcomes, type KeptResult } from './outcomes.js'
+
+/**
+ * The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor
+ * (`Session.floor`).
+ */
+export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
+
+/**
+ * The highest valid stamp (`Session.stamp`). At a million session changes per second, it would be reached after 142
+ * years.
+ */
+export const STAMP_MAX = 2 ** 52
+
+/**
+ * A partition's record of the commands that came from one node, called their origin. It ensures that each command is
+ * applied at most once, no matter how often it appears in the log. A session is never removed. Even after its stored
+ * command results have been dropped, it prevents old commands from being applied again: those of earlier processes
+ * (generations) of the origin, and those with sequence numbers below the floor.
+ */
+export class Session {
+  readonly peer: PeerId
+  #generation: Generation
+  #floor: number
+  #outcomes: Outcomes
+  /**
+   * The logical time of this session's last change, from a counter in the session table. Results of sessions with low
+   * stamps are evicted first.
+   */
+  stamp: number
+
+  constructor(init: {
+    readonly peer: PeerId
+    readonly generation: Generation
+    readonly floor: number
+    readonly stamp: number
+    readonly outcomes?: Outcomes
+  }) {
+    this.peer = init.peer
+    this.#generation = init.generation
+    this.#floor = init.floor
+    this.#outcomes = init.outcomes ?? new Outcomes()
+    this.stamp = init.stamp
+  }
+
+  /** The newest generation (process) of the origin whose commands were applied here; never decreases. */
+  get generation(): Generation {
+    return this.#generation
+  }
+
+  /**
+   * From this sequence number upwards, the session knows which commands were applied. The floor never decreases within
+   * a generation.
+   */
+  get floor(): number {
+    return this.#floor
+  }
+
+  /** The results of all applied commands at or above the floor. */
+  get outcomes(): Outcomes {
+    return this.#outcomes
+  }
+
+  result(sequence: number): KeptResult | undefined {
+    return this.#outcomes.get(sequence)
+  }
+
+  /** Whether this session no longer knows if the command with this number was applied. */
+  isExpired(generation: Generation, sequence: number): boolean {
+    return (
+      generation < this.#generation ||
+      (generation === this.#generation && sequence < this.#floor) ||
+      sequence > SEQUENCE_MAX
+    )
+  }
+
+  /** A copy that can be changed independently. */
+  clone(): Session {
+    return new Session({
+      peer: this.peer,
+      generation: this.#generation,
+      floor: this.#floor,
+      stamp: this.stamp,
+      outcomes: this.#outcomes.clone()
+    })
+  }
+
+  /**
+   * Merges another partition's session, which has the same origin and generation, into this one. The merged session
+   * applies a command only if both sessions would have applied it. If both have a result for a command, it is the same
+   * result, from before the partitions were split.
+   */
+  unite(other: Session): void {
+    assert(
+      other.peer === this.peer && other.#generation === this.#generation,
+      'only sessions of one process can be merged'
+    )
+    if (other.#floor > this.#floor) this.raiseFloor(other.#floor)
+    const { outcomes } = other
+    for (let at = 0; at < outcomes.count; at++) {
+      const sequence = outcomes.sequenceAt(at)
+      if (sequence < this.#floor || this.#outcomes.get(sequence) !== undefined) continue
+      this.#outcomes.add(sequence, outcomes.kindAt(at), outcomes.revisionAt(at))
+      this.#outcomes.setAnswer(sequence, outcomes.answer(sequence))
+    }
+    if (other.stamp > this.stamp) this.stamp = other.stamp
+  }
+
+  /**
+   * Called when the origin has restarted. The new process never repeats commands of earlier ones, so their results are
+   * dropped.
+   */
+  startGeneration(generation: Generation, floor: number): void {
+    assert(generation > this.#generation, `generation ${generation} does not follow ${this.#generation}`)
+    this.#generation = generation
+    this.#floor = floor
+    this.#outcomes = new Outcomes()
+  }
+
+  raiseFloor(floor: number): void {
+    assert(floor > this.#floor, 'the floor of a session only rises')
+    this.#floor = floor
+    this.#outcomes.dropBelow(floor)
+  }
+
+  record(sequence: number, result: KeptResult): void {
+    assert(
+      sequence >= this.#floor && sequence <= SEQUENCE_MAX,
+      'a result is recorded only for a sequence number inside the session'
+    )
+    this.#outcomes.record(sequence, result)
+  }
+
+  /**
+   * Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits
+   * their bytes.
+   */
+  keepHighest(count: number): void {
+    this.#outcomes.trimAnswers()
+    const excess = this.#outcomes.count - count
+    if (excess <= 0) return
+    this.#floor = this.#outcomes.sequenceAt(excess - 1) + 1
+    this.#outcomes.dropLowest(excess)
+  }
+}

@@ -1,0 +1,295 @@
+import {
+  assert,
+  toEpoch,
+  type Bucket,
+  type Epoch,
+  type Generation,
+  type PeerId,
+  type Revision,
+  type Slice
+} from '../../base/index.js'
+import type { Command, CommandEntry, CommandResult, Transaction } from '../../../protocols/kv/index.js'
+import { Counts } from './counts.js'
+import { EntryChanges } from './entry-changes.js'
+import { Evaluation } from './evaluation.js'
+import type { Session } from './session.js'
+import { SessionTable } from './session-table.js'
+import {
+  SESSION_LIMITS,
+  type AppliedCommand,
+  type AppliedCommands,
+  type AppliedResult,
+  type SessionLimits,
+  type SizeReader,
+  type ValueReader
+} from './types.js'
+import { writeBucket, type BucketOf } from './write-bucket.js'
+
+/**
+ * Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until
+ * some records have ended.
+ */
+export const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
+
+const EXPIRED: AppliedResult = { kind: 'expired' }
+const MISROUTED: AppliedResult = { kind: 'misrouted' }
+const NO_SIZES: SizeReader = () => undefined
+
+/** The initial state of a partition: either loaded from its stored records, or empty. */
+export interface KvBoot {
+  readonly revision: Revision
+  readonly slice: Slice
+  readonly sessions: Iterable<Session>
+  readonly bucketOf: BucketOf
+  /** Default: `SESSION_LIMITS`. */
+  readonly limits?: SessionLimits
+  /** Only tests change it, because all replicas must have the same limit. */
+  readonly idempotencyBytesMax?: number
+}
+
+/** The initial state of the partition that a split creates. */
+type SplitState = Pick<KvBoot, 'revision' | 'slice'> & { readonly sessions: readonly Session[] }
+
+/**
+ * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the
+ * counts and the logged time (`Counts`), and one session for each node that has sent commands. A session holds the
+ * results of these commands.
+ *
+ * The same log entries produce the same states, results and session records on every replica. It does not matter how
+ * the entries are grouped into calls, or whether a replica has restarted in between.
+ *
+ * This class decides whether a command takes effect. What the command then does is in `entry-changes.ts` and
+ * `evaluation.ts`.
+ */
+export class KvState {
+  /**
+   * The partition's buckets, its keys and bytes, and its logged time. Only this class and the entries that it applies
+   * change them.
+   */
+  readonly counts: Counts
+  readonly #bucketOf: BucketOf
+  readonly #sessions: SessionTable
+  readonly #idempotencyBytesMax: number
+  #revision: Revision
+  #sealed: Epoch | undefined
+  #mapEpoch: Epoch | undefined
+
+  /** @throws {DecodeError} if two of the sessions belong to the same node */
+  constructor(boot: KvBoot) {
+    const { sealed, mapEpoch } = boot.slice
+    this.counts = new Counts(boot.slice)
+    this.#revision = boot.revision
+    this.#idempotencyBytesMax = boot.idempotencyBytesMax ?? IDEMPOTENCY_BYTES_MAX
+    this.#sealed = sealed
+    this.#mapEpoch = mapEpoch
+    this.#bucketOf = boot.bucketOf
+    this.#sessions = new SessionTable(boot.sessions, boot.limits ?? SESSION_LIMITS)
+  }
+
+  /** The partition's counter. Every change raises it by one, and no number is reused. */
+  get revision(): Revision {
+    return this.#revision
+  }
+
+  get keyCount(): number {
+    return this.counts.keyCount
+  }
+
+  get slice(): Slice {
+    const { range, keyCounts, sizeBytes, catalog } = this.counts.slice
+    const slice = { range, keyCounts, sizeBytes, sealed: this.#sealed, mapEpoch: this.#mapEpoch }
+    return catalog === undefined ? slice : { ...slice, catalog }
+  }
+
+  /**
+   * The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. Undefined if the
+   * partition is not sealed.
+   */
+  get sealed(): Epoch | undefined {
+    return this.#sealed
+  }
+
+  /** Whether keys of this bucket are read and written here. */
+  owns(bucket: Bucket): boolean {
+    return this.#sealed === undefined && this.holds(bucket)
+  }
+
+  /** Whether keys of this bucket are stored here, even if the partition is sealed. */
+  holds(bucket: Bucket): boolean {
+    return this.counts.holds(bucket)
+  }
+
+  session(peer: PeerId): Session | undefined {
+    return this.#sessions.get(peer)
+  }
+
+  sessions(): IterableIterator<Session> {
+    return this.#sessions.values()
+  }
+
+  /**
+   * Applies a committed entry: its time, its removals, and then its commands in order. A command takes effect, except
+   * in these cases:
+   * - The session of the node that sent the command already has a result for it: the command gets the same result
+   *   again.
+   * - The session no longer knows whether the command was applied: `expired`.
+   * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not
+   *   recorded in the session.
+   * @param read reads values as they were before this call
+   * @param listsChanges whether the result lists the changes for watchers
+   * @param sizeOf spares calls of `read`. What it knows makes no difference to the outcome
+   * @throws what `read` throws, and {DecodeError} if the counters contradict the data; the state is then inconsistent
+   * and must be discarded
+   */
+  apply(
+    { origins, timeMs, aheadMs = 0, removals }: CommandEntry,
+    read: ValueReader,
+    listsChanges = false,
+    sizeOf = NO_SIZES
+  ): AppliedCommands {
+    const results: AppliedCommand[] = []
+    const changedSessions = new Set<PeerId>()
+    const { counts } = this
+    const entry = new EntryChanges(counts, read, {
+      revision: this.#revision,
+      aheadMs,
+      listsChanges,
+      sizeOf,
+      idempotencyBytesMax: this.#idempotencyBytesMax
+    })
+    if (timeMs !== undefined && timeMs > counts.timeMs && this.#sealed === undefined) counts.timeMs = timeMs
+    for (const removal of removals ?? []) if (this.owns(removal.bucket)) entry.remove(removal)
+    for (const origin of origins) {
+      const { peer, generation } = origin
+      if (this.#sealed !== undefined) {
+        // When the left neighbour absorbs this partition, some replicas of this partition will have applied entries
+        // that follow the seal, and others will not. Yet the absorbed state must be the same on every node. So those
+        // entries must not change anything, not even a session's floor (the lowest sequence number for which the
+        // session knows whether the command was applied).
+        for (const { sequence } of origin.commands)
+          results.push({ peer, generation, sequence, result: this.lookup(peer, generation, sequence) ?? MISROUTED })
+        continue
+      }
+      this.#sessions.enter(origin, changedSessions, (session) => {
+        for (const command of origin.commands) {
+          const result = session === undefined ? EXPIRED : this.#applyOnce(session, command, entry)
+          results.push({ peer, generation, sequence: command.sequence, result })
+        }
+      })
+    }
+    this.#revision = entry.revision
+    return {
+      writes: entry.writes,
+      changes: entry.changes,
+      results,
+      changedSessions: [...changedSessions],
+      revision: this.#revision,
+      keyCount: counts.keyCount
+    }
+  }
+
+  /**
+   * Evaluates a transaction without changing anything.
+   * @param timeMs keys that have ended by this time are absent, as are those that have ended by the logged time
+   */
+  evaluate(transaction: Transaction, bucket: Bucket, read: ValueReader, timeMs = 0): Evaluation {
+    const { counts } = this
+    return new Evaluation(transaction, {
+      counts,
+      bucket,
+      read,
+      revision: this.#revision,
+      timeMs: Math.max(timeMs, counts.timeMs),
+      aheadMs: 0
+    })
+  }
+
+  /**
+   * The answer to a repeated command: its earlier result, or `expired`. Returns undefined if the command has not been
+   * applied yet.
+   */
+  lookup(peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
+    const session = this.#sessions.get(peer)
+    if (session === undefined) return undefined
+    if (session.isExpired(generation, sequence)) return { kind: 'expired' }
+    return generation === session.generation ? session.result(sequence) : undefined
+  }
+
+  #applyOnce(session: Session, { sequence, write }: Command, entry: EntryChanges): AppliedResult {
+    if (session.isExpired(session.generation, sequence)) return EXPIRED
+    const before = session.result(sequence)
+    if (before !== undefined) return before
+    const bucket = writeBucket(write, this.#bucketOf)
+    if (bucket === undefined || !this.owns(bucket)) return MISROUTED
+    const result = entry.run(write, bucket)
+    if (result.kind !== 'time-logged') session.record(sequence, result)
+    return result
+  }
+
+  /**
+   * To be called before the partition is split, sealed or merged according to a map of this epoch.
+   * @returns false if the partition has already been changed according to a newer map. The caller must then skip its
+   * change
+   */
+  follow(mapEpoch: Epoch): boolean {
+    if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false
+    this.#mapEpoch = mapEpoch
+    return true
+  }
+
+  /**
+   * Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions, revision and
+   * logged time.
+   */
+  split(at: Bucket): SplitState {
+    const { range, sealed } = this.slice
+    assert(
+      at > range.first && at <= range.last && sealed === undefined,
+      'a partition splits between two of its buckets'
+    )
+    return {
+      revision: this.#revision,
+      slice: { ...this.counts.split(at), sealed: undefined, mapEpoch: this.#mapEpoch },
+      sessions: [...this.#sessions.values()].map((session) => session.clone())
+    }
+  }
+
+  /** Seals the partition, which then accepts no reads or writes. Passing undefined unseals it. */
+  seal(epoch: Epoch | undefined): void {
+    this.#sealed = epoch
+  }
+
+  /**
+   * Takes over the buckets of the right neighbour. `right` must not be used afterwards. The higher of the two revisions
+   * is kept, so that the next change of each key gets a higher revision than its last one.
+   * @returns the peers whose sessions changed
+   */
+  absorb(right: KvState): readonly PeerId[] {
+    assert(
+      this.#sealed === undefined && right.#sealed !== undefined,
+      'a partition absorbs its neighbour once that is sealed'
+    )
+    this.counts.absorb(right.counts)
+    if (right.#revision > this.#revision) this.#revision = right.#revision
+    const changedSessions = new Set<PeerId>()
+    this.#sessions.absorb(right.#sessions, changedSessions)
+    return [...changedSessions]
+  }
+
+  /**
+   * Extends the partition to the right, up to the bucket `last`. Called when an operator recovers the cluster, and this
+   * partition replaces lost ones. `pieces` are old states of the lost partitions, from left to right, and must not be
+   * used afterwards. This partition takes over their buckets and keys. Any new bucket that no piece covers starts
+   * empty.
+   * @returns the peers whose sessions changed
+   */
+  extend(pieces: readonly KvState[], last: Bucket): readonly PeerId[] {
+    const changedSessions = pieces.flatMap((piece) => {
+      this.counts.padUntil(piece.counts.first)
+      piece.seal(toEpoch(1))
+      return this.absorb(piece)
+    })
+    this.counts.padUntil(last + 1)
+    return changedSessions
+  }
+}

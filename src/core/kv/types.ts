@@ -1,0 +1,125 @@
+import type { Bucket, Generation, PeerId, Revision } from '../../base/index.js'
+import type { CommandResult } from '../../../protocols/kv/index.js'
+
+/** A key's value. */
+export interface StoredValue {
+  readonly value: Uint8Array
+  /** The revision of the change that wrote it. */
+  readonly revision: Revision
+  /** The logged time at which the key ends, in ms since 1970. Absent if it does not end. */
+  readonly expiresAtMs?: number
+}
+
+/**
+ * Reads a record's newest applied value, even if it is not on disk yet. Returns undefined if there is none. Throws if
+ * the value cannot be read, and the replica then stops: a failed read never means "missing".
+ */
+export interface ValueReader {
+  /** @param key the record's key (`record-keys.ts`) @param text `recordText(bucket, key)` */
+  (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined
+}
+
+/**
+ * The bytes of a record's newest applied value, if it is known without reading that the record exists and does not end.
+ * Otherwise undefined.
+ * @param text `recordText` of the record
+ */
+export type SizeReader = (text: string) => number | undefined
+
+/** One change of a record; an undefined `value` deletes it. */
+export interface KvWrite {
+  readonly bucket: Bucket
+  /** The record's key (`record-keys.ts`), and `recordText` of it. */
+  readonly key: Uint8Array
+  readonly text: string
+  readonly value: StoredValue | undefined
+}
+
+/** A change as watchers see it. Changes with the same revision were made by one command. */
+export interface KvChange {
+  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
+  /** The key's bucket, twice. If database 0 is cleared, the first and the last bucket in which it is. */
+  readonly bucket: Bucket
+  readonly lastBucket: Bucket
+  readonly database: number
+  /** The client's key. Empty for `cleared`. */
+  readonly key: Uint8Array
+  readonly revision: Revision
+  /** Only for `set`. */
+  readonly value?: Uint8Array
+  readonly expiresAtMs?: number
+  /**
+   * The value before the change, if the key existed. It is `omitted` if the entry's earlier changes have listed too
+   * many bytes of them.
+   */
+  readonly previous: Uint8Array | 'omitted' | undefined
+}
+
+/**
+ * `misrouted` means that another partition owns the key's hash bucket. Nothing was changed, and the request can be sent
+ * to that partition.
+ */
+export type AppliedResult = CommandResult | { readonly kind: 'misrouted' }
+
+export interface AppliedCommand {
+  readonly peer: PeerId
+  readonly generation: Generation
+  readonly sequence: number
+  readonly result: AppliedResult
+}
+
+/**
+ * The effects of one call of `KvState.apply`. They have to be stored in one atomic batch, together with the applied
+ * index.
+ */
+export interface AppliedCommands {
+  /** In order. If several change the same key, the last one counts. */
+  readonly writes: readonly KvWrite[]
+  /**
+   * In order. Undefined unless they were asked for. Keys and values are views of the log entry or of cached records.
+   */
+  readonly changes: readonly KvChange[] | undefined
+  /** One per command, in order. */
+  readonly results: readonly AppliedCommand[]
+  /**
+   * The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to
+   * be rewritten.
+   */
+  readonly changedSessions: readonly PeerId[]
+  /** The partition's counters after the call. */
+  readonly revision: Revision
+  readonly keyCount: number
+}
+
+/**
+ * Limits of the session table, which records the results of each node's commands so that none is applied twice. The
+ * limits decide which results are dropped, so all replicas of a cluster must have the same limits. That is why only
+ * tests and the simulator can change them.
+ */
+export interface SessionLimits {
+  /**
+   * The maximum number of results in one session. With a higher value, the node may send more commands while its oldest
+   * one is unfinished. With a lower value, the session records are smaller, which matters because they are written all
+   * the time. 16,384 results of 2 to 4 bytes take at most 64 KiB. If a node sends 10,000 writes per second to one
+   * partition, 16,384 results cover only the last 1.6 s. The outcome of a command that is delayed for longer becomes
+   * unknown.
+   */
+  readonly resultsPerSessionMax: number
+  /**
+   * The maximum number of sessions with results. It is far above the 512 members that a cluster can have, each of which
+   * has one session.
+   */
+  readonly activeSessionsMax: number
+  /**
+   * The maximum number of sessions, including those without results (sessions are never removed). At the limit,
+   * commands from nodes without a session are refused. Otherwise a faulty member could exhaust the memory by sending
+   * commands in the name of nodes that do not exist.
+   */
+  readonly sessionsMax: number
+}
+
+export const SESSION_LIMITS: SessionLimits = {
+  resultsPerSessionMax: 16_384,
+  activeSessionsMax: 10_000,
+  sessionsMax: 100_000
+}

@@ -1,0 +1,281 @@
+import { textHash, viewOf, type Revision } from '../../base/index.js'
+import type { StoredValue } from './types.js'
+
+/** Longer values are not cached: copying them costs more time than reading them from the database. */
+const CACHED_VALUE_BYTES_MAX = 4096
+/** Values of up to this size are copied in a loop, which is quicker than a call into C++. */
+const LOOPED_BYTES_MAX = 32
+/** Entries are appended to slabs of this size, and dropped a slab at a time. A small cache has smaller ones. */
+const SLAB_BYTES_MAX = 64 * 1024
+const SLAB_COUNT_MIN = 4
+
+/**
+ * An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ is replaced(1) ‖ key ‖ value. These are the
+ * offsets.
+ */
+const [VALUE_LENGTH, REVISION, EXPIRY, IS_REPLACED, KEY] = [2, 4, 12, 20, 21]
+/** The value length of a key that does not exist, and the expiry of one that does not end. */
+const MISSING = 0xffff
+const NO_EXPIRY = -1
+
+/**
+ * A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's
+ * address.
+ */
+const WAYS = 4
+const SET_LENGTH = 2 * WAYS
+const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
+/** The index takes at most this share of the memory. */
+const INDEX_SHARE = 1 / 3
+const RENEWAL_COUNT_MAX = 1024
+/**
+ * The oldest slab is emptied early while more than this share of the log is replaced entries. A lower share saves
+ * memory and copies more.
+ */
+const REPLACED_SHARE_MAX = 2 / 3
+
+/** A cached key; an undefined `value` means that there is no such key. */
+export interface CachedValue {
+  readonly value: StoredValue | undefined
+}
+
+const NO_SUCH_KEY: CachedValue = { value: undefined }
+
+interface Slab {
+  readonly memory: ArrayBufferLike
+  readonly bytes: Buffer
+  readonly view: DataView
+  usedBytes: number
+  /** Bytes of the entries whose keys have a newer one. */
+  replacedBytes: number
+}
+
+/**
+ * Caches recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the
+ * previous value.
+ *
+ * The entries are bytes, not objects: objects would take several times the memory of a small value, and the garbage
+ * collector would have to copy and mark each one. They form a log, whose oldest slab is dropped when it is full. An
+ * entry's address is its position in that log, so it is never used again. A hit in the oldest quarter may append the
+ * entry anew. A value's bytes never change, so one that was handed out stays as it is. Keys that are written again and
+ * again do not fill the memory: see `REPLACED_SHARE_MAX`.
+ *
+ * A hash has at most one slot in the index, and `put` always replaces or empties it. So an older value of a key cannot
+ * be found.
+ */
+export class ValueCache {
+  readonly #bytesMax: number
+  readonly #slabBytes: number
+  readonly #setCountMax: number
+  #slabs: Slab[] = []
+  /** The addresses of the oldest slab and of the next entry. Lower addresses, such as 0, mark slots that are free. */
+  #start: number
+  #end: number
+  #index = new Float64Array(SET_LENGTH)
+  /** How many keys have got a slot since the index last grew. */
+  #addedCount = 0
+  /**
+   * How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything
+   * out.
+   */
+  #renewalCount = 0
+  /** The sum over all slabs. */
+  #replacedBytes = 0
+
+  /** @param sizeBytesMax the memory limit; 0 disables the cache */
+  constructor(sizeBytesMax: number) {
+    this.#bytesMax = sizeBytesMax
+    this.#slabBytes = Math.max(
+      1,
+      Math.min(SLAB_BYTES_MAX, Math.floor((sizeBytesMax * (1 - INDEX_SHARE)) / SLAB_COUNT_MIN))
+    )
+    this.#setCountMax = (sizeBytesMax * INDEX_SHARE) / SET_BYTES
+    this.#start = this.#end = this.#slabBytes
+  }
+
+  get sizeBytes(): number {
+    return this.#slabs.length * this.#slabBytes + this.#index.byteLength
+  }
+
+  /** Returns undefined if nothing is cached for the key. @param text the key, with one character for each byte */
+  get(text: string): CachedValue | undefined {
+    const slot = this.#slotOf(textHash(text))
+    if (slot < 0) return undefined
+    const offset = (this.#index[slot + 1] as number) - this.#start
+    const number = Math.floor(offset / this.#slabBytes)
+    const slab = this.#slabs[number] as Slab
+    const start = offset - number * this.#slabBytes
+    if (!hasKey(slab, start, text)) return undefined
+    const value = decode(slab, start)
+    if (4 * number < this.#slabs.length && this.#renewalCount > 0) {
+      this.#renewalCount--
+      this.#index[slot + 1] = this.#append(text, value)
+    }
+    return value === undefined ? NO_SUCH_KEY : { value }
+  }
+
+  /** Caches the key's current value. An undefined `value` records that there is no such key. */
+  put(text: string, value: StoredValue | undefined): void {
+    const hash = textHash(text)
+    const known = this.#slotOf(hash)
+    if (known >= 0) this.#markReplaced(this.#index[known + 1] as number)
+    const valueBytes = value?.value.length ?? 0
+    if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
+      if (known >= 0) this.#index[known + 1] = 0
+      return
+    }
+    const slot = known >= 0 ? known : this.#newSlot(hash)
+    this.#index[slot] = hash
+    this.#index[slot + 1] = this.#append(text, value)
+    if (this.#renewalCount < RENEWAL_COUNT_MAX && this.sizeBytes + this.#slabBytes > this.#bytesMax)
+      this.#renewalCount++
+    if (this.#slabs.length > SLAB_COUNT_MIN && this.#replacedBytes > REPLACED_SHARE_MAX * (this.#end - this.#start))
+      this.#emptyOldest()
+  }
+
+  clear(): void {
+    this.#slabs = []
+    this.#start = this.#end = this.#slabBytes
+    this.#index = new Float64Array(SET_LENGTH)
+    this.#addedCount = 0
+    this.#replacedBytes = 0
+  }
+
+  #markReplaced(address: number): void {
+    const offset = address - this.#start
+    const slab = this.#slabs[Math.floor(offset / this.#slabBytes)] as Slab
+    const start = offset % this.#slabBytes
+    const bytes = entryBytesAt(slab, start)
+    slab.bytes[start + IS_REPLACED] = 1
+    slab.replacedBytes += bytes
+    this.#replacedBytes += bytes
+  }
+
+  /** Drops the oldest slab, and appends those of its entries anew that the index still refers to. */
+  #emptyOldest(): void {
+    const slab = this.#slabs[0] as Slab
+    const address = this.#start
+    this.#dropOldest()
+    for (let start = 0; start < slab.usedBytes; start += entryBytesAt(slab, start)) {
+      if (slab.bytes[start + IS_REPLACED] === 1) continue
+      const text = slab.bytes.toString('latin1', start + KEY, start + KEY + slab.view.getUint16(start, true))
+      for (let slot = this.#setOf(textHash(text)), end = slot + SET_LENGTH; slot < end; slot += 2) {
+        if (this.#index[slot + 1] === address + start) this.#index[slot + 1] = this.#append(text, decode(slab, start))
+      }
+    }
+  }
+
+  #dropOldest(): void {
+    this.#replacedBytes -= (this.#slabs.shift() as Slab).replacedBytes
+    this.#start += this.#slabBytes
+  }
+
+  #setOf(hash: number): number {
+    return (hash & (this.#index.length / SET_LENGTH - 1)) * SET_LENGTH
+  }
+
+  /** Where the hash is in the index, or -1. */
+  #slotOf(hash: number): number {
+    const index = this.#index
+    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2)
+      if (index[slot] === hash && (index[slot + 1] as number) >= this.#start) return slot
+    return -1
+  }
+
+  /**
+   * The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter
+   * full.
+   */
+  #newSlot(hash: number): number {
+    const index = this.#index
+    let oldest = this.#setOf(hash)
+    for (let slot = oldest + 2, end = oldest + SET_LENGTH; slot < end; slot += 2)
+      if ((index[slot + 1] as number) < (index[oldest + 1] as number)) oldest = slot
+    const setCount = index.length / SET_LENGTH
+    if (
+      ++this.#addedCount <= setCount ||
+      (index[oldest + 1] as number) < this.#start ||
+      2 * setCount > this.#setCountMax
+    )
+      return oldest
+    this.#resize(setCount)
+    return this.#newSlot(hash)
+  }
+
+  /** Doubles the index, unless most of its entries have been dropped. */
+  #resize(setCount: number): void {
+    const old = this.#index
+    let liveCount = 0
+    for (let slot = 0; slot < old.length; slot += 2) if ((old[slot + 1] as number) >= this.#start) liveCount++
+    this.#addedCount = liveCount < setCount ? 0 : liveCount
+    if (liveCount < setCount) return
+    const index = (this.#index = new Float64Array(2 * old.length))
+    for (let slot = 0; slot < old.length; slot += 2) {
+      if ((old[slot + 1] as number) < this.#start) continue
+      const to = this.#setOf(old[slot] as number) + (slot % SET_LENGTH) // a new set gets the slots of one old set only
+      index[to] = old[slot] as number
+      index[to + 1] = old[slot + 1] as number
+    }
+    this.#trim()
+  }
+
+  /** @returns the entry's address */
+  #append(text: string, stored: StoredValue | undefined): number {
+    const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
+    if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()
+    const address = this.#end
+    this.#end += entryBytes
+    const slab = this.#slabs.at(-1) as Slab
+    encode(slab, slab.usedBytes, text, stored)
+    slab.usedBytes += entryBytes
+    return address
+  }
+
+  #addSlab(): void {
+    this.#end = this.#start + this.#slabs.length * this.#slabBytes
+    const bytes = Buffer.allocUnsafeSlow(this.#slabBytes)
+    this.#slabs.push({ memory: bytes.buffer, bytes, view: new DataView(bytes.buffer), usedBytes: 0, replacedBytes: 0 })
+    this.#trim()
+  }
+
+  #trim(): void {
+    while (this.sizeBytes > this.#bytesMax && this.#slabs.length > 1) this.#dropOldest()
+  }
+}
+
+function entryBytesAt({ view }: Slab, start: number): number {
+  const valueBytes = view.getUint16(start + VALUE_LENGTH, true)
+  return KEY + view.getUint16(start, true) + (valueBytes === MISSING ? 0 : valueBytes)
+}
+
+function hasKey({ view }: Slab, start: number, text: string): boolean {
+  if (view.getUint16(start, true) !== text.length) return false
+  for (let at = 0; at < text.length; at++) if (view.getUint8(start + KEY + at) !== text.charCodeAt(at)) return false
+  return true
+}
+
+function encode({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
+  view.setUint16(start, text.length, true)
+  bytes[start + IS_REPLACED] = 0
+  view.setUint16(start + VALUE_LENGTH, stored?.value.length ?? MISSING, true)
+  for (let at = 0; at < text.length; at++) bytes[start + KEY + at] = text.charCodeAt(at)
+  if (stored === undefined) return
+  view.setFloat64(start + REVISION, stored.revision, true)
+  view.setFloat64(start + EXPIRY, stored.expiresAtMs ?? NO_EXPIRY, true)
+  const { value } = stored
+  const valueStart = start + KEY + text.length
+  if (value.length > LOOPED_BYTES_MAX) bytes.set(value, valueStart)
+  else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at] as number
+}
+
+function decode({ memory, view }: Slab, start: number): StoredValue | undefined {
+  const length = view.getUint16(start + VALUE_LENGTH, true)
+  if (length === MISSING) return undefined
+  const valueStart = start + KEY + view.getUint16(start, true)
+  const value = viewOf(memory, valueStart, length)
+  const stored = view.getFloat64(start + REVISION, true)
+  // V8 would otherwise keep the revision as a float, and then box the field in every object of this shape.
+  const revision = ((stored | 0) === stored ? stored | 0 : stored) as Revision
+  const expiresAtMs = view.getFloat64(start + EXPIRY, true)
+  return expiresAtMs === NO_EXPIRY ? { value, revision } : { value, revision, expiresAtMs }
+}

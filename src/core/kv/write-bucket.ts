@@ -1,0 +1,34 @@
+import type { Bucket } from '../../base/index.js'
+import type { LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
+
+/** Returns a key's bucket, one of 1,024 parts of the key space (`bucketOf` of src/core/placement). */
+export type BucketOf = (key: Uint8Array, database?: number) => Bucket
+
+/** The bucket of a transaction's keys, or undefined if they have several or there are none. */
+export function transactionBucket(
+  { database, checks, operations }: Transaction,
+  bucketOf: BucketOf
+): Bucket | undefined {
+  const first = checks[0] ?? operations[0]
+  if (first === undefined) return undefined
+  const bucket = bucketOf(first.key, database)
+  if (database !== 0) return bucket
+  for (const check of checks) if (check !== first && bucketOf(check.key) !== bucket) return undefined
+  for (const operation of operations) if (operation !== first && bucketOf(operation.key) !== bucket) return undefined
+  return bucket
+}
+
+/** The bucket whose partition carries out a write, or undefined for a transaction whose keys have several. */
+export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | undefined {
+  switch (write.op) {
+    case 'set':
+    case 'delete':
+      return bucketOf(write.key)
+    case 'transaction':
+      return transactionBucket(write.transaction, bucketOf)
+    case 'clear':
+      return write.buckets.first
+    case 'time':
+      return write.bucket
+  }
+}

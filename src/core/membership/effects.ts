@@ -1,0 +1,161 @@
+import type { BatchNumber, Epoch, PeerId } from '../../base/index.js'
+import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
+import { asRemembered } from './address-book.js'
+import { isPresent, isSameContent } from './precedence.js'
+
+/**
+ * `joined`: the member is listed for the first time, or again after its removal from the list. `restarted`: it has a
+ * higher generation (count of process starts), so its old process has ended, even if no node noticed that. `recovered`:
+ * a member that was `suspect`, `dead` or `left` is alive again in the same generation. `changed`: only its addresses or
+ * name have changed.
+ */
+export type MembershipEventKind = 'joined' | 'changed' | 'suspected' | 'recovered' | 'died' | 'left' | 'restarted'
+
+export interface MembershipEvent {
+  readonly kind: MembershipEventKind
+  readonly record: MemberRecord
+  /** The previous record, or undefined if the member was not listed before. */
+  readonly previous: MemberRecord | undefined
+}
+
+/**
+ * A peer has sent a member record about this node that is signed with this node's key, but was not made by this
+ * process. The record has a later generation (count of process starts), or the same generation with contents that this
+ * process never announced. Either another process runs with the same peer id, or the stored generation was lost. The
+ * record is not accepted. The caller should stop the node and report the reason.
+ */
+export interface IdentityConflict {
+  readonly kind: 'later-generation' | 'same-generation'
+  readonly record: MemberRecord
+  readonly from: PeerId
+}
+
+/** The work for the caller, to be done in the order of the fields. Each list may be empty. */
+export interface MembershipEffects {
+  readonly sends: ReadonlyArray<{ readonly to: PeerId; readonly message: MembershipMessage }>
+  readonly events: readonly MembershipEvent[]
+  /**
+   * The state that peers reported in probes and answers: the version (epoch) of their cluster map, and their newest
+   * durable disk batch.
+   */
+  readonly peerReports: ReadonlyArray<{
+    readonly peer: PeerId
+    readonly epoch: Epoch
+    readonly durableBatch: BatchNumber
+  }>
+  /** Records to be stored on disk under their peer ids. Their addresses should also be passed to the transport. */
+  readonly remember: readonly MemberRecord[]
+  /** Peers to delete from disk, because they were evicted from the address book. */
+  readonly forget: readonly PeerId[]
+  /** Peers that did not answer this node, but answered another member that probed them on this node's behalf. */
+  readonly reachedIndirectly: readonly PeerId[]
+  readonly conflict: IdentityConflict | undefined
+}
+
+/** `take` returns this object if there are no effects, so callers can compare by identity. */
+export const noMembershipEffects: MembershipEffects = Object.freeze({
+  sends: [],
+  events: [],
+  peerReports: [],
+  remember: [],
+  forget: [],
+  reachedIndirectly: [],
+  conflict: undefined
+})
+
+/** Collects effects between two calls of `take`. */
+export class MembershipEffectCollector {
+  #isEmpty = true
+  #sends: Array<{ to: PeerId; message: MembershipMessage }> = []
+  #events: MembershipEvent[] = []
+  #peerReports: Array<{ peer: PeerId; epoch: Epoch; durableBatch: BatchNumber }> = []
+  #remember = new Map<PeerId, MemberRecord>()
+  #forget = new Set<PeerId>()
+  #reachedIndirectly: PeerId[] = []
+  #conflict: IdentityConflict | undefined
+
+  send(to: PeerId, message: MembershipMessage): void {
+    this.#isEmpty = false
+    this.#sends.push({ to, message })
+  }
+
+  event(kind: MembershipEventKind, record: MemberRecord, previous: MemberRecord | undefined): void {
+    this.#isEmpty = false
+    this.#events.push({ kind, record, previous })
+  }
+
+  peerReport(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
+    this.#isEmpty = false
+    this.#peerReports.push({ peer, epoch, durableBatch })
+  }
+
+  remember(record: MemberRecord): void {
+    this.#isEmpty = false
+    this.#forget.delete(record.peer)
+    this.#remember.set(record.peer, asRemembered(record))
+  }
+
+  forget(peer: PeerId): void {
+    this.#isEmpty = false
+    this.#remember.delete(peer)
+    this.#forget.add(peer)
+  }
+
+  reachedIndirectly(peer: PeerId): void {
+    this.#isEmpty = false
+    this.#reachedIndirectly.push(peer)
+  }
+
+  conflict(conflict: IdentityConflict): void {
+    this.#isEmpty = false
+    this.#conflict ??= conflict
+  }
+
+  take(): MembershipEffects {
+    if (this.#isEmpty) return noMembershipEffects
+    this.#isEmpty = true
+    const effects = {
+      sends: this.#sends,
+      events: this.#events,
+      peerReports: this.#peerReports,
+      remember: [...this.#remember.values()],
+      forget: [...this.#forget],
+      reachedIndirectly: this.#reachedIndirectly,
+      conflict: this.#conflict
+    }
+    this.#sends = []
+    this.#events = []
+    this.#peerReports = []
+    this.#remember = new Map()
+    this.#forget = new Set()
+    this.#reachedIndirectly = []
+    this.#conflict = undefined
+    return effects
+  }
+}
+
+/**
+ * The events caused by a change from `previous` to `record`. There can be several, if this node missed a step in
+ * between: for example, a member that is already `suspect` when it is first listed causes both `joined` and
+ * `suspected`.
+ */
+export function eventsOfChange(
+  previous: MemberRecord | undefined,
+  record: MemberRecord
+): readonly MembershipEventKind[] {
+  const kinds: MembershipEventKind[] = []
+  const present = isPresent(record.health)
+  if (previous === undefined) kinds.push('joined')
+  else if (present && record.generation !== previous.generation) kinds.push('restarted')
+  else if (present && !isPresent(previous.health)) kinds.push('recovered')
+  else if (record.health === 'alive' && previous.health === 'suspect') kinds.push('recovered')
+  else if (record.health === previous.health && !isSameContent(record, previous)) kinds.push('changed')
+
+  const before =
+    previous === undefined || kinds.includes('restarted') || kinds.includes('recovered') ? 'alive' : previous.health
+  if (record.health === before) return kinds
+  if (record.health === 'suspect') kinds.push('suspected')
+  if (record.health === 'dead') kinds.push('died')
+  if (record.health === 'left') kinds.push('left')
+  return kinds
+}

@@ -1,0 +1,37 @@
+import type { MemberRecord } from '../../../protocols/membership/index.js'
+import type { Member } from './member-list.js'
+
+/** A member as this node sees it now. */
+export interface MemberView {
+  readonly record: MemberRecord
+  /**
+   * The time at which this node last saw a change in the member's health or generation (how many times its process has
+   * started).
+   */
+  readonly sinceMs: number
+  /**
+   * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself answered. Undefined
+   * before the first such answer, and for this node.
+   */
+  readonly rttMs: number | undefined
+  /**
+   * This node's estimate of its own health, as in the Lifeguard extension of the SWIM membership protocol. 0 is
+   * healthy, and a higher score suggests that the node is slow. Undefined for other members, which do not report their
+   * scores.
+   */
+  readonly localHealth: number | undefined
+}
+
+export const viewOf = ({ record, sinceMs, rttMs }: Member): MemberView => ({
+  record,
+  sinceMs,
+  rttMs,
+  localHealth: undefined
+})
+
+export const ownView = (record: MemberRecord, sinceMs: number, localHealth: number): MemberView => ({
+  record,
+  sinceMs,
+  rttMs: undefined,
+  localHealth
+})

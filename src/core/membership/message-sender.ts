@@ -1,0 +1,121 @@
+import { toBatchNumber, toEpoch } from '../../base/index.js'
+import type { BatchNumber, Epoch, PeerId } from '../../base/index.js'
+import type { MemberRecord, ProbeHeader } from '../../../protocols/membership/index.js'
+import { digestOf, requestForNewer, recordsNewerThan } from './anti-entropy.js'
+import type { Digest } from './anti-entropy.js'
+import type { LocalView } from './local-view.js'
+import type { MembershipEffectCollector } from './effects.js'
+import { retransmitLimit } from './options.js'
+import type { MembershipOptions } from './options.js'
+
+/** The sequence number of an `ack` that answers no ping and only carries updates. Pings are numbered from 1. */
+export const GOSSIP_SEQUENCE = 0
+
+/** Composes and sends messages, with the updates that are piggybacked on them. */
+export class MessageSender {
+  readonly #view: LocalView
+  readonly #options: MembershipOptions
+  readonly #effects: MembershipEffectCollector
+  #sequence = 0
+  #epoch: Epoch = toEpoch(0)
+  #durableBatch: BatchNumber = toBatchNumber(0)
+
+  constructor(view: LocalView, options: MembershipOptions, effects: MembershipEffectCollector) {
+    this.#view = view
+    this.#options = options
+    this.#effects = effects
+  }
+
+  /**
+   * Sets what this node reports in its probes and answers: its version of the cluster map (epoch), and the number of
+   * its last fsynced disk batch.
+   */
+  setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
+    this.#epoch = state.epoch
+    this.#durableBatch = state.durableBatch
+  }
+
+  /**
+   * Sends a ping. Returns its sequence number, which the ack will have too.
+   * @param again to repeat an earlier ping, that ping's sequence number. If it is omitted, the ping gets a new number
+   */
+  ping(to: PeerId, again?: number): number {
+    const sequence = again ?? ++this.#sequence
+    this.#effects.send(to, { kind: 'ping', ...this.#header(to, sequence) })
+    return sequence
+  }
+
+  /**
+   * Asks `to` to ping `target` for this node. The answer will have the number `sequence`, which is that of the direct
+   * probe.
+   */
+  pingRequest(to: PeerId, target: PeerId, sequence: number): void {
+    this.#effects.send(to, { kind: 'ping-request', target, ...this.#header(to, sequence, target) })
+  }
+
+  ack(to: PeerId, sequence: number): void {
+    this.#effects.send(to, { kind: 'ack', ...this.#header(to, sequence) })
+  }
+
+  nack(to: PeerId, target: PeerId, sequence: number): void {
+    this.#effects.send(to, { kind: 'nack', target, ...this.#header(to, sequence) })
+  }
+
+  /** Sends updates without a ping. */
+  gossip(to: PeerId): void {
+    this.ack(to, GOSSIP_SEQUENCE)
+  }
+
+  /** Sends a digest (the versions of all records that this node has), and asks `to` for newer ones. */
+  digest(to: PeerId): void {
+    this.#effects.send(to, { kind: 'digest', ...digestOf(this.#view) })
+  }
+
+  /**
+   * Answers a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this node
+   * lacks.
+   */
+  answerDigest(to: PeerId, digest: Digest, asks: boolean): void {
+    this.sync(to, recordsNewerThan(digest, this.#view))
+    if (digest.reply)
+      this.#effects.send(to, {
+        kind: 'digest',
+        ...(asks ? requestForNewer(digest, this.#view) : { reply: false, listed: [], remembered: [] })
+      })
+  }
+
+  /** Sends some of this node's records, if there are any. */
+  sync(to: PeerId, records: readonly MemberRecord[]): void {
+    if (records.length > 0) this.#effects.send(to, { kind: 'sync', records })
+  }
+
+  #header(to: PeerId, sequence: number, about?: PeerId): ProbeHeader {
+    return { sequence, epoch: this.#epoch, durableBatch: this.#durableBatch, updates: this.#updates(to, about) }
+  }
+
+  /**
+   * The updates to piggyback on one message. This node's own record comes first, if the receiver might lack it. Next
+   * comes any suspicion against the receiver, or against the member that the receiver is asked to ping, so that the
+   * suspect can refute it. This is Lifeguard's buddy system (section IV-C), except that it applies to every message,
+   * and also to members that this node considers dead.
+   */
+  #updates(to: PeerId, about: PeerId | undefined): MemberRecord[] {
+    const { own, list, broadcasts } = this.#view
+    const isStale = this.#view.stalePeers.has(to)
+    this.#view.clearStale(to)
+    const updates = new Map<PeerId, MemberRecord>()
+    const add = (record: MemberRecord): void => {
+      // The disk's record of a peer need not have a signature, and other members would not accept it without.
+      if (record.signature.length > 0) updates.set(record.peer, record)
+    }
+    if (isStale || !list.isPresent(to)) add(own.record)
+    const receiver = this.#view.recordOf(to)
+    if (receiver !== undefined && (isStale || receiver.health !== 'alive')) add(receiver)
+    const subject = about === undefined ? undefined : list.get(about)?.record
+    if (subject !== undefined && subject.health !== 'alive') add(subject)
+
+    const room = Math.max(0, this.#options.updatesPerMessageMax - updates.size)
+    for (const record of broadcasts.take(room, retransmitLimit(this.#options, this.#view.presentCount))) add(record)
+    return [...updates.values()]
+  }
+}

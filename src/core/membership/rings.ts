@@ -1,0 +1,90 @@
+import { Prng } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+
+/**
+ * K, the number of rings. Each ring holds all members, in a different pseudo-random order. In a large cluster, a member
+ * only watches (probes) its neighbours: the next and the previous member on each ring. With more rings, each member has
+ * more connections and more watchers. Ten rings mean about 20 connections. The value is from Rapid (Suresh et al., ATC
+ * 2018, section 4.1: the union of ten random cycles is an expander with high probability).
+ */
+export const OVERLAY_RINGS = 10
+/**
+ * Maximum number of neighbours of one member. A member has fewer if the same neighbour is next to it on several rings.
+ */
+export const NEIGHBOURS_MAX = 2 * OVERLAY_RINGS
+
+/** The length of a ring. Positions have 32 bits. */
+const RING_LENGTH = 2 ** 32
+
+/**
+ * Returns a generator of the peer's positions on the rings, 0 … 2^32 - 1. Every node must compute the same positions.
+ * If a new software version computed them differently, nodes would disagree about neighbours.
+ */
+const positionsOf = (peer: PeerId): Prng => new Prng(peer)
+
+/**
+ * This node's neighbours on the K rings. Only the nearest members are kept. A new member is therefore compared with at
+ * most `NEIGHBOURS_MAX` others, and is only stored if it is nearer than one of them. When a neighbour is gone, the
+ * caller must clear the rings and insert all remaining members again.
+ */
+export class Rings {
+  readonly #own: PeerId
+  readonly #positions: Uint32Array
+  /** The next member on ring k is at 2k, the previous one at 2k + 1. */
+  readonly #nearest: Array<PeerId | undefined> = Array.from({ length: NEIGHBOURS_MAX }, () => undefined)
+  readonly #distances = new Float64Array(NEIGHBOURS_MAX).fill(Infinity)
+
+  constructor(own: PeerId) {
+    this.#own = own
+    const positions = positionsOf(own)
+    this.#positions = Uint32Array.from({ length: OVERLAY_RINGS }, () => positions.uint32())
+  }
+
+  /** Whether the peer is a neighbour on some ring. */
+  has(peer: PeerId): boolean {
+    return this.#nearest.includes(peer)
+  }
+
+  /** Adds a member other than this node. Returns whether it is a neighbour now. */
+  insert(peer: PeerId): boolean {
+    let isNearest = false
+    const positions = positionsOf(peer)
+    for (let ring = 0; ring < OVERLAY_RINGS; ring++) {
+      const ahead = (positions.uint32() - (this.#positions[ring] as number)) >>> 0
+      // If a member is at this node's own position, the ids decide: it is directly ahead if its id is higher, otherwise
+      // a whole ring ahead.
+      const isAhead = ahead > 0 || peer > this.#own
+      isNearest = this.#offer(2 * ring, peer, isAhead ? ahead : RING_LENGTH) || isNearest
+      isNearest =
+        this.#offer(2 * ring + 1, peer, ahead > 0 || !isAhead ? (RING_LENGTH - ahead) % RING_LENGTH : RING_LENGTH) ||
+        isNearest
+    }
+    return isNearest
+  }
+
+  /** Forgets all members. */
+  clear(): void {
+    this.#nearest.fill(undefined)
+    this.#distances.fill(Infinity)
+  }
+
+  /** The distinct neighbours on all rings. */
+  neighbours(): Set<PeerId> {
+    const neighbours = new Set<PeerId>()
+    for (const peer of this.#nearest) if (peer !== undefined) neighbours.add(peer)
+    return neighbours
+  }
+
+  #offer(slot: number, peer: PeerId, distance: number): boolean {
+    const nearest = this.#nearest[slot]
+    const nearestDistance = this.#distances[slot] as number
+    const isForward = slot % 2 === 0
+    const isNearer =
+      distance < nearestDistance ||
+      (distance === nearestDistance && nearest !== undefined && (isForward ? peer < nearest : peer > nearest))
+    if (!isNearer) return false
+    this.#nearest[slot] = peer
+    this.#distances[slot] = distance
+    return true
+  }
+}

@@ -1,0 +1,192 @@
+import type { PeerId, Prng } from '../../base/index.js'
+import type { Digest } from './anti-entropy.js'
+import type { LocalView } from './local-view.js'
+import { EXCHANGE_ATTEMPTS_MAX, PENDING_EXCHANGES_MAX, RECONNECT_PINGS_MAX } from './limits.js'
+import { syncIntervalMsOf } from './options.js'
+import type { MembershipOptions } from './options.js'
+import type { MessageSender } from './message-sender.js'
+
+/**
+ * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to dead or
+ * departed members in its list. The same limit applies separately to its address book (former members that are not in
+ * the list).
+ */
+const RECONNECTS_WHEN_ALONE = 3
+
+interface PendingExchange {
+  dueMs: number
+  attempts: number
+}
+
+export interface ViewExchangeParts {
+  readonly view: LocalView
+  readonly sender: MessageSender
+  readonly options: MembershipOptions
+  readonly random: Prng
+  readonly nowMs: number
+}
+
+/**
+ * Keeps the members' views (member lists) in agreement. It exchanges views with new peers, compares views with a random
+ * member at intervals, and tries to reconnect to absent members.
+ */
+export class ViewExchange {
+  readonly #view: LocalView
+  readonly #sender: MessageSender
+  readonly #options: MembershipOptions
+  readonly #random: Prng
+  /** Peers whose first exchange of views is pending. */
+  readonly #pending = new Map<PeerId, PendingExchange>()
+  /** Unanswered reconnect pings by sequence number, oldest first. */
+  readonly #reconnectPings = new Map<number, PeerId>()
+  #nextSyncMs: number
+  readonly #startMs: number
+  /** The time at which this node last tried to reconnect. The first attempt is due at once. */
+  #lastReconnectMs = -Infinity
+
+  constructor(parts: ViewExchangeParts) {
+    this.#view = parts.view
+    this.#sender = parts.sender
+    this.#options = parts.options
+    this.#random = parts.random
+    this.#startMs = parts.nowMs
+    this.#nextSyncMs = parts.nowMs + parts.random.between(1, parts.options.syncIntervalMs)
+  }
+
+  /** The number of peers whose first exchange of views is pending. */
+  get pendingCount(): number {
+    return this.#pending.size
+  }
+
+  get #isAlone(): boolean {
+    return this.#view.list.presentCount === 0
+  }
+
+  /**
+   * To be called when a connection or message from a peer shows that the peer is alive. If this node does not list the
+   * peer as present (alive or suspect), the two exchange views. A node that knows no other living member does this at
+   * once, and so joins the cluster. Other nodes wait for one probe interval, in which gossip may introduce the peer.
+   * Without this wait, every member would exchange views with every new member.
+   */
+  peerSeen(peer: PeerId, nowMs: number): void {
+    if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return
+    if (this.#pending.size >= PENDING_EXCHANGES_MAX) {
+      const [oldest] = this.#pending.keys()
+      if (oldest !== undefined) this.#pending.delete(oldest)
+    }
+    const pending = { dueMs: nowMs + this.#options.probeIntervalMs, attempts: 0 }
+    this.#pending.set(peer, pending)
+    if (this.#isAlone) this.#start(peer, pending, nowMs)
+  }
+
+  /** Ends the first exchange with a peer, because the peer cannot be reached or has answered this node's digest. */
+  endExchange(peer: PeerId): void {
+    this.#pending.delete(peer)
+  }
+
+  /**
+   * Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks
+   * for records that it lacks.
+   */
+  digest(from: PeerId, digest: Digest, nowMs: number): void {
+    this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
+    if (!digest.reply) this.endExchange(from)
+  }
+
+  /**
+   * Whether to ask a peer for the newer records that its digest names. That is not necessary while this node's own
+   * digest is on its way to the peer, because the peer's answer will contain the same records. If this node's digest is
+   * lost, it is sent again after a probe interval.
+   */
+  #shouldAsk(peer: PeerId, nowMs: number): boolean {
+    const pending = this.#pending.get(peer)
+    return pending === undefined || pending.attempts === 0 || pending.dueMs <= nowMs
+  }
+
+  /** Handles an ack. If it answers a reconnect ping, the peer is alive after all, and the two exchange views. */
+  ack(from: PeerId, sequence: number): void {
+    if (this.#reconnectPings.get(sequence) !== from) return
+    this.#reconnectPings.delete(sequence)
+    this.#sendOwnView(from)
+  }
+
+  tick(nowMs: number): void {
+    this.#retry(nowMs)
+    if (this.#nextSyncMs <= nowMs) {
+      this.#nextSyncMs = nowMs + syncIntervalMsOf(this.#options, this.#view.presentCount)
+      const { list } = this.#view
+      const [peer] = list.ring.pick(1, (candidate) => list.get(candidate)?.record.health === 'alive')
+      if (peer !== undefined) this.#sender.digest(peer)
+    }
+    if (this.#nextReconnectMs <= nowMs) {
+      this.#lastReconnectMs = nowMs
+      this.#view.forgetLongAbsent(nowMs)
+      this.#reconnect()
+    }
+  }
+
+  /**
+   * The time of the next attempt to reconnect. Attempts are more frequent while this node knows no other living member.
+   */
+  get #nextReconnectMs(): number {
+    return Math.max(
+      this.#startMs,
+      this.#lastReconnectMs + (this.#isAlone ? this.#options.probeIntervalMs : this.#options.reconnectIntervalMs)
+    )
+  }
+
+  get deadlineMs(): number {
+    let deadlineMs = Math.min(this.#nextSyncMs, this.#nextReconnectMs)
+    for (const { dueMs } of this.#pending.values()) deadlineMs = Math.min(deadlineMs, dueMs)
+    return deadlineMs
+  }
+
+  #retry(nowMs: number): void {
+    for (const [peer, pending] of this.#pending) {
+      if (pending.dueMs > nowMs) continue
+      const isIntroduced = pending.attempts === 0 && this.#view.list.isPresent(peer)
+      if (isIntroduced || pending.attempts >= EXCHANGE_ATTEMPTS_MAX) this.#pending.delete(peer)
+      else this.#start(peer, pending, nowMs)
+    }
+  }
+
+  #start(peer: PeerId, pending: PendingExchange, nowMs: number): void {
+    pending.attempts++
+    pending.dueMs = nowMs + this.#options.probeIntervalMs
+    this.#sendOwnView(peer)
+  }
+
+  /**
+   * Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not
+   * know this node yet.
+   */
+  #sendOwnView(peer: PeerId): void {
+    this.#sender.sync(peer, [this.#view.own.record])
+    this.#sender.digest(peer)
+  }
+
+  /**
+   * In each round, pings one random dead or departed member from the list, and one random former member from the
+   * address book. If there are fewer candidates (A) than present members (P), the ping is only sent with probability A
+   * / P. As a result, the cluster as a whole pings each absent peer about once per round (as in Serf's `reconnect`),
+   * and nodes on the smaller side of a network partition ping in every round.
+   */
+  #reconnect(): void {
+    const { list, addressBook } = this.#view
+    this.#reconnectAmong(list.absent().map(({ record }) => record.peer))
+    this.#reconnectAmong(addressBook.peers())
+  }
+
+  #reconnectAmong(absent: PeerId[]): void {
+    if (absent.length === 0) return
+    const present = this.#view.presentCount
+    if (absent.length < present && !this.#random.chance(absent.length, present)) return
+    const count = this.#isAlone ? Math.min(RECONNECTS_WHEN_ALONE, absent.length) : 1
+    for (const peer of this.#random.shuffle(absent).slice(0, count)) {
+      this.#reconnectPings.set(this.#sender.ping(peer), peer)
+      if (this.#reconnectPings.size <= RECONNECT_PINGS_MAX) continue
+      const [oldest] = this.#reconnectPings.keys()
+      if (oldest !== undefined) this.#reconnectPings.delete(oldest)
+    }
+  }
+}

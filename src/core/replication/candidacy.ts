@@ -1,0 +1,122 @@
+import { toTerm } from '../../base/index.js'
+import type { MemberId, Term } from '../../base/index.js'
+import type { Verdict } from './quorum.js'
+import type { ReplicaState } from './replica-state.js'
+
+/**
+ * How long to wait before the first retry of an unanswered vote request, in heartbeat intervals. Busy voters can take
+ * that long to answer. If all Raft groups retried sooner, these voters would only get busier.
+ */
+const REPEAT_AFTER_BEATS = 3
+/**
+ * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter is
+ * asked again within this time, even if its connection was never closed.
+ */
+const REPEAT_BEATS_MAX = 8
+
+/**
+ * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It does not bind any
+ * voter or raise any term, so a replica that was cut off does not disturb the group when it returns (thesis section
+ * 9.6). Voters that have not answered are asked again, because the connections of a starting cluster open one by one.
+ */
+export class Candidacy {
+  readonly role: 'pre-candidate' | 'candidate'
+  readonly leader = undefined
+  /** The term of the election. A pre-candidate has not entered it yet. */
+  readonly term: Term
+  readonly #state: ReplicaState
+  readonly #transfer: boolean
+  readonly #answers = new Map<MemberId, boolean>()
+  readonly #backoff: number
+  #electionMs: number
+  #repeatMs: number
+  /**
+   * The delay in ms from the last request to the next one. It grows, so that slow voters are not flooded with requests.
+   */
+  #repeatAfterMs: number
+
+  /**
+   * @param transfer whether the leader told this replica to campaign
+   * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed
+   * elections have lengthened that timeout
+   */
+  constructor(
+    state: ReplicaState,
+    role: 'pre-candidate' | 'candidate',
+    transfer: boolean,
+    wait: { readonly electionMs: number; readonly backoff: number }
+  ) {
+    this.#state = state
+    this.role = role
+    this.#transfer = transfer
+    this.term = role === 'candidate' ? state.term : toTerm(state.term + 1)
+    this.#electionMs = wait.electionMs
+    this.#backoff = wait.backoff
+    this.#repeatAfterMs = REPEAT_AFTER_BEATS * state.options.heartbeatMs
+    this.#repeatMs = state.nowMs + this.#repeatAfterMs
+  }
+
+  /** The time at which this candidate gives up and starts over. */
+  get electionMs(): number {
+    return this.#electionMs
+  }
+
+  get nextDeadlineMs(): number {
+    return Math.min(this.#electionMs, this.#repeatMs)
+  }
+
+  /**
+   * To be called when another candidate asks for votes in the same term. The votes are then split, and neither
+   * candidate gains anything by waiting for a whole timeout. Both start over soon, at random times, and whichever
+   * starts first gets the other's pre-vote.
+   */
+  onRival(): void {
+    const { nowMs, random, options } = this.#state
+    const soonMs = nowMs + options.heartbeatMs + this.#backoff * random.between(0, 2 * options.leaderLostDelayMsMax)
+    if (soonMs < this.#electionMs) this.#electionMs = soonMs
+  }
+
+  get verdict(): Verdict {
+    // This replica's own vote only counts once it is durable, like the votes of others.
+    if (this.role === 'pre-candidate' || this.#state.durability.isVoteDurable) this.#answers.set(this.#state.self, true)
+    return this.#state.voters.verdict(this.#answers)
+  }
+
+  answered(from: MemberId, granted: boolean): void {
+    if (!this.#answers.has(from)) this.#answers.set(from, granted)
+  }
+
+  repeatIfDue(): void {
+    if (this.#state.nowMs < this.#repeatMs) return
+    this.#repeatAfterMs = Math.min(2 * this.#repeatAfterMs, REPEAT_BEATS_MAX * this.#state.options.heartbeatMs)
+    this.#repeatMs = this.#state.nowMs + this.#repeatAfterMs
+    this.ask()
+  }
+
+  /**
+   * To be called when a connection to this member opened. The member is asked for its vote one heartbeat interval
+   * later, because it may notice the connection a little later than this node.
+   */
+  memberConnected(member: MemberId): void {
+    const { nowMs, options, voters } = this.#state
+    if (!this.#answers.has(member) && voters.includes(member))
+      this.#repeatMs = Math.min(this.#repeatMs, nowMs + options.heartbeatMs)
+  }
+
+  /** Asks every voter that has not answered. */
+  ask(): void {
+    const { partition, log, voters, effects } = this.#state
+    for (const member of voters.others) {
+      if (this.#answers.has(member)) continue
+      effects.sendAfter(member, {
+        kind: 'vote-request',
+        partition,
+        term: this.term,
+        preVote: this.role === 'pre-candidate',
+        transfer: this.#transfer,
+        lastIndex: log.lastIndex,
+        lastTerm: log.lastTerm
+      })
+    }
+  }
+}

@@ -1,0 +1,159 @@
+import { assert, toLogIndex, toTerm } from '../../base/index.js'
+import type { LogIndex, Term } from '../../base/index.js'
+import type { HardState, LoggedConfiguration } from '../../../protocols/replication/index.js'
+import type { PersistEffect } from './effects.js'
+import type { RetainedLog } from './log.js'
+
+/** A `persist` effect (a batch of changes) that was handed to the disk and is not durable yet. */
+interface Pending {
+  readonly token: number
+  /**
+   * When this persist is durable, so are all entries up to this index. A truncation lowers the index (see
+   * `Durability`).
+   */
+  lastIndex: LogIndex
+  lastTerm: Term
+}
+
+/**
+ * Tracks what was handed to the disk and what is known to be durable. Changes reach the disk in the order in which they
+ * were made in memory, so the disk always contains a past state of the memory. A message may therefore be sent as soon
+ * as the state that it reports is durable, because the message will still be true after a crash.
+ *
+ * While a persist (a batch of changes) is pending, its entries may be replaced by others, and then replaced again by
+ * entries equal to the original ones (A-B-A: etcd's async_storage_writes_append_aba_race). When that persist completes,
+ * it must not count as proof that the current entries are durable. So each truncation lowers the `lastIndex` of the
+ * pending persists. An entry then counts as durable only when the persist that wrote it last has completed.
+ */
+export class Durability {
+  #pending: Pending[] = []
+  #newestToken = 0
+  #durableToken = 0
+  /** Entries up to this index were handed to the disk, but may not be durable yet. */
+  #handedIndex: LogIndex
+  #durableIndex: LogIndex
+  #truncateFrom: LogIndex | undefined
+  #logStartChanged = false
+  /**
+   * What has changed in the hard state since the last persist. With `vote`, the term or vote has changed, and the
+   * commit index may have.
+   */
+  #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
+  /** The token (sequence number) of the persist that contained the newest term and vote. */
+  #voteToken = 0
+
+  /** @param durableIndex the last entry on the disk at start */
+  constructor(durableIndex: LogIndex) {
+    this.#handedIndex = durableIndex
+    this.#durableIndex = durableIndex
+  }
+
+  /** Entries up to this index are durable, and are the same on the disk as in the in-memory log. */
+  get durableIndex(): LogIndex {
+    return this.#durableIndex
+  }
+
+  /** Whether the current term and vote are durable. */
+  get isVoteDurable(): boolean {
+    return this.#unsavedChange !== 'vote' && this.#voteToken <= this.#durableToken
+  }
+
+  /** Whether everything that was handed to the disk is durable. */
+  get isIdle(): boolean {
+    return this.#pending.length === 0
+  }
+
+  voteChanged(): void {
+    this.#unsavedChange = 'vote'
+  }
+
+  commitChanged(): void {
+    if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'
+  }
+
+  /**
+   * To be called when the log's start has moved. Entries before the new start that were not handed to the disk yet are
+   * never stored.
+   */
+  compacted(log: RetainedLog): void {
+    this.#logStartChanged = true
+    if (this.#handedIndex < log.startIndex) this.#handedIndex = log.startIndex
+  }
+
+  /** To be called when the log has dropped entry `from` and all later ones. */
+  truncated(from: LogIndex, log: RetainedLog): void {
+    if (from <= this.#handedIndex) {
+      if (this.#truncateFrom === undefined || from < this.#truncateFrom) this.#truncateFrom = from
+      this.#handedIndex = toLogIndex(from - 1)
+    }
+    this.#limit(toLogIndex(from - 1), log)
+  }
+
+  /** To be called when the whole log was replaced by an empty one with a new start. */
+  replaced(log: RetainedLog): void {
+    const from = toLogIndex(log.startIndex + 1)
+    if (this.#handedIndex >= from && (this.#truncateFrom === undefined || from < this.#truncateFrom))
+      this.#truncateFrom = from
+    this.#handedIndex = log.startIndex
+    this.#logStartChanged = true
+    this.#limit(toLogIndex(0), log)
+  }
+
+  /** Records that entries after `to` were truncated, so that no pending persist proves them durable any more. */
+  #limit(to: LogIndex, log: RetainedLog): void {
+    if (this.#durableIndex > to) this.#durableIndex = to
+    for (const pending of this.#pending) {
+      if (pending.lastIndex <= to) continue
+      pending.lastIndex = to
+      pending.lastTerm = log.termAt(to) ?? toTerm(0)
+    }
+  }
+
+  /** Returns all changes that were not handed to the disk yet, or undefined if there are none. */
+  take(log: RetainedLog, base: LoggedConfiguration, hardState: () => HardState): PersistEffect | undefined {
+    const { lastIndex } = log
+    if (
+      this.#unsavedChange === 'nothing' &&
+      this.#handedIndex === lastIndex &&
+      this.#truncateFrom === undefined &&
+      !this.#logStartChanged
+    )
+      return undefined
+    const token = ++this.#newestToken
+    if (this.#unsavedChange === 'vote') this.#voteToken = token
+    const persist: PersistEffect = {
+      token,
+      hardState: this.#unsavedChange === 'nothing' ? undefined : hardState(),
+      truncateFrom: this.#truncateFrom,
+      entries: this.#handedIndex < lastIndex ? log.slice(toLogIndex(this.#handedIndex + 1), lastIndex) : [],
+      logStart: this.#logStartChanged ? { ...log.start, configuration: base } : undefined
+    }
+    this.#pending.push({ token, lastIndex, lastTerm: log.lastTerm })
+    this.#handedIndex = lastIndex
+    this.#truncateFrom = undefined
+    this.#logStartChanged = false
+    this.#unsavedChange = 'nothing'
+    return persist
+  }
+
+  /** The persist `token` and all before it are durable. */
+  persisted(token: number, log: RetainedLog): void {
+    assert(token > this.#durableToken && token <= this.#newestToken, 'tokens become durable once, in order')
+    this.#durableToken = token
+    let proved: Pending | undefined
+    let count = 0
+    for (const pending of this.#pending) {
+      if (pending.token > token) break
+      proved = pending
+      count++
+    }
+    if (count === 1) this.#pending.shift()
+    else this.#pending.splice(0, count)
+    if (proved === undefined || proved.lastIndex <= this.#durableIndex) return
+    assert(
+      proved.lastIndex < log.startIndex || log.has(proved.lastIndex, proved.lastTerm),
+      'a flush proves only entries that are still in the log'
+    )
+    this.#durableIndex = proved.lastIndex
+  }
+}

@@ -1,0 +1,54 @@
+import type { MemberId } from '../../base/index.js'
+import type { DiskRoom } from '../../../protocols/replication/index.js'
+import type { Progress } from './progress.js'
+import type { ReplicaState } from './replica-state.js'
+
+/**
+ * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries,
+ * according to the followers' newest answers (DESIGN.md, "Full disks").
+ */
+export class FollowersRoom {
+  readonly #state: ReplicaState
+  readonly #progress: ReadonlyMap<MemberId, Progress>
+
+  constructor(state: ReplicaState, progress: ReadonlyMap<MemberId, Progress>) {
+    this.#state = state
+    this.#progress = progress
+  }
+
+  /** Whether any follower is short of room, on its disk or in its log. */
+  get isAnyShort(): boolean {
+    for (const { room, isLogFull } of this.#progress.values()) if (room !== 'ample' || isLogFull) return true
+    return false
+  }
+
+  /** Whether the leader and a quorum have enough disk space to accept all writes, not just deletions. */
+  get isAmple(): boolean {
+    return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
+  }
+
+  /**
+   * Whether the voters that still have room form a quorum, so that the leader can stop sending entries to followers
+   * that have none.
+   */
+  get canSkipFull(): boolean {
+    return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
+  }
+
+  /** Whether a follower's log is full, and the other voters cannot form a quorum without that follower. */
+  get needsFullLog(): boolean {
+    for (const { isLogFull } of this.#progress.values()) if (isLogFull) return !this.canSkipFull
+    return false
+  }
+
+  readonly #hasRoom = (member: MemberId): number => (this.#roomOf(member) === 'ample' ? 1 : 0)
+  readonly #takesEntries = (member: MemberId): number =>
+    this.#roomOf(member) === 'none' || this.#progress.get(member)?.isLogFull === true ? 0 : 1
+
+  /** An unreachable follower counts as full, whatever it reported last. */
+  #roomOf(member: MemberId): DiskRoom {
+    const progress = this.#progress.get(member)
+    if (progress === undefined) return this.#state.room
+    return progress.isUnreachable(this.#state.nowMs) ? 'none' : progress.room
+  }
+}

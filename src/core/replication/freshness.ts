@@ -1,0 +1,81 @@
+import type { LogIndex, Term } from '../../base/index.js'
+
+/**
+ * Tracks how fresh a replica's applied state is. The result is a time: the state contains everything that the group had
+ * committed before that time. The reported age of a local read counts from that time.
+ *
+ * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped
+ * process. So the leader numbers its rounds of appends, and each append names the newest round for which the leader has
+ * received this follower's answer. The follower knows the time T at which it sent that answer. The leader built the
+ * append after receiving the answer, so the append carries the commit index that the leader had at some time after T.
+ * Once the follower has applied everything up to that commit index, its state is up to date as of T, however long
+ * applying took.
+ */
+export class Freshness {
+  #asOfMs = -Infinity
+  /** Once everything up to `index` is applied, the state contains everything that was committed at `asOfMs`. */
+  #next: { readonly index: LogIndex; readonly asOfMs: number } | undefined
+  /** The term that the rounds below belong to. */
+  #term = 0
+  /**
+   * The newest round that this replica has answered in this term. The number is kept while this replica asks for
+   * pre-votes, since it may follow the same leader again if the pre-vote fails.
+   */
+  #answeredRound = 0
+  /**
+   * A round that this replica has answered, and when. Kept until an append shows that the leader got the answer. Only
+   * one is tracked at a time.
+   */
+  #timed: { readonly round: number; readonly atMs: number } | undefined
+
+  /** To be called when this replica answers a round of the leader of `term`. */
+  answered(term: Term, round: number, nowMs: number): void {
+    this.#enter(term)
+    if (round <= this.#answeredRound) return
+    this.#answeredRound = round
+    this.#timed ??= { round, atMs: nowMs }
+  }
+
+  /**
+   * To be called for each append. The append shows that the leader of `term` had already received this replica's answer
+   * to `round` when it put the commit index `index` into the append.
+   * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that answer
+   */
+  heard(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
+    this.#enter(term)
+    if (this.#timed !== undefined && round >= this.#timed.round) {
+      this.#settle(appliedIndex)
+      // If `#next` still waits for an earlier index, it is kept, because that index will be reached first. This way,
+      // the reported time advances even on a replica that never quite catches up.
+      this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }
+      this.#timed = undefined
+    }
+    // This replica may have answered this round before a restart. If it answers the round again, the time of the second
+    // answer must not count, because the leader may have received only the first.
+    if (round > this.#answeredRound) this.#answeredRound = round
+  }
+
+  #enter(term: Term): void {
+    if (term === this.#term) return
+    this.#term = term
+    this.#answeredRound = 0
+    this.#timed = undefined
+  }
+
+  /** Records that the applied state contains everything that was committed at this time. */
+  reached(asOfMs: number): void {
+    if (asOfMs > this.#asOfMs) this.#asOfMs = asOfMs
+  }
+
+  /** The latest time as of which the state is known to be up to date, or -Infinity if no such time is known yet. */
+  asOfMs(appliedIndex: LogIndex): number {
+    this.#settle(appliedIndex)
+    return this.#asOfMs
+  }
+
+  #settle(appliedIndex: LogIndex): void {
+    if (this.#next === undefined || appliedIndex < this.#next.index) return
+    this.reached(this.#next.asOfMs)
+    this.#next = undefined
+  }
+}

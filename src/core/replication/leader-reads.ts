@@ -1,0 +1,145 @@
+import { toLogIndex } from '../../base/index.js'
+import type { LogIndex, MemberId } from '../../base/index.js'
+import type { ReplicaState } from './replica-state.js'
+
+/**
+ * Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them.
+ */
+const FOLLOWER_REQUESTS_MAX = 4096
+/**
+ * The longest time that a read waits for its round to begin. A round is how the leader confirms its leadership for
+ * reads: it sends appends that carry the round's number, and a quorum must answer them.
+ *
+ * Reads that arrive during a round are collected and share the next round. That round begins when the current one ends
+ * (on a fast network), or `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
+ */
+const GATHER_MS = 2
+/** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */
+const BATCHES_MAX = 256
+
+/** Reads that share a round. */
+interface Batch {
+  /** The round that confirms these reads, or Infinity if it has not begun yet. */
+  round: number
+  /**
+   * The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been
+   * committed by then.
+   */
+  index: LogIndex | undefined
+  readonly ids: number[]
+  readonly requests: Array<{ readonly from: MemberId; readonly id: number }>
+}
+
+/**
+ * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits
+ * until a quorum has answered it. The quorum's answers show that no later leader had been elected when the read
+ * arrived. The read is answered once the noted index is applied. A new leader does not know the commit index of the
+ * group until it has committed an entry of its own term, so reads also wait for that commit.
+ */
+export class LeaderReads {
+  readonly #state: ReplicaState
+  #batches: Batch[] = []
+  #requestCount = 0
+  #beganMs = -Infinity
+  /** Whether the collected reads have waited for `GATHER_MS`. */
+  #isDue = false
+
+  constructor(state: ReplicaState) {
+    this.#state = state
+  }
+
+  /** Whether a new round must begin, because there are reads that came after the last round had begun. */
+  get needsRound(): boolean {
+    return (
+      this.#newest?.round === Infinity &&
+      (this.#batches.length === 1 || this.#isDue || this.#state.nowMs >= this.#beganMs + GATHER_MS)
+    )
+  }
+
+  /**
+   * When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or
+   * their round is already due.
+   */
+  get nextDeadlineMs(): number {
+    return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity
+  }
+
+  tick(): void {
+    if (this.#state.nowMs >= this.nextDeadlineMs) this.#isDue = true
+  }
+
+  get isWaiting(): boolean {
+    return this.#batches.length > 0
+  }
+
+  get #newest(): Batch | undefined {
+    return this.#batches.at(-1)
+  }
+
+  #join(isReady: boolean): Batch {
+    let batch = this.#newest
+    if (batch === undefined || (batch.round !== Infinity && this.#batches.length < BATCHES_MAX)) {
+      batch = { round: Infinity, index: undefined, ids: [], requests: [] }
+      this.#batches.push(batch)
+    }
+    // At `BATCHES_MAX`, the read may join a batch whose round has already begun. That round cannot confirm it, so the
+    // whole batch waits for the next.
+    batch.round = Infinity
+    batch.index = isReady ? this.#state.commitIndex : undefined
+    return batch
+  }
+
+  add(id: number, isReady: boolean): void {
+    this.#join(isReady).ids.push(id)
+  }
+
+  addRequest(from: MemberId, id: number, isReady: boolean): void {
+    if (this.#requestCount >= FOLLOWER_REQUESTS_MAX) return
+    this.#requestCount++
+    this.#join(isReady).requests.push({ from, id })
+  }
+
+  roundBegan(round: number): void {
+    const batch = this.#newest
+    if (batch?.round !== Infinity) return
+    batch.round = round
+    this.#beganMs = this.#state.nowMs
+    this.#isDue = false
+  }
+
+  /**
+   * To be called once an entry of this term is committed and a quorum (counting this replica) has answered `round`.
+   * @param round the answered round, or Infinity if the leader has a lease and needs no round
+   * @returns whether this confirms any read
+   */
+  confirm(round: number): boolean {
+    let count = 0
+    for (const batch of this.#batches) {
+      if (batch.round > round) break
+      this.#confirmed(batch)
+      count++
+    }
+    if (count > 0) this.#batches.splice(0, count)
+    return count > 0
+  }
+
+  #confirmed({ index, ids, requests }: Batch): void {
+    const { reads, effects, partition, term, commitIndex } = this.#state
+    const readIndex = index ?? toLogIndex(commitIndex)
+    reads.add(readIndex, ids)
+    for (const { from, id } of requests) {
+      effects.sendNow(from, { kind: 'read-reply', partition, term, id, index: readIndex, accepted: true })
+    }
+    this.#requestCount -= requests.length
+  }
+
+  /**
+   * To be called when the leadership ends. Refuses this replica's own reads. Followers need no answer, because they
+   * notice the change of leader themselves.
+   */
+  refuseAll(): void {
+    for (const { ids } of this.#batches) this.#state.effects.readsRefused.push(...ids)
+    this.#batches = []
+    this.#requestCount = 0
+  }
+}

@@ -1,0 +1,310 @@
+import type { MemberId, PartitionId, Prng, Term } from '../../base/index.js'
+import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
+import type { GroupTuning } from './options.js'
+import { Rounds } from './rounds.js'
+
+/**
+ * A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has
+ * fallen silent.
+ */
+export interface WakeUp {
+  readonly partition: PartitionId
+  readonly member: MemberId
+  /**
+   * `heardMs` is the time at which the member was last heard. `contactMs` is the time at which this node sent the
+   * newest heartbeat that the member has echoed.
+   */
+  readonly heardMs: number
+  readonly contactMs: number
+}
+
+/** What `NodeLiveness` requests from its caller. */
+export interface LivenessEffects {
+  readonly heartbeats: ReadonlyArray<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }>
+  /** To be passed to `ReplicationGroup.woken` of each group. */
+  readonly wakeUps: readonly WakeUp[]
+}
+
+/**
+ * How many node-to-node heartbeats (see `NodeLiveness`) are sent per minimum election timeout; fewer if `heartbeatMs`
+ * is too long for that. At this rate, a single late heartbeat or a brief stall of an event loop does not wake any
+ * group. Also, a leader's last two heartbeats are normally both less than an election timeout old, so an echo
+ * (acknowledgement) of either one proves recent contact with the follower.
+ */
+const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
+
+/**
+ * Heartbeats are scheduled for times that are multiples of the heartbeat interval. After a heartbeat is sent, the timer
+ * is set to the first such time that is more than `LATE_BEAT` intervals away. If this were 1, sending one heartbeat a
+ * little late would skip the next scheduled time.
+ *
+ * In each pair of nodes, one sends first and the other answers. The answering node adds half an interval to its timer.
+ * So its answer, which counts as a heartbeat, usually goes out before the timer fires.
+ */
+const LATE_BEAT = 0.9
+/**
+ * At most this many intervals pass between two heartbeats. The rest of the election timeout is left for network delays.
+ */
+const GAP_MAX = 1.5
+
+/** The state of the heartbeats that this node exchanges with one other node while the two share a quiescent group. */
+class Link {
+  /**
+   * This node's session: a random number that identifies this link, so that heartbeats of an earlier process or link
+   * are ignored.
+   */
+  readonly session: number
+  /** The session of the peer's heartbeats, or 0 if it is not known yet. */
+  peerSession = 0
+  /**
+   * Groups that are quiescent between the two nodes, and their terms. A leader adds a group as soon as it has offered
+   * quiescence to its follower.
+   */
+  readonly quiescent = new Map<PartitionId, Term>()
+  /**
+   * Groups that this node has woken. `round` is the sequence number of the first heartbeat that lists the group as
+   * woken. Later heartbeats list the group too, until the peer echoes a heartbeat that lists it.
+   */
+  readonly woken = new Map<PartitionId, { readonly term: Term; readonly round: number }>()
+  readonly rounds: Rounds
+  heardRound = 0
+  /**
+   * Whether the peer is waiting for an echo. It has woken groups, and keeps listing them until this node echoes one of
+   * the heartbeats that list them.
+   */
+  mustEcho = false
+  heardMs: number
+  contactMs = -Infinity
+  sentMs = -Infinity
+  /** The time at which the next heartbeat is due. */
+  dueMs: number
+
+  constructor(session: number, rounds: Rounds, nowMs: number, dueMs: number) {
+    this.session = session
+    this.rounds = rounds
+    this.heardMs = nowMs
+    this.dueMs = dueMs
+  }
+
+  /**
+   * Whether this node answers the peer's heartbeats instead of sending first. The node with the greater session sends
+   * first.
+   */
+  get isAnswering(): boolean {
+    return this.session < this.peerSession
+  }
+
+  /** Whether the peer depends on heartbeats of this node. */
+  get isNeeded(): boolean {
+    return this.quiescent.size > 0 || this.woken.size > 0 || this.mustEcho
+  }
+}
+
+/**
+ * Exchanges heartbeats with every other node, for all quiescent groups that the two nodes share. A quiescent group has
+ * no work, and so has no heartbeats and no deadlines of its own. With one heartbeat, a node vouches for all these
+ * groups: each of its replicas still has the role and the term that it had when the group became quiescent. A node that
+ * wakes a group lists the group in its heartbeats until the peer has echoed one of them. If a peer is silent for an
+ * election timeout, every group that depends on the peer wakes.
+ *
+ * Votes, commits and read indexes never depend on these heartbeats. They affect only timers, and how stale a replica
+ * reports its own data to be.
+ */
+export class NodeLiveness {
+  readonly #intervalMs: number
+  readonly #silenceMsMax: number
+  readonly #random: Prng
+  readonly #links = new Map<MemberId, Link>()
+  #heartbeats: Array<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }> = []
+  #wakeUps: WakeUp[] = []
+
+  constructor(
+    { heartbeatMs, electionTimeoutMsMin }: Pick<GroupTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>,
+    random: Prng
+  ) {
+    this.#intervalMs =
+      heartbeatMs * Math.max(1, Math.floor(electionTimeoutMsMin / heartbeatMs / NODE_HEARTBEATS_PER_TIMEOUT))
+    this.#silenceMsMax = electionTimeoutMsMin
+    this.#random = random
+  }
+
+  #open(member: MemberId, nowMs: number): Link {
+    let link = this.#links.get(member)
+    if (link === undefined) {
+      link = new Link(
+        1 + this.#random.uint32(),
+        new Rounds(this.#silenceMsMax + this.#intervalMs),
+        nowMs,
+        this.#nextBeatMs(nowMs)
+      )
+      this.#links.set(member, link)
+    }
+    return link
+  }
+
+  /**
+   * The next multiple of the interval. Active groups align their Raft heartbeats in the same way, so both kinds often
+   * share a network frame.
+   */
+  #nextBeatMs(nowMs: number): number {
+    return (Math.floor(nowMs / this.#intervalMs) + 1) * this.#intervalMs
+  }
+
+  /** A leader offers quiescence to a follower. Returns the session to send with the offer. */
+  offerQuiescence(member: MemberId, partition: PartitionId, term: Term, nowMs: number): number {
+    const link = this.#open(member, nowMs)
+    link.quiescent.set(partition, term)
+    link.woken.delete(partition)
+    return link.session
+  }
+
+  /** A follower accepts its leader's offer. Returns the session to send with the answer. */
+  acceptQuiescence(member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
+    this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
+    // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes
+    // it, so drop it.
+    this.#wakeUps = this.#wakeUps.filter((each) => each.member !== member || each.partition !== partition)
+    return this.offerQuiescence(member, partition, term, nowMs)
+  }
+
+  /** A follower accepted the offer. Returns whether the heartbeats of its node vouch for the group from now on. */
+  quiescenceAccepted(member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
+    const link = this.#links.get(member)
+    if (link === undefined) return false
+    this.#enterSession(member, link, peerSession, nowMs)
+    return link.quiescent.has(partition)
+  }
+
+  /**
+   * Makes the next heartbeats list the group as woken, unless this node still counts the group as quiescent. This
+   * corrects a peer that has missed the wake-up. That can happen if an offer of quiescence is delayed, and arrives
+   * after the heartbeats that listed the group as woken.
+   *
+   * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica
+   * has handled the message, and even if that replica has stopped. A follower calls this when it wakes, to take back
+   * its own acceptance.
+   */
+  checkAcceptance(member: MemberId, partition: PartitionId, term: Term): void {
+    const link = this.#links.get(member)
+    if (link === undefined || link.quiescent.has(partition) || term < (link.woken.get(partition)?.term ?? 0)) return
+    link.woken.set(partition, { term, round: link.rounds.newest + 1 })
+  }
+
+  /**
+   * If the peer's session is new, voids everything that was agreed in the previous one. `link.woken` is kept: the peer
+   * may have accepted earlier offers of quiescence for those groups, and must still learn that they have woken.
+   */
+  #enterSession(member: MemberId, link: Link, peerSession: number, nowMs: number): void {
+    if (link.peerSession === peerSession) return
+    if (link.peerSession !== 0) this.#wakeAll(member, link)
+    link.peerSession = peerSession
+    link.heardRound = 0
+    link.heardMs = nowMs
+    link.contactMs = -Infinity
+  }
+
+  /**
+   * To be called when this node's replica wakes, or no longer leads or follows as before. The next heartbeats tell the
+   * member.
+   */
+  announceWake(member: MemberId, partition: PartitionId): void {
+    const link = this.#links.get(member)
+    const term = link?.quiescent.get(partition)
+    if (link === undefined || term === undefined) return
+    link.quiescent.delete(partition)
+    link.woken.set(partition, { term, round: link.rounds.newest + 1 })
+  }
+
+  /** The time at which the member's heartbeats last vouched for a group, or -Infinity if they do not vouch for it. */
+  heardMs(member: MemberId, partition: PartitionId): number {
+    const link = this.#links.get(member)
+    return link?.quiescent.has(partition) === true ? link.heardMs : -Infinity
+  }
+
+  /**
+   * The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the member does
+   * not vouch for the group.
+   */
+  contactMs(member: MemberId, partition: PartitionId): number {
+    const link = this.#links.get(member)
+    return link?.quiescent.has(partition) === true ? link.contactMs : -Infinity
+  }
+
+  /**
+   * Handles a member's heartbeat. It is ignored if it belongs to another session, or if a later heartbeat has already
+   * arrived.
+   */
+  step(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
+    const link = this.#links.get(from)
+    if (link === undefined || heartbeat.session !== link.peerSession || heartbeat.peerSession !== link.session) return
+    if (heartbeat.round <= link.heardRound || heartbeat.echo > link.rounds.newest) return
+    link.heardRound = heartbeat.round
+    if (heartbeat.woken.length > 0) link.mustEcho = true
+    for (const { partition, term } of heartbeat.woken) {
+      if (link.quiescent.get(partition) === term) this.#wake(from, link, partition)
+    }
+    for (const [partition, { round }] of link.woken) if (round <= heartbeat.echo) link.woken.delete(partition)
+    link.heardMs = nowMs
+    link.contactMs = Math.max(link.contactMs, link.rounds.beganMs(heartbeat.echo))
+    // Sends the next heartbeat now, as a reply. An idle process then runs only once per interval, not once to receive
+    // and again to send.
+    if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
+  }
+
+  #send(to: MemberId, link: Link, nowMs: number): void {
+    link.sentMs = nowMs
+    const beatMs =
+      this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
+    link.dueMs = Math.min(beatMs, nowMs + GAP_MAX * this.#intervalMs)
+    this.#heartbeats.push({ to, heartbeat: heartbeatOf(link, nowMs) })
+  }
+
+  #wake(member: MemberId, link: Link, partition: PartitionId): void {
+    link.quiescent.delete(partition)
+    this.#wakeUps.push({ partition, member, heardMs: link.heardMs, contactMs: link.contactMs })
+  }
+
+  #wakeAll(member: MemberId, link: Link): void {
+    for (const partition of link.quiescent.keys()) this.#wake(member, link, partition)
+  }
+
+  /** The connection to a member closed. */
+  disconnected(member: MemberId): void {
+    const link = this.#links.get(member)
+    if (link === undefined) return
+    this.#wakeAll(member, link)
+    this.#links.delete(member)
+  }
+
+  /** The time by which `tick` must be called. */
+  get nextDeadlineMs(): number {
+    let next = Infinity
+    for (const { heardMs, dueMs } of this.#links.values()) next = Math.min(next, dueMs, heardMs + this.#silenceMsMax)
+    return next
+  }
+
+  /** Sends the heartbeats that are due. If a peer is silent, wakes all groups that are shared with it. */
+  tick(nowMs: number): void {
+    for (const [member, link] of this.#links) {
+      if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)
+      else if (nowMs < link.dueMs) continue
+      else if (link.isNeeded) this.#send(member, link, nowMs)
+      else this.#links.delete(member)
+    }
+  }
+
+  /** The effects of all inputs since the last call. */
+  takeEffects(): LivenessEffects {
+    const effects = { heartbeats: this.#heartbeats, wakeUps: this.#wakeUps }
+    if (effects.heartbeats.length > 0) this.#heartbeats = []
+    if (effects.wakeUps.length > 0) this.#wakeUps = []
+    return effects
+  }
+}
+
+function heartbeatOf(link: Link, nowMs: number): NodeHeartbeat {
+  const { session, peerSession, heardRound } = link
+  link.mustEcho = false
+  const woken = Array.from(link.woken, ([partition, { term }]) => ({ partition, term }))
+  return { kind: 'node-heartbeat', session, peerSession, round: link.rounds.beginTimed(nowMs), echo: heardRound, woken }
+}

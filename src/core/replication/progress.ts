@@ -1,0 +1,378 @@
+import { assert, toLogIndex } from '../../base/index.js'
+import type { LogIndex, MemberId } from '../../base/index.js'
+import type { DiskRoom, ReplicationMessage } from '../../../protocols/replication/index.js'
+import { SnapshotSchedule } from './snapshot-schedule.js'
+import { InflightWindow } from './inflight.js'
+import type { GroupOptions } from './options.js'
+
+/**
+ * How a leader sends to one follower:
+ * `probe`: it is not known where their logs agree. The leader sends one append, and the next one only after an answer
+ * or when a heartbeat is due. `replicate`: the leader sends appends without waiting for answers, up to the limits on
+ * unanswered appends. `snapshot`: the leader no longer has the entries that the follower needs. It only sends
+ * heartbeats until the follower has installed a snapshot.
+ */
+export type ProgressMode = 'probe' | 'replicate' | 'snapshot'
+
+/** A follower counts as silent once it has not answered for this many heartbeat intervals. */
+const SILENT_HEARTBEATS = 3
+
+/**
+ * The number of answers over which reply times are averaged. It is low, so that a pause is soon forgotten and a slower
+ * path soon noticed.
+ */
+const REPLIES_AVERAGED = 8
+
+/**
+ * One answer can raise the estimated round-trip time by at most this factor. That is enough to notice a slower network
+ * path within a minute.
+ */
+const ROUND_TRIP_GROWTH = 1.01
+
+/**
+ * What a leader knows of one follower, and the flow control of what it sends to that follower. This is etcd's
+ * `tracker.Progress`, with the snapshot state in a class of its own.
+ */
+export class Progress {
+  readonly member: MemberId
+  readonly inflight: InflightWindow
+  readonly #silentAfterMs: number
+  readonly #unreachableAfterMs: number
+  #mode: ProgressMode = 'probe'
+  /** The follower's log is durable and agrees with the leader's up to this index. */
+  #matchIndex = toLogIndex(0)
+  /**
+   * The leader stamps its appends with a growing number, called the round, and followers echo it in their answers. This
+   * is the newest round in which the follower accepted an append.
+   */
+  #acceptedRound = 0
+  /** The next entry to send. */
+  #nextIndex: LogIndex
+  /** Whether a probe was already sent for the current position. */
+  isProbeSent = false
+  /** The highest commit index that the follower can have learned from the appends sent so far. */
+  commitSent = 0
+  /** The newest round that the follower echoed. */
+  echoedRound = 0
+  /**
+   * The time at which this leader sent the newest round or node heartbeat that the follower has echoed. The follower
+   * still followed this leader at that time or later. (A node heartbeat is a single heartbeat between two nodes for all
+   * the idle groups that they share.)
+   */
+  contactMs: number
+  /** The time at which the first answer to `echoedRound` came. */
+  echoedMs: number
+  /**
+   * The time of the follower's newest answer or, before the first answer, the time at which this leader began to wait
+   * for it.
+   */
+  answeredMs: number
+  /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
+  askedMs = Infinity
+  /** Whether the follower has ever answered this leader. */
+  hasAnswered = false
+  /** Average time in ms that the follower takes to answer a heartbeat. */
+  replyMs = 0
+  /** Estimated round-trip time in ms when no appends are queued in front of the message. */
+  #roundTripMs = Infinity
+  /**
+   * The time since which entries have been held back from the follower. It is Infinity if none are being held back, and
+   * -Infinity if the next entries must be sent without delay.
+   */
+  heldBackSinceMs = Infinity
+  /** The follower has promised not to help elect another leader until this time, measured on this node's clock. */
+  promisedUntilMs = -Infinity
+  /**
+   * Whether the follower is quiescent (the group is idle and sends it no messages). Node heartbeats then count as its
+   * answers.
+   */
+  isQuiescent = false
+  /**
+   * Whether the follower reports that its node is stopping or cannot do a leader's work, or that its disk is nearly
+   * full.
+   */
+  isUnfit = false
+  /** The free space on the follower's disk, as last reported. */
+  room: DiskRoom = 'ample'
+  /**
+   * Whether the follower reports that its log has reached its size limit. A follower that lacks the state machine's
+   * data cannot compact its log, and only such a follower reports a full log.
+   */
+  isLogFull = false
+  /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
+  hasLostLog = false
+  /** Whether the follower lacks entries but is sent none, since its disk or its log is full. */
+  isSkipped = false
+  /** Whether the follower reports that it has no copy of the partition's state (the state machine's data). */
+  wantsSnapshot = false
+  /**
+   * Whether the follower has log entries, as far as this leader knows. Even if they do not match this log, they show
+   * that the follower has an old copy of the state.
+   */
+  hasLog = false
+  readonly snapshots: SnapshotSchedule
+
+  constructor(member: MemberId, options: GroupOptions, nextIndex: LogIndex, nowMs: number) {
+    this.member = member
+    this.inflight = new InflightWindow(options.inflightAppendsMax)
+    this.snapshots = new SnapshotSchedule(options)
+    this.#silentAfterMs = SILENT_HEARTBEATS * options.heartbeatMs
+    this.#unreachableAfterMs = options.electionTimeoutMsMin
+    this.#nextIndex = nextIndex
+    this.contactMs = nowMs
+    this.echoedMs = nowMs
+    this.answeredMs = nowMs
+  }
+
+  get mode(): ProgressMode {
+    return this.#mode
+  }
+
+  get matchIndex(): LogIndex {
+    return this.#matchIndex
+  }
+
+  get nextIndex(): LogIndex {
+    return this.#nextIndex
+  }
+
+  /** Whether the follower has no room for more entries, on its disk or in its log. */
+  get isFull(): boolean {
+    return this.room === 'none' || this.isLogFull
+  }
+
+  /**
+   * Records what an answer says about the follower itself, unless a later round was answered already. Answers can
+   * overtake each other, and in a quiescent group no further one would correct an outdated report.
+   */
+  takeCondition({
+    round,
+    index,
+    snapshotWanted,
+    unfit,
+    room,
+    logFull
+  }: ReplicationMessage & { readonly kind: 'append-reply' }): void {
+    if (round < this.echoedRound) return
+    this.wantsSnapshot = snapshotWanted
+    this.hasLog = index > 0
+    this.isUnfit = unfit || room !== 'ample'
+    // It has more room than before.
+    if (room !== this.room && (room === 'ample' || this.room === 'none')) this.snapshots.retry()
+    this.room = room
+    this.isLogFull = logFull
+  }
+
+  /**
+   * Records that the follower answered a heartbeat after `ms`. The heartbeat had to wait behind all appends in flight.
+   * @returns whether the answer came in time. If it was late, the caller has to lower the limit on bytes in flight.
+   * Otherwise heartbeats could be delayed so much that the follower considers its leader lost.
+   */
+  repliedAfter(ms: number): boolean {
+    this.#roundTripMs = Math.min(ms, this.#roundTripMs * ROUND_TRIP_GROWTH)
+    this.replyMs += (ms - this.replyMs) / REPLIES_AVERAGED
+    return !this.isLate(ms)
+  }
+
+  /** Whether an answer that takes `ms` is much later than a plain round trip. */
+  isLate(ms: number): boolean {
+    return ms - (this.#roundTripMs === Infinity ? 0 : this.#roundTripMs) >= this.#silentAfterMs / 2
+  }
+
+  /**
+   * Records what heartbeats of the follower's node show: it was alive at `heardMs`, and still followed this leader at
+   * `contactMs`.
+   */
+  heardByNodeHeartbeat(heardMs: number, contactMs: number): void {
+    if (heardMs > this.answeredMs) {
+      this.answeredMs = heardMs
+      this.hasAnswered = true
+    }
+    if (contactMs > this.contactMs) this.contactMs = contactMs
+  }
+
+  /**
+   * Whether an answer is overdue. A quiescent follower gets more time, because node heartbeats are less frequent than
+   * the group's own.
+   */
+  isSilent(nowMs: number): boolean {
+    return nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs)
+  }
+
+  /**
+   * Whether the follower has been silent for an election timeout. The group then becomes quiescent without waiting for
+   * it.
+   */
+  isUnreachable(nowMs: number): boolean {
+    return nowMs - this.answeredMs > this.#unreachableAfterMs
+  }
+
+  /** Whether the follower answers, replicates and has the partition's state. */
+  isFollowing(nowMs: number): boolean {
+    return this.#mode === 'replicate' && !this.wantsSnapshot && !this.isSilent(nowMs)
+  }
+
+  /** Whether `isFollowing` is true, and the follower's node can do a leader's work. */
+  isFitToLead(nowMs: number): boolean {
+    return !this.isUnfit && this.isFollowing(nowMs)
+  }
+
+  /**
+   * The follower has confirmed that its log is durable up to `index`, in an answer to `round`. Returns whether that is
+   * more than before.
+   */
+  accepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
+    if (round > this.#acceptedRound) this.#acceptedRound = round
+    const isNews = index > this.#matchIndex
+    if (isNews) {
+      this.#matchIndex = index
+      this.inflight.freeUpTo(index)
+    }
+    if (this.#matchIndex >= this.#nextIndex) this.#nextIndex = toLogIndex(this.#matchIndex + 1)
+    // An accepted probe shows that the logs agree up to the probed position, so probing ends. This holds even if
+    // `index` is below the probed position, because `index` only counts the entries that are already durable on the
+    // follower.
+    if (this.#mode === 'probe' || (this.#mode === 'snapshot' && this.#matchIndex >= startIndex))
+      this.#enter('replicate')
+    return isNews
+  }
+
+  /**
+   * An append was refused; `agreedIndex` is the next position worth trying. Duplicate and late refusals change nothing.
+   */
+  refused(agreedIndex: LogIndex): void {
+    if (this.#mode === 'snapshot' || agreedIndex < this.#matchIndex) return
+    const nextIndex = toLogIndex(agreedIndex + 1)
+    // A refusal names an earlier position than the append that it refuses, so each probe starts earlier than the one
+    // before, until the logs agree. A refusal that would not lower `#nextIndex` is a late answer to an older append.
+    if (nextIndex >= this.#nextIndex) return
+    this.#nextIndex = nextIndex
+    this.#enter('probe')
+  }
+
+  /**
+   * Whether a refusal shows that the follower has lost entries that it had confirmed. A position below `#matchIndex` is
+   * not enough to show this, because the refusal may be an old one that was delayed. So its round must also be newer
+   * than any round in which the follower accepted an append.
+   */
+  hasRegressed(agreedIndex: LogIndex, round: number): boolean {
+    return agreedIndex < this.#matchIndex && round > this.#acceptedRound
+  }
+
+  /** To be called when the follower has lost its log, so that nothing is known about what it has. */
+  reset(): void {
+    this.#matchIndex = toLogIndex(0)
+    this.#enter('probe')
+  }
+
+  /** Probes again after the last confirmed entry, because the appends in flight are probably lost. */
+  probeAgain(): void {
+    if (this.#mode !== 'replicate') return
+    this.#nextIndex = toLogIndex(this.#matchIndex + 1)
+    this.#enter('probe')
+  }
+
+  /**
+   * Whether only a snapshot can bring the follower up to date. A follower that gets no entries because its disk or log
+   * is full (`isSkipped`) also counts as needing one. The reason: if the partition's data has shrunk, a snapshot may
+   * fit on its disk even though the missed entries do not.
+   */
+  get needsSnapshot(): boolean {
+    return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped
+  }
+
+  /**
+   * The position after which the follower still needs the log. Undefined if it needs no entries, or if the log no
+   * longer has them.
+   */
+  neededFrom(startIndex: LogIndex, nowMs: number): LogIndex | undefined {
+    if (this.room === 'none') return undefined
+    const snapshotFrom = this.snapshots.neededFrom(nowMs)
+    if (snapshotFrom !== undefined) return snapshotFrom
+    if (this.#mode === 'snapshot') return undefined
+    if (this.#matchIndex >= startIndex) return this.#matchIndex
+    return this.isUnreachable(nowMs) ? undefined : startIndex // it is not known yet up to where the logs agree
+  }
+
+  awaitSnapshot(): void {
+    this.#enter('snapshot')
+  }
+
+  sent(lastIndex: LogIndex, bytes: number): void {
+    assert(
+      this.#mode === 'replicate' && lastIndex >= this.#nextIndex,
+      'sent() requires replicate mode and an append with new entries'
+    )
+    this.inflight.add(lastIndex, bytes)
+    this.#nextIndex = toLogIndex(lastIndex + 1)
+  }
+
+  #enter(mode: ProgressMode): void {
+    if (mode === 'snapshot') this.#nextIndex = toLogIndex(this.#matchIndex + 1)
+    this.#mode = mode
+    this.isProbeSent = false
+    this.commitSent = 0
+    this.inflight.clear()
+  }
+}
+
+/** What a leader knows of one follower. */
+export interface FollowerView {
+  readonly member: MemberId
+  /** The follower's log is durable up to this index. */
+  readonly matchIndex: LogIndex
+  readonly mode: ProgressMode
+  /**
+   * The time of the follower's newest answer, or -Infinity if the follower has never answered this leader (its node may
+   * be gone).
+   */
+  readonly answeredMs: number
+  /** The time of the follower's newest answer or, if there is none, the time at which this leader began to wait. */
+  readonly silentSinceMs: number
+  readonly isLearner: boolean
+  /** Whether the follower answers, and has everything that was committed at the last heartbeat. */
+  readonly isCaughtUp: boolean
+  /** Whether the follower has the partition's state, as last reported. Otherwise it waits for a snapshot. */
+  readonly hasState: boolean
+  /**
+   * Whether the follower has an outdated copy of the state, which it would have to give up for a snapshot. False if the
+   * follower is up to date, has no copy, or has not answered.
+   */
+  readonly hasOldCopy: boolean
+  /** Whether the follower is being sent the partition's state. */
+  readonly isBeingFilled: boolean
+  /** Whether the follower's log or votes are damaged, as last reported. */
+  readonly hasLostLog: boolean
+  /** Whether the follower's node cannot do a leader's work at the moment, as last reported. */
+  readonly isUnfit: boolean
+}
+
+export const followerView = (
+  {
+    member,
+    matchIndex,
+    mode,
+    hasAnswered,
+    answeredMs,
+    wantsSnapshot,
+    hasLog,
+    hasLostLog,
+    isUnfit,
+    snapshots
+  }: Progress,
+  isLearner: boolean,
+  isCaughtUp: boolean
+): FollowerView => ({
+  member,
+  matchIndex,
+  mode,
+  answeredMs: hasAnswered ? answeredMs : -Infinity,
+  silentSinceMs: answeredMs,
+  isLearner,
+  isCaughtUp,
+  hasState: !wantsSnapshot,
+  hasOldCopy: hasLog && !wantsSnapshot && !isCaughtUp,
+  isBeingFilled: snapshots.isUnderWay,
+  hasLostLog,
+  isUnfit
+})

@@ -1,0 +1,55 @@
+import { toLogIndex, toTerm } from '../../base/index.js'
+import type { LogIndex, Term } from '../../base/index.js'
+import type { LogPosition } from './log.js'
+import { ReplicaState } from './replica-state.js'
+
+/**
+ * When a Raft group is recovered after the permanent loss of its quorum, it continues in a new term, and its log
+ * restarts at the index `term * INDEXES_PER_TERM`.
+ */
+const INDEXES_PER_TERM = 4096
+/**
+ * A recovery skips this many terms, and thus 2^32 log indexes. Members that were declared lost never hold that many
+ * elections, and never append that many entries. So neither their terms nor their log indexes reach those of the
+ * recovered group.
+ */
+const TERMS_AHEAD = 2 ** 20
+
+/**
+ * The term in which a group continues after its quorum was permanently lost.
+ * @param copies the replicas that are left
+ * @param earlier the term of the group's last recovery, or 0 if there was none
+ */
+export function recoveryTerm(
+  copies: ReadonlyArray<{ readonly term: Term; readonly lastIndex: LogIndex }>,
+  earlier: Term
+): Term {
+  const reached = [
+    earlier,
+    ...copies.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))
+  ]
+  // Only a faulty member reports a higher term.
+  return toTerm(Math.max(0, ...reached.filter((term) => term <= ReplicaState.termMax)) + TERMS_AHEAD)
+}
+
+/**
+ * Whether `recoveryTerm` can return this term. A higher term comes only from a faulty member, and must not be passed to
+ * `recoveredStart`.
+ */
+export const isRecoveryTerm = (term: Term): boolean => term <= ReplicaState.termMax + TERMS_AHEAD
+
+/**
+ * The position at which the log starts again when a group continues after its quorum was permanently lost. No replica
+ * acknowledged anything at or after this position before the recovery. So a replica with an older log has to install a
+ * snapshot. A replica may not vote until its log reaches the index `GroupBoot.voteFloor`. The snapshot takes the log
+ * past any `voteFloor` set before the recovery, so the replica can then vote.
+ * @param term the result of `recoveryTerm`
+ */
+export const recoveredStart = (term: Term): LogPosition => ({ index: toLogIndex(term * INDEXES_PER_TERM), term })
+
+/**
+ * An upper bound on the term of the last recovery before this log index, or 0 if there was no recovery. The result
+ * exceeds that term by 1 for every `INDEXES_PER_TERM` entries since the recovery.
+ */
+export const recoveredTermAt = (index: LogIndex): Term =>
+  toTerm(index < TERMS_AHEAD * INDEXES_PER_TERM ? 0 : Math.floor(index / INDEXES_PER_TERM))

@@ -1,0 +1,67 @@
+import { assert, toLogIndex } from '../../base/index.js'
+import type { LogIndex, Term } from '../../base/index.js'
+import type { LogEntry } from '../../../protocols/replication/index.js'
+
+/** Consecutive entries that were stored together. */
+export interface StoredRun {
+  readonly lastIndex: LogIndex
+  /** Undefined if they cannot be read. */
+  readonly entries: readonly LogEntry[] | undefined
+}
+
+/** Returns the durable entry `from`, and those that follow it in the same record. Never throws because of the disk. */
+export type LogReader = (from: LogIndex) => StoredRun
+
+/**
+ * The oldest entries of a log, which have left memory and are only on the disk. Their terms stay known, so only sending
+ * them needs a read.
+ */
+export class ReleasedEntries {
+  readonly #reader: LogReader | undefined
+  /** The first released entry of each term, in ascending order. */
+  #terms: Array<{ readonly index: LogIndex; readonly term: Term }> = []
+
+  constructor(reader: LogReader | undefined) {
+    this.#reader = reader
+  }
+
+  /** Adds the entry after the last one. */
+  add({ index, term }: LogEntry): void {
+    if (this.#terms.at(-1)?.term !== term) this.#terms.push({ index, term })
+  }
+
+  /** Forgets the terms that have no entry from `index` on. */
+  dropBefore(index: LogIndex): void {
+    this.#terms.splice(
+      0,
+      this.#terms.findLastIndex((first) => first.index <= index)
+    )
+  }
+
+  clear(): void {
+    this.#terms = []
+  }
+
+  termAt(index: LogIndex): Term {
+    const first = this.#terms.findLast((each) => each.index <= index)
+    assert(first !== undefined, 'the term of a released entry is known')
+    return first.term
+  }
+
+  /**
+   * Reads one record's entries from `from` on, up to `to` at most. They count as unreadable unless they have the
+   * expected indexes and terms: a disk that has lost a write may return the entries that were there before, with a
+   * valid checksum.
+   */
+  read(from: LogIndex, to: LogIndex): StoredRun {
+    assert(this.#reader !== undefined, 'a log that releases entries has a reader')
+    const run = this.#reader(from)
+    const lastIndex = toLogIndex(Math.min(run.lastIndex, to))
+    const count = lastIndex - from + 1
+    const entries = run.entries?.slice(0, count)
+    const isExpected =
+      entries?.length === count &&
+      entries.every(({ index, term }, at) => index === from + at && term === this.termAt(index))
+    return { lastIndex, entries: isExpected ? entries : undefined }
+  }
+}

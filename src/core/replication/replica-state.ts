@@ -1,0 +1,411 @@
+import { assert, toLogIndex, toTerm } from '../../base/index.js'
+import type { LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
+import type {
+  DiskRoom,
+  HardState,
+  LogEntry,
+  LoggedConfiguration,
+  ReplicationMessage
+} from '../../../protocols/replication/index.js'
+import { findBootProblem } from './boot.js'
+import type { GroupBoot } from './boot.js'
+import { Configurations, isMember, isVoter } from './configurations.js'
+import { ConfirmedReads } from './confirmed-reads.js'
+import { Freshness } from './freshness.js'
+import { Durability } from './durability.js'
+import { GroupEffectCollector } from './effects.js'
+import type { GroupEffects } from './effects.js'
+import type { Fitness } from './fitness.js'
+import { promiseMsOf } from './leases.js'
+import { RetainedLog } from './log.js'
+import type { LogPosition } from './log.js'
+import type { GroupOptions } from './options.js'
+import type { NodeLiveness } from './node-liveness.js'
+import { VoterSet } from './quorum.js'
+import { ReturnDelay } from './return-delay.js'
+import type { SendWindows } from './send-windows.js'
+
+/**
+ * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is
+ * durable. Every change is made here, so that the rules for all roles are checked in one place: term, commit index and
+ * applied index only grow, the replica votes at most once per term, and the log's indexes satisfy start ≤ released ≤
+ * applied ≤ commit ≤ last.
+ */
+export class ReplicaState {
+  readonly options: GroupOptions
+  readonly partition: PartitionId
+  readonly self: MemberId
+  readonly random: Prng
+  readonly liveness: NodeLiveness
+  readonly windows: SendWindows
+  readonly log: RetainedLog
+  readonly configurations: Configurations
+  /** This replica neither votes nor campaigns before its log reaches this index (`GroupBoot.voteFloor`). */
+  readonly voteFloor: LogIndex
+  readonly durability: Durability
+  readonly reads = new ConfirmedReads()
+  readonly freshness = new Freshness()
+  readonly returnDelay: ReturnDelay
+  effects = new GroupEffectCollector()
+  /** The current time, as given by the latest input. */
+  nowMs: number
+  /**
+   * The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never
+   * has.
+   */
+  leaderContactMs = -Infinity
+  /**
+   * After each contact with a leader, this replica promises not to help elect another one for this many ms
+   * (`leases.ts`). It is 0 if leases are disabled.
+   */
+  readonly promiseMs: number
+  /**
+   * The end of the newest promise. Before that time, this replica neither votes nor campaigns, even if its leader is
+   * lost or the term has changed.
+   */
+  promisedUntilMs: number
+  /** Whether this replica has no applied state, and installs a snapshot or waits for one. */
+  installing: boolean
+  /** Whether the log has reached its size limit. Only valid while `installing`, when the log cannot be compacted. */
+  isLogFull = false
+  /** The free space on this replica's disk. */
+  room: DiskRoom = 'ample'
+  /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */
+  isContradicted = false
+  /**
+   * Whether the node is stopping. This replica then hands leadership over, and neither campaigns nor takes leadership
+   * back.
+   */
+  isStopping = false
+  /** Whether this replica's node can do a leader's work. */
+  fitness: Fitness = 'fit'
+  /** Whether the caller has left committed entries for later. A leader would have to apply them all at once. */
+  hasBacklog = false
+  /** The voter that leadership returns to. */
+  preferred: MemberId | undefined
+  /**
+   * A committed index at which this replica is not a member of the group. It comes from the newest removal notice that
+   * this replica received.
+   */
+  #removalIndex: LogIndex | undefined
+  #term: Term
+  #vote: MemberId | undefined
+  #commitIndex: LogIndex
+  #appliedIndex: LogIndex
+  /** The voters of the configuration in force, or undefined if they must be recomputed. */
+  #voters: VoterSet | undefined
+
+  constructor(
+    options: GroupOptions,
+    boot: GroupBoot,
+    random: Prng,
+    nowMs: number,
+    liveness: NodeLiveness,
+    windows: SendWindows
+  ) {
+    const problem = findBootProblem(boot)
+    assert(problem === undefined, `partition ${options.partition} cannot start: ${problem}`)
+    this.options = options
+    this.partition = options.partition
+    this.self = options.self
+    this.random = random
+    this.liveness = liveness
+    this.windows = windows
+    this.nowMs = nowMs
+    this.promiseMs = promiseMsOf(options)
+    this.promisedUntilMs = boot.promisedMs === undefined ? -Infinity : nowMs + boot.promisedMs
+    this.preferred = options.preferred
+    this.returnDelay = new ReturnDelay(options)
+    this.log = new RetainedLog(boot.logStart, boot.entries, boot.reader)
+    this.log.release(boot.releasedIndex ?? boot.logStart.index)
+    this.configurations = new Configurations(boot.configuration, boot.entries)
+    this.voteFloor = boot.voteFloor
+    this.durability = new Durability(this.log.lastIndex)
+    this.installing = boot.installing
+    this.#term = boot.hardState.term
+    this.#vote = boot.hardState.vote
+    this.#commitIndex = boot.hardState.commitIndex
+    this.#appliedIndex = boot.installing ? this.log.releasedIndex : boot.appliedIndex
+  }
+
+  /** The voters of the configuration in force. */
+  get voters(): VoterSet {
+    this.#voters ??= new VoterSet(this.configurations.current.voters, this.self)
+    return this.#voters
+  }
+
+  get learners(): readonly MemberId[] {
+    return this.configurations.current.learners
+  }
+
+  /** Whether this replica is a voter in the configuration in force. */
+  get isVoter(): boolean {
+    return isVoter(this.configurations.current, this.self)
+  }
+
+  /**
+   * Whether this replica may lead. It may if it is a voter in the configuration in force, which is the newest in its
+   * log. While that configuration is not committed, the voters of the committed one may lead too, because one of them
+   * may be the only replica with the newest log (thesis section 4.2.2). But a replica only counts its own vote if it is
+   * a voter in the configuration in force.
+   */
+  get isEligible(): boolean {
+    return this.isVoter || isVoter(this.configurations.at(this.#commitIndex), this.self)
+  }
+
+  /** Whether a member is in the committed configuration, as far as this replica knows it. */
+  isCommittedMember(member: MemberId): boolean {
+    return isMember(this.configurations.at(this.#commitIndex), member)
+  }
+
+  /**
+   * The committed log position at which the group has removed this replica, or undefined if this replica knows of no
+   * removal.
+   *
+   * A removal notice says that, as of a committed index, this replica is not a member. The notice is ignored if the
+   * newest configuration in this replica's log has a higher index, because the group may have added the replica again.
+   * Otherwise the replica is removed, even if its newest configuration still lists it: the group must have replaced
+   * that configuration since, or never committed it.
+   *
+   * A learner that was removed and then added again may obey the old notice, if its log does not yet contain the
+   * configuration that added it again. That is safe: the learner is just deleted and created again, and it is never
+   * promoted to voter before it has stored that configuration.
+   *
+   * If this node later gets a new replica of the partition, the returned index becomes its vote floor: the new replica
+   * may not vote until its log reaches that index. The floor must cover everything that earlier replicas on this node
+   * acknowledged, so the returned index is never below this replica's own floor.
+   */
+  get retiredIndex(): LogIndex | undefined {
+    const index = this.#removalIndex
+    if (index === undefined || index < this.configurations.current.index) return undefined
+    return index < this.voteFloor ? this.voteFloor : index
+  }
+
+  /**
+   * The message that tells a member that it is removed, and how much of its log is committed.
+   * @param lastIndex the last position at which the member's log may agree with this one
+   */
+  removalNoticeTo(lastIndex: LogIndex): ReplicationMessage {
+    const { partition, log } = this
+    const agreedIndex = toLogIndex(Math.min(lastIndex, this.#commitIndex))
+    const agreedTerm = log.termAt(agreedIndex)
+    const agreed =
+      agreedTerm === undefined ? { agreedIndex: toLogIndex(0), agreedTerm: toTerm(0) } : { agreedIndex, agreedTerm }
+    return { kind: 'removal-notice', partition, term: this.#term, index: this.#commitIndex, ...agreed }
+  }
+
+  /** Handles a removal notice for this replica. */
+  learnRemoval(index: LogIndex): void {
+    if (this.#removalIndex === undefined || index > this.#removalIndex) this.#removalIndex = index
+  }
+
+  /**
+   * Whether this replica should not become the leader now: its node is stopping or cannot do a leader's work, or it has
+   * much to apply.
+   */
+  get isUnfit(): boolean {
+    return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
+  }
+
+  /** Whether this replica may vote and campaign, because its log reaches the vote floor. */
+  get mayVote(): boolean {
+    return this.log.lastIndex >= this.voteFloor
+  }
+
+  get term(): Term {
+    return this.#term
+  }
+
+  get vote(): MemberId | undefined {
+    return this.#vote
+  }
+
+  get commitIndex(): LogIndex {
+    return this.#commitIndex
+  }
+
+  /**
+   * The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this
+   * index keeps its last value.
+   */
+  get appliedIndex(): LogIndex {
+    return this.#appliedIndex
+  }
+
+  /** Whether a lease promise forbids this replica to vote and to campaign. */
+  get isBoundByPromise(): boolean {
+    return this.nowMs < this.promisedUntilMs
+  }
+
+  /** The time at which the lease promise ends, or the current time if there is none. */
+  get promiseEndMs(): number {
+    return Math.max(this.nowMs, this.promisedUntilMs)
+  }
+
+  /** To be called when the leader of a new term is known (`ReturnDelay`). */
+  leaderKnown(leader: MemberId): void {
+    this.returnDelay.ledBy(leader, this.preferred, this.nowMs)
+  }
+
+  enterTerm(term: Term): void {
+    assert(term > this.#term, 'terms only grow')
+    this.#term = term
+    this.#vote = undefined
+    this.durability.voteChanged()
+  }
+
+  voteFor(member: MemberId): void {
+    if (this.#vote === member) return
+    assert(this.#vote === undefined, 'one vote in a term')
+    this.#vote = member
+    this.durability.voteChanged()
+  }
+
+  append(entry: LogEntry): void {
+    this.log.append(entry)
+    if (this.configurations.appended(entry)) this.#voters = undefined
+  }
+
+  truncateFrom(from: LogIndex): void {
+    assert(from > this.#commitIndex, 'committed entries are never truncated')
+    this.log.truncateFrom(from)
+    if (this.configurations.truncatedFrom(from)) this.#voters = undefined
+    this.durability.truncated(from, this.log)
+  }
+
+  /** Raises the commit index; a lower one changes nothing. */
+  commitTo(index: LogIndex): void {
+    if (index <= this.#commitIndex) return
+    assert(index <= this.log.lastIndex, 'only entries in the log can be committed')
+    this.#commitIndex = index
+    this.durability.commitChanged()
+  }
+
+  /**
+   * Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while
+   * `installing`.
+   */
+  compact(to: LogIndex): void {
+    assert(to <= this.#appliedIndex, 'only applied entries are compacted')
+    if (this.installing || to <= this.log.startIndex) return
+    this.log.compact(to)
+    this.configurations.compactedTo(to)
+    this.durability.compacted(this.log)
+  }
+
+  /**
+   * Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while
+   * `installing`.
+   */
+  release(to: LogIndex): void {
+    if (!this.installing) this.log.release(toLogIndex(Math.min(to, this.#appliedIndex, this.durability.durableIndex)))
+  }
+
+  /**
+   * Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term
+   * (Raft paper, figure 13).
+   */
+  install(lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
+    assert(this.installing, 'a snapshot is installed after it was offered')
+    assert(
+      lastIndex >= this.#appliedIndex && lastIndex >= this.log.startIndex,
+      'a snapshot is never older than the applied state or the start of the log'
+    )
+    if (this.log.has(lastIndex, lastTerm)) {
+      this.log.compact(lastIndex)
+      this.configurations.compactedTo(lastIndex)
+      this.durability.compacted(this.log)
+    } else {
+      assert(lastIndex > this.#commitIndex, 'a snapshot agrees with what is committed here')
+      this.log.reset({ index: lastIndex, term: lastTerm })
+      this.configurations.reset(configuration)
+      this.#voters = undefined
+      this.durability.replaced(this.log)
+    }
+    this.installing = false
+    this.#appliedIndex = lastIndex
+    this.commitTo(lastIndex)
+  }
+
+  /**
+   * Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log.
+   */
+  rebase(start: LogPosition, configuration: LoggedConfiguration): void {
+    assert(
+      !this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex,
+      'a rebase starts past the end of a fully applied log'
+    )
+    this.log.reset(start)
+    this.configurations.reset(configuration)
+    this.#voters = undefined
+    this.durability.replaced(this.log)
+    this.#appliedIndex = start.index
+    this.commitTo(start.index)
+  }
+
+  /**
+   * To be called when the lost state was recovered without a snapshot. The state contains the entries up to
+   * `appliedIndex`; the log must have all later ones.
+   */
+  restore(appliedIndex: LogIndex): void {
+    assert(
+      this.installing && appliedIndex >= this.log.releasedIndex && appliedIndex <= this.#commitIndex,
+      'a restored state must be one from which the log continues'
+    )
+    this.installing = false
+    this.#appliedIndex = appliedIndex
+  }
+
+  /** Returns the collected effects, and marks what is committed as applied, but nothing beyond `appliedIndexMax`. */
+  takeEffects(appliedIndexMax: number): GroupEffects {
+    const { effects, log, durability } = this
+    this.effects = new GroupEffectCollector()
+    const persist = durability.take(log, this.configurations.base, () => this.#hardState())
+    let committed: readonly LogEntry[] = []
+    if (!this.installing) {
+      const upTo = toLogIndex(Math.min(this.#commitIndex, appliedIndexMax))
+      if (this.#appliedIndex < upTo) {
+        committed = log.slice(toLogIndex(this.#appliedIndex + 1), upTo)
+        this.#appliedIndex = upTo
+      }
+      this.reads.take(this.#appliedIndex, effects.readsReady)
+    }
+    this.#check()
+    // If no persist is pending, everything is durable, and no message has to wait.
+    const waits = effects.after.length > 0 && !durability.isIdle
+    return {
+      persist,
+      sendNow: waits ? effects.now : effects.after.length === 0 ? effects.now : [...effects.now, ...effects.after],
+      sendAfter: waits ? effects.after : [],
+      steppedDown: effects.steppedDown,
+      becameLeader: effects.becameLeader,
+      committed,
+      readsReady: effects.readsReady,
+      readsRefused: effects.readsRefused,
+      snapshotsWanted: effects.snapshotsWanted,
+      anomalies: effects.anomalies
+    }
+  }
+
+  #hardState(): HardState {
+    return { term: this.#term, vote: this.#vote, commitIndex: this.#commitIndex }
+  }
+
+  #check(): void {
+    const { log } = this
+    assert(this.#commitIndex <= log.lastIndex, 'commit ≤ last')
+    assert(this.installing || this.#appliedIndex <= this.#commitIndex, 'applied ≤ commit')
+    assert(log.startIndex <= this.#commitIndex, 'start ≤ commit')
+    assert(this.installing || log.releasedIndex <= this.#appliedIndex, 'released ≤ applied')
+    assert(this.durability.durableIndex <= log.lastIndex, 'durable ≤ last')
+    assert(log.lastTerm <= this.#term, "the term of an entry is never above the replica's")
+  }
+
+  /**
+   * The upper limit for terms, which no correct group ever reaches. Messages with a higher term are ignored, so that a
+   * single hostile message cannot use up all terms. When a group recovers from the permanent loss of its quorum, its
+   * log restarts at an index computed from the term (`recoveredStart`). The limit is low enough that this index is
+   * always a safe integer.
+   */
+  static readonly termMax = toTerm(2 ** 40)
+}

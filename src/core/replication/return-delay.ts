@@ -1,0 +1,76 @@
+import type { MemberId } from '../../base/index.js'
+import type { GroupTuning } from './options.js'
+
+/**
+ * A "return" is a transfer of leadership back to the group's preferred voter. The first time a return fails or does not
+ * last, the next one waits this many times the usual delay. The usual delay is `transferBackAfterMs`, but at least an
+ * election timeout.
+ */
+const RETRY_FACTOR = 10
+/**
+ * The longest delay in ms. Once the delay has reached this cap, returns are at least this far apart, however often they
+ * fail. A voter that led for at least this long before it lost leadership gets it back without a delay.
+ */
+const DELAY_MS_MAX = 5 * 60_000
+
+/**
+ * Leadership normally returns to the group's preferred voter. This class delays the return if that voter keeps losing
+ * leadership, perhaps because its link keeps failing. Each change of leader interrupts writes. So after a return that
+ * failed or did not last, the voter must be reachable for some time before the next return. This time doubles with each
+ * further return that fails or does not last. Every replica observes the changes of leader for itself, because any of
+ * them may have to decide on the next return.
+ */
+export class ReturnDelay {
+  readonly #options: GroupTuning
+  /** The most recent known leader, or undefined if none has been known since this replica started. */
+  #leader: MemberId | undefined
+  /**
+   * When `#leader` became leader. It is -Infinity for the first known leader, which may have led for a long time
+   * already.
+   */
+  #ledSinceMs = -Infinity
+  /** The preferred voter that most recently lost leadership. The delay does not apply to any other voter. */
+  #delayed: MemberId | undefined
+  #delayMs = 0
+  /**
+   * The time of the last interruption, from which the delay runs. An interruption is any moment at which the delayed
+   * voter is unreachable. A change of leader also counts as an interruption, because the new leader cannot know whether
+   * that voter was reachable before.
+   */
+  #interruptedMs = -Infinity
+
+  constructor(options: GroupTuning) {
+    this.#options = options
+  }
+
+  /**
+   * To be called when the leader of a new term is known. Also to be called with the preferred voter as `leader` when a
+   * return begins, and with this replica as `leader` if the return fails. A failed return thus looks as if the
+   * preferred voter had led briefly.
+   */
+  ledBy(leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
+    if (leader === this.#leader) return
+    if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)
+    this.#interruptedMs = nowMs
+    this.#ledSinceMs = this.#leader === undefined ? -Infinity : nowMs
+    this.#leader = leader
+  }
+
+  #lost(preferred: MemberId, nowMs: number): void {
+    const { transferBackAfterMs, electionTimeoutMsMin } = this.#options
+    const previousMs = preferred === this.#delayed ? this.#delayMs : 0
+    const delayMs = Math.max(2 * previousMs, RETRY_FACTOR * Math.max(transferBackAfterMs, electionTimeoutMsMin))
+    this.#delayMs = nowMs - this.#ledSinceMs >= DELAY_MS_MAX ? 0 : Math.min(delayMs, DELAY_MS_MAX)
+    this.#delayed = preferred
+  }
+
+  /** To be called at a leader's heartbeats while the preferred voter is unreachable. */
+  unreachable(preferred: MemberId, nowMs: number): void {
+    if (preferred === this.#delayed) this.#interruptedMs = nowMs
+  }
+
+  /** The earliest time at which leadership may return to the preferred voter, if there is no further interruption. */
+  endMs(preferred: MemberId): number {
+    return preferred === this.#delayed ? this.#interruptedMs + this.#delayMs : -Infinity
+  }
+}

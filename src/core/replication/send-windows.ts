@@ -1,0 +1,204 @@
+import type { MemberId, PartitionId } from '../../base/index.js'
+import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
+
+/**
+ * The smallest send window. This many bytes may always be in flight to a member, so that small entries never wait for a
+ * slow link.
+ */
+const BYTES_MIN = 256 * 1024
+/**
+ * Raft groups that may not send yet wait in a queue, and have to ask again. The first `RETRYING_COUNT` groups of the
+ * queue ask after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
+ */
+const RETRY_MS = 10
+const RETRYING_COUNT = 8
+const RETRY_LATER_MS = 100
+/** A group that has not asked again for this many ms loses its place in the queue. */
+const GIVEN_UP_MS = 300
+/**
+ * If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this
+ * node stops leading it.
+ */
+const OUTDATED_MS = 1000
+/**
+ * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind
+ * entries. The regular stream counts as backed up when at least `BYTES_MIN` bytes are in flight. If the answer to a
+ * heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough. The stream then counts as backed up for this many
+ * ms, so that messages do not constantly switch streams.
+ */
+const BACKED_UP_MS = 5000
+/**
+ * On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. If fewer bytes are in flight, all of them
+ * are already on the wire, where nothing can overtake them.
+ */
+const SLOW_SHARE = 1 / 4
+/**
+ * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries.
+ * Then the regular stream alone is tried again.
+ */
+const OVERTAKING_MS = 1000
+/** A member's window is dropped after this many ms without use. */
+const UNUSED_MS = 60_000
+
+/**
+ * Limits the bytes of entries that are in flight to one member, in total over all groups that this node leads.
+ * Otherwise, heartbeats would have to wait too long behind these bytes. When the limit is reached, the groups take
+ * turns.
+ */
+export class SendWindow {
+  readonly #bytesMin: number
+  readonly #bytesMax: number
+  /** The bytes that may be in flight now. `adapt` changes it. */
+  #bytesAllowed: number
+  #bytes = 0
+  /** The bytes that each group has in flight, and the time of its report. */
+  readonly #groups = new Map<PartitionId, { readonly bytes: number; readonly atMs: number }>()
+  /** The time at which each waiting group last asked. The first group in the map has waited longest. */
+  readonly #waiting = new Map<PartitionId, number>()
+  /** Whether the window was full since the limit was last checked. */
+  #wasFull = false
+  #raisedMs = -Infinity
+  #loweredMs = -Infinity
+  #checkedMs = -Infinity
+  #backedUpUntilMs = -Infinity
+  #overtakingUntilMs = -Infinity
+  /** The time of the member's newest answer to a heartbeat of any group. */
+  heardMs = -Infinity
+  usedMs = -Infinity
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+    this.#bytesMin = Math.min(BYTES_MIN, bytesMax)
+    this.#bytesAllowed = this.#bytesMin
+  }
+
+  /** Reports how many bytes a group has in flight. Groups repeat this with every heartbeat. */
+  report(partition: PartitionId, bytes: number, nowMs: number): void {
+    const known = this.#groups.get(partition)
+    if (known === undefined && bytes === 0) return
+    this.#bytes += bytes - (known?.bytes ?? 0)
+    if (bytes === 0) this.#groups.delete(partition)
+    else this.#groups.set(partition, { bytes, atMs: nowMs })
+    if (this.#bytes >= this.#bytesAllowed) this.#wasFull = true
+    if (this.#bytes >= this.#bytesMin) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
+  }
+
+  /** Whether enough bytes are in flight to delay other messages if the link is slow. */
+  get mayDelay(): boolean {
+    return this.#bytes >= SLOW_SHARE * this.#bytesMin
+  }
+
+  /** Whether so many bytes are in flight, or were a moment ago, that small messages may have to wait behind them. */
+  isBackedUp(nowMs: number): boolean {
+    return nowMs < this.#backedUpUntilMs
+  }
+
+  /**
+   * To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next
+   * heartbeats overtake them.
+   */
+  heartbeatOverdue(sentMs: number, nowMs: number): void {
+    if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
+    if (!this.isBackedUp(nowMs)) return
+    this.#lower(sentMs, nowMs)
+    this.#overtakingUntilMs = nowMs + OVERTAKING_MS
+  }
+
+  /** Whether each heartbeat is also sent on the urgent stream. */
+  isOvertaking(nowMs: number): boolean {
+    return nowMs < this.#overtakingUntilMs
+  }
+
+  /** Whether a group may send an append now. If not, it has to ask again after `retryAfterMs`. */
+  admits(partition: PartitionId, nowMs: number): boolean {
+    if (this.#bytes >= this.#bytesAllowed) this.#dropOutdated(nowMs)
+    if (this.#bytes < this.#bytesAllowed && this.#isNext(partition, nowMs)) {
+      this.#waiting.delete(partition)
+      return true
+    }
+    this.#waiting.set(partition, nowMs)
+    return false
+  }
+
+  #isNext(partition: PartitionId, nowMs: number): boolean {
+    for (const [first, askedMs] of this.#waiting) {
+      if (first === partition) return true
+      if (nowMs - askedMs < GIVEN_UP_MS) return false
+      this.#waiting.delete(first)
+    }
+    return true
+  }
+
+  #dropOutdated(nowMs: number): void {
+    if (nowMs - this.#checkedMs < RETRY_LATER_MS) return
+    this.#checkedMs = nowMs
+    for (const [partition, { atMs }] of this.#groups) if (nowMs - atMs >= OUTDATED_MS) this.report(partition, 0, nowMs)
+  }
+
+  retryAfterMs(partition: PartitionId): number {
+    let place = 0
+    for (const waiting of this.#waiting.keys()) {
+      if (waiting === partition) return RETRY_MS
+      if (++place === RETRYING_COUNT) break
+    }
+    return RETRY_LATER_MS
+  }
+
+  /**
+   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait
+   * behind the bytes in flight. A prompt answer doubles it, but only if the window was full, because a window that
+   * never filled has not tested the limit (RFC 7661). Every group reports its answers here, but the limit changes at
+   * most once per round trip.
+   * @param sentMs when the heartbeat was sent
+   */
+  adapt(isSoon: boolean, sentMs: number, nowMs: number): void {
+    this.heardMs = nowMs
+    if (!isSoon) this.#lower(sentMs, nowMs)
+    else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) {
+      // a heartbeat that overtook the entries has not tested the limit
+      if (this.#wasFull) {
+        this.#raisedMs = nowMs
+        this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)
+      }
+      this.#wasFull = false
+    }
+  }
+
+  #lower(sentMs: number, nowMs: number): void {
+    if (sentMs < this.#loweredMs) return
+    this.#loweredMs = nowMs
+    this.#bytesAllowed = Math.max(this.#bytesAllowed / 2, this.#bytesMin)
+  }
+}
+
+/** The windows to all members that this node sends entries to. */
+export class SendWindows {
+  readonly #windows = new Map<MemberId, SendWindow>()
+
+  of(member: MemberId, bytesMax: number, nowMs: number): SendWindow {
+    let window = this.#windows.get(member)
+    if (window === undefined) {
+      for (const [other, { usedMs }] of this.#windows) if (nowMs - usedMs >= UNUSED_MS) this.#windows.delete(other)
+      window = new SendWindow(bytesMax)
+      this.#windows.set(member, window)
+    }
+    window.usedMs = nowMs
+    return window
+  }
+
+  /**
+   * Whether a message to this member is sent on the urgent stream.
+   * - Appends: no, because they must stay in order. (A group can bypass this check with `sendUrgent`.)
+   * - Append replies, read requests and read replies, which are frequent: only while the regular stream is backed up.
+   * - Votes and node heartbeats: also as soon as a delay is possible (`mayDelay`). They are rare, and a single late one
+   *   can cost a leader its leadership.
+   */
+  isUrgent(member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
+    const window = kind === 'append' ? undefined : this.#windows.get(member)
+    if (window === undefined) return false
+    return (
+      window.isBackedUp(nowMs) ||
+      (window.mayDelay && kind !== 'append-reply' && kind !== 'read-request' && kind !== 'read-reply')
+    )
+  }
+}

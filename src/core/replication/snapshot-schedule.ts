@@ -1,0 +1,113 @@
+import type { LogIndex } from '../../base/index.js'
+import type { GroupTuning } from './options.js'
+
+/** How long, in ms, the log is kept for a follower after it has read a snapshot stream to its end. */
+const CATCH_UP_MS = 10_000
+
+/**
+ * Decides when to send a snapshot to a follower that needs one: only one at a time, and with growing delays after
+ * failures.
+ */
+export class SnapshotSchedule {
+  readonly #options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>
+  #isUnderWay = false
+  #notBeforeMs = -Infinity
+  #failureCount = 0
+  /**
+   * Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must
+   * then be repeated soon.
+   */
+  #isOutdated = false
+  #needsLogUntilMs = -Infinity
+  /**
+   * The index at which the leader's log started when the snapshot was requested. The snapshot contains everything up to
+   * there. Undefined if the follower needs no snapshot, or if none was requested yet.
+   */
+  #fromIndex: LogIndex | undefined
+  /**
+   * The leader stamps its appends with a growing number, called the round. This field holds the round in which the
+   * follower finished reading the last snapshot. Answers to later rounds show whether the snapshot was installed.
+   * Infinity if the snapshot failed or its result is already known.
+   */
+  #readRound = Infinity
+
+  constructor(options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>) {
+    this.#options = options
+  }
+
+  /** Whether a snapshot was requested whose outcome is not known yet. */
+  get isUnderWay(): boolean {
+    return this.#isUnderWay
+  }
+
+  /**
+   * Whether the leader must keep the log entries that follow the snapshot, so that the follower does not need another
+   * snapshot at once.
+   */
+  needsLog(nowMs: number): boolean {
+    return nowMs < this.#needsLogUntilMs
+  }
+
+  /**
+   * The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent
+   * recently.
+   */
+  neededFrom(nowMs: number): LogIndex | undefined {
+    return this.needsLog(nowMs) ? this.#fromIndex : undefined
+  }
+
+  isDue(nowMs: number): boolean {
+    return nowMs >= this.#notBeforeMs
+  }
+
+  /**
+   * To be called when a snapshot is requested. If an earlier snapshot is still being sent, that one continues. The
+   * outcome may never be reported, so the request is repeated after a timeout.
+   * @param startIndex the start of the leader's log
+   */
+  begin(startIndex: LogIndex, nowMs: number): void {
+    if (!this.#isUnderWay) this.#fromIndex = startIndex
+    this.#isUnderWay = true
+    this.#notBeforeMs = nowMs + this.#options.snapshotTimeoutMs
+    this.#needsLogUntilMs = this.#notBeforeMs
+  }
+
+  /**
+   * @param outcome `read`: the follower has read the stream to its end. `no-room`: the snapshot failed because the
+   * follower's disk is full
+   * @param newestRound the leader's newest round
+   */
+  end(outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
+    const { snapshotTimeoutMs, electionTimeoutMsMin } = this.#options
+    const isRead = outcome === 'read'
+    this.#isUnderWay = false
+    this.#failureCount = isRead ? 0 : this.#failureCount + 1
+    const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-room' && this.#isOutdated)
+    this.#isOutdated = false
+    const delayMs = isRepeatedSoon ? electionTimeoutMsMin * 2 ** (this.#failureCount - 1) : snapshotTimeoutMs
+    this.#notBeforeMs = nowMs + Math.min(delayMs, snapshotTimeoutMs)
+    this.#needsLogUntilMs = isRead ? nowMs + CATCH_UP_MS : -Infinity
+    this.#readRound = isRead ? newestRound : Infinity
+  }
+
+  /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
+  retry(): void {
+    if (!this.#isUnderWay && this.#failureCount > 0) this.#notBeforeMs = -Infinity
+    this.#failureCount = 0
+    this.#isOutdated = this.#isUnderWay
+  }
+
+  /**
+   * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is
+   * also reset if the follower has read the last snapshot to its end but still needs one, so that the next is sent
+   * immediately.
+   */
+  answered(isNeeded: boolean, round: number): void {
+    if (isNeeded && round <= this.#readRound) return
+    this.#notBeforeMs = -Infinity
+    this.#readRound = Infinity
+    if (isNeeded) return
+    this.#failureCount = 0
+    this.#fromIndex = undefined
+  }
+}

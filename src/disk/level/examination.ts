@@ -1,0 +1,124 @@
+import { constants } from 'node:fs'
+import { access, open, readdir, rm, stat, statfs } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { isOpenToOthers, PRIVATE_FILE_MODE } from '../../base/index.js'
+import { livingHolder } from './claim.js'
+import { describeCause, hasCode } from './disk-errors.js'
+import { measureRoom } from './free-space.js'
+import { examineLog } from './log-examination.js'
+import type { LogExamination } from './log-examination.js'
+import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
+import { defaultLevelDiskOptions } from './options.js'
+
+/** The probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
+const PROBE_WRITES = 20
+const PROBE_MS_MAX = 2000
+const PROBE_BYTES = 4096
+/** `f_type` of statfs(2) on Linux, for the file systems that do not suit a database. */
+const FILE_SYSTEMS: ReadonlyMap<number, 'memory' | 'network'> = new Map([
+  [0x01021994, 'memory'],
+  [0x858458f6, 'memory'],
+  [0x6969, 'network'],
+  [0xff534d42, 'network'],
+  [0xfe534d42, 'network']
+])
+
+/** What can be found out about a data directory without opening its database. */
+export type Examination =
+  | { readonly unusable: string; readonly advice?: string }
+  | {
+      readonly exists: boolean
+      /** The process that has written its id there, if that process is alive. */
+      readonly holder: number | undefined
+      /** It once had a database, which is gone. */
+      readonly isLost: boolean
+      /** Undefined without a database that was written to. */
+      readonly log: LogExamination | undefined
+      /** Other users can read the node's private key. */
+      readonly isKeyExposed: boolean
+      /** Which of the directory (`.`) and its entries give other users any permission. */
+      readonly exposed: readonly string[]
+      readonly availableBytes: number
+      readonly capacityBytes: number
+      /** A node takes no new values once less than this is free. */
+      readonly reserveBytes: number
+      readonly fileSystem: 'memory' | 'network' | undefined
+      /** The times of small durable writes in ms, the shortest first. Empty if there is too little space to try. */
+      readonly syncMs: readonly number[]
+    }
+
+/**
+ * Examines a data directory, or the directory in which it would be created. A node may be using it: none of the
+ * database's files is opened, since that could release its lock (`claim.ts`), and nothing is left behind.
+ * @param keyFile the name of the file with the node's private key
+ */
+export async function examineDirectory(directory: string, keyFile: string): Promise<Examination> {
+  try {
+    const existing = await nearestExisting(directory)
+    const exists = existing === directory
+    await access(existing, constants.R_OK | constants.W_OK | constants.X_OK)
+    const { marked, current, remains, isForeign } = await inspectDirectory(directory)
+    if (isForeign) return FOREIGN_FORMAT
+    if (current) await access(databaseDirectory(directory), constants.W_OK)
+    const log = await examineLog(directory)
+    if (log.fileCount > 0) await access(logDirectory(directory), constants.W_OK)
+    const key = await stat(join(directory, keyFile)).catch(() => undefined)
+    if (key !== undefined) await access(join(directory, keyFile), constants.R_OK)
+    const room = await measureRoom(existing)
+    if (room.capacityBytes === 0) return { unusable: 'its file system does not store files' }
+    const { reserveBytes } = defaultLevelDiskOptions(room.capacityBytes)
+    return {
+      ...room,
+      exists,
+      reserveBytes,
+      holder: await livingHolder(directory),
+      isLost: !current && (marked || remains || key !== undefined || log.fileCount > 0),
+      log: current && marked ? log : undefined,
+      isKeyExposed: process.platform !== 'win32' && key !== undefined && (key.mode & 0o004) !== 0,
+      exposed: exists && process.platform !== 'win32' ? await exposedIn(directory) : [],
+      fileSystem: process.platform === 'linux' ? FILE_SYSTEMS.get((await statfs(existing)).type >>> 0) : undefined,
+      syncMs: room.availableBytes < reserveBytes ? [] : await timeSyncs(existing)
+    }
+  } catch (error) {
+    return { unusable: describeCause(error) }
+  }
+}
+
+/** It does not look into folders: LevelDB's files get their modes from the umask, and are hidden by their folder. */
+async function exposedIn(directory: string): Promise<string[]> {
+  const names = ['.', ...(await readdir(directory)).sort()]
+  // A node may just delete it.
+  const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false)))
+  return names.filter((_, index) => areOpen[index])
+}
+
+async function nearestExisting(path: string): Promise<string> {
+  try {
+    if ((await stat(path)).isDirectory()) return path
+  } catch (error) {
+    if (hasCode(error, 'ENOENT') && dirname(path) !== path) return await nearestExisting(dirname(path))
+    throw error
+  }
+  throw new Error(`${path} is not a directory`)
+}
+
+async function timeSyncs(directory: string): Promise<number[]> {
+  const path = join(directory, `.gokeydb-doctor-${process.pid}`)
+  const file = await open(path, 'wx', PRIVATE_FILE_MODE)
+  try {
+    await rm(path) // at once, so that nothing stays if this process is killed
+    const times: number[] = []
+    for (
+      const untilMs = performance.now() + PROBE_MS_MAX;
+      times.length < PROBE_WRITES && performance.now() < untilMs;
+    ) {
+      const beganMs = performance.now()
+      await file.write(Buffer.alloc(PROBE_BYTES, 1))
+      await file.datasync()
+      times.push(performance.now() - beganMs)
+    }
+    return times.sort((a, b) => a - b)
+  } finally {
+    await file.close()
+  }
+}

@@ -1,0 +1,270 @@
+import { statfs } from 'node:fs/promises'
+import type { DiskRoom } from '../../ports/index.js'
+import type { Ballast } from './ballast.js'
+import type { FirstLevels } from './first-levels.js'
+
+/** A query for the free space starts a new measurement if the last one is at least this many ms old. */
+const REFRESH_INTERVAL_MS = 1000
+/**
+ * The interval in ms between two measurements while the free space is not queried. It is long, so that an idle node
+ * causes little work.
+ */
+const REFRESH_IDLE_INTERVAL_MS = 10_000
+
+/**
+ * The reserve is space that is kept free for compactions and restarts. `FreeSpace.isShort` is true if the free space
+ * above the reserve is less than both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted data is
+ * then freed more eagerly. This happens before `FreeSpace.room` returns `short`.
+ */
+const SHORT_SHARE = 1 / 8
+const SHORT_BYTES = 2 * 1024 ** 3
+
+/** The free and the total space of a file system. */
+export interface Room {
+  readonly availableBytes: number
+  readonly capacityBytes: number
+}
+
+export async function measureRoom(path: string): Promise<Room> {
+  const { bavail, bsize, blocks } = await statfs(path)
+  return { availableBytes: bavail * bsize, capacityBytes: blocks * bsize }
+}
+
+/**
+ * The ballast, a file that keeps other programs from taking the reserve, is written once free space falls below this
+ * many times the reserve.
+ */
+const BALLAST_BELOW = 4
+/** The ballast is deleted once free space exceeds this many times the reserve. */
+const NO_BALLAST_ABOVE = 6
+
+/**
+ * The share of the reserve that writes may use. Once this share is used up, the node should only make writes that
+ * cannot wait. One half of the remaining reserve is the ballast, and the other half is kept free for the next
+ * compaction.
+ */
+const USABLE_SHARE = 0.2
+
+/**
+ * The space that is kept free, so that the database can be compacted and started even when no more data is accepted.
+ */
+export interface Reserve {
+  /** The minimum size of the reserve. `FreeSpace.bytes` counts only free space above the reserve. */
+  readonly reserveBytes: number
+  /**
+   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of
+   * it is kept until the database is next opened.
+   */
+  readonly startBytes: number
+  /**
+   * Measures how much space the next compaction may need. If a compaction needs more than planned, the reserve grows.
+   */
+  readonly firstLevels: FirstLevels
+  readonly ballast: Ballast
+}
+
+/**
+ * Tracks how much of a file system the node may still use. The free space is measured in the background, once a second
+ * while it is queried. Bytes written since the last measurement are subtracted, so that a second of writing cannot use
+ * up the reserve unnoticed. If a measurement fails, the last one remains in use. When free space falls below
+ * `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
+ */
+export class FreeSpace {
+  readonly #path: string
+  readonly #reserve: Reserve
+  readonly #timer: NodeJS.Timeout
+  #room: Room
+  /** The size of the reserve when `#room` was measured. */
+  #reserveBytes: number
+  /** The size of the ballast when `#room` was measured. */
+  #ballastBytes = 0
+  #reportedRoom: DiskRoom = 'ample'
+  #spentBytes = 0
+  /** `#spentBytes` when `#room` was measured. */
+  #measuredAtBytes = 0
+  #refreshing: Promise<void> | undefined
+  #refreshedMs = performance.now()
+
+  private constructor(path: string, reserve: Reserve, room: Room) {
+    this.#path = path
+    this.#reserve = reserve
+    this.#room = room
+    this.#reserveBytes = reserve.reserveBytes
+    this.#ballastBytes = reserve.ballast.sizeBytes
+    this.#timer = setInterval(() => {
+      this.#refresh()
+    }, REFRESH_IDLE_INTERVAL_MS)
+    this.#timer.unref()
+    this.#refresh()
+  }
+
+  static async watch(path: string, reserve: Reserve): Promise<FreeSpace> {
+    return new FreeSpace(path, reserve, await measureRoom(path))
+  }
+
+  get capacityBytes(): number {
+    return this.#room.capacityBytes
+  }
+
+  get #availableBytes(): number {
+    return this.#room.availableBytes - (this.#spentBytes - this.#measuredAtBytes)
+  }
+
+  /**
+   * Free bytes above the reserve, never negative.
+   * @param pendingBytes bytes that are waiting to be written, and are subtracted
+   */
+  bytes(pendingBytes: number): number {
+    return Math.max(0, this.#aboveReserveBytes - pendingBytes)
+  }
+
+  /**
+   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part
+   * (`USABLE_SHARE`). The result has hysteresis: `none` goes back to `short` only when the whole reserve is free again,
+   * and `short` goes back to `ample` only when free space exceeds the reserve plus the size of the usable part.
+   * Otherwise the result would change with every compaction, because each compaction takes some space temporarily.
+   */
+  room(pendingBytes: number): DiskRoom {
+    const bytes = this.#aboveReserveBytes - pendingBytes
+    const usableBytes = USABLE_SHARE * this.#reserve.reserveBytes
+    if (bytes > usableBytes || (bytes > 0 && this.#reportedRoom === 'ample')) this.#reportedRoom = 'ample'
+    else if (bytes <= -usableBytes || (bytes <= 0 && this.#reportedRoom === 'none')) this.#reportedRoom = 'none'
+    else this.#reportedRoom = 'short'
+    return this.#reportedRoom
+  }
+
+  /** Whether space is so short that the space of deleted data should be freed more eagerly. */
+  get isShort(): boolean {
+    return this.#aboveReserveBytes < this.#shortBytes
+  }
+
+  /** Like `isShort`, but starts no measurement, so that an idle node can ask often. */
+  get wasShort(): boolean {
+    return this.#lastAboveReserveBytes < this.#shortBytes
+  }
+
+  get #shortBytes(): number {
+    return Math.min(SHORT_SHARE * this.#room.capacityBytes, SHORT_BYTES)
+  }
+
+  get #aboveReserveBytes(): number {
+    if (performance.now() - this.#refreshedMs >= REFRESH_INTERVAL_MS) this.#refresh()
+    return this.#lastAboveReserveBytes
+  }
+
+  get #lastAboveReserveBytes(): number {
+    return this.#availableBytes + this.#ballastBytes - this.#reserveBytes
+  }
+
+  /** The size of the reserve, according to the last measurement of the database. */
+  get reserveBytes(): number {
+    return this.#reserveBytes
+  }
+
+  /** Total bytes written so far. */
+  get spentBytes(): number {
+    return this.#spentBytes
+  }
+
+  /** Counts bytes that are about to be written. */
+  spend(sizeBytes: number): void {
+    this.#spentBytes += sizeBytes
+  }
+
+  /**
+   * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is
+   * needed to open the database, and then measures again.
+   */
+  async has(sizeBytes: number): Promise<boolean> {
+    let isFree = false
+    await this.#inSequence(async () => {
+      await this.#measure()
+      const { ballast, startBytes } = this.#reserve
+      if (this.#room.availableBytes < sizeBytes && ballast.sizeBytes > startBytes) {
+        await ballast.release(startBytes)
+        await this.#measure()
+      }
+      isFree = this.#room.availableBytes >= sizeBytes
+    })
+    return isFree
+  }
+
+  /** The free space, measured now, plus the size of the ballast, which can be deleted. */
+  async bytesWithoutBallast(): Promise<number> {
+    await this.#inSequence(() => this.#measure())
+    return this.#room.availableBytes + this.#ballastBytes
+  }
+
+  /**
+   * Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as
+   * far as space allows.
+   */
+  async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
+    await this.#inSequence(async () => {
+      await this.#measure()
+      await this.#reserve.ballast.makeRoom(this.#room.availableBytes, neededBytes)
+    })
+    try {
+      await open()
+    } finally {
+      await this.#inSequence(() => this.#adjustBallast())
+    }
+  }
+
+  /** Stops measuring. Resolves once the ballast is no longer being changed. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#refreshing
+  }
+
+  #refresh(): void {
+    if (this.#refreshing !== undefined) return
+    this.#refreshedMs = performance.now()
+    void this.#inSequence(() => this.#adjustBallast())
+  }
+
+  /**
+   * Runs a step that measures space or changes the ballast. Such steps run one at a time. Errors are ignored, because
+   * the next step tries again.
+   */
+  #inSequence(step: () => Promise<void>): Promise<void> {
+    const end = (): void => {
+      if (this.#refreshing === running) this.#refreshing = undefined
+    }
+    const running = (this.#refreshing ?? Promise.resolve()).then(step).then(end, end)
+    this.#refreshing = running
+    return running
+  }
+
+  /** Measures the free space, then writes, shortens or deletes the ballast file accordingly. */
+  async #adjustBallast(): Promise<void> {
+    await this.#measure()
+    const { ballast, reserveBytes, startBytes, firstLevels } = this.#reserve
+    const freeBytes = this.#room.availableBytes
+    const usableBytes = USABLE_SHARE * reserveBytes
+    if (freeBytes > NO_BALLAST_ABOVE * reserveBytes && ballast.sizeBytes > 0) await ballast.release()
+    else if (freeBytes < usableBytes / 2 && ballast.sizeBytes > startBytes) await ballast.release(startBytes)
+    else if (freeBytes < BALLAST_BELOW * reserveBytes && ballast.sizeBytes < Math.min(startBytes, freeBytes / 2))
+      await ballast.growTo(Math.min(startBytes, freeBytes / 2))
+    else if (
+      !ballast.isComplete &&
+      freeBytes < BALLAST_BELOW * reserveBytes &&
+      freeBytes > ballast.missingBytes + firstLevels.measure().compactionBytes + usableBytes / 2
+    )
+      await ballast.growTo(ballast.fullSizeBytes)
+    else return
+    await this.#measure()
+  }
+
+  async #measure(): Promise<void> {
+    const spentBytes = this.#spentBytes
+    this.#room = await measureRoom(this.#path)
+    const { ballast, reserveBytes, firstLevels } = this.#reserve
+    this.#reserveBytes = Math.max(
+      reserveBytes,
+      ballast.fullSizeBytes + firstLevels.measure().compactionBytes + USABLE_SHARE * reserveBytes
+    )
+    this.#ballastBytes = ballast.sizeBytes
+    this.#measuredAtBytes = spentBytes
+  }
+}

@@ -1,0 +1,208 @@
+import { DiskError } from '../../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  DiskUse,
+  KeyRange,
+  RangeRead,
+  RangeResult
+} from '../../ports/index.js'
+import { removePid } from './claim.js'
+import { toDiskError } from './disk-errors.js'
+import type { FreeSpace } from './free-space.js'
+import { LAST_KEY } from './garbage.js'
+import { readChunks } from './level-entries.js'
+import type { Database } from './level-entries.js'
+import { readRanges } from './level-ranges.js'
+import { LevelSnapshot } from './level-snapshot.js'
+import { LevelTarget } from './level-target.js'
+import type { OpenedDirectory } from './opened-directory.js'
+import { Reclaimer } from './reclaimer.js'
+import { Reopening } from './reopening.js'
+import { WriteQueue } from './write-queue.js'
+
+const SCAN_CHUNK_BYTES = 256 * 1024
+const UNCACHED = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const
+
+/**
+ * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many
+ * batches at once.
+ *
+ * A batch becomes visible to `get` and `snapshot` at some moment between its fsync and its `done`. So all data that can
+ * be read are durable, but before `done`, a read may or may not return the new data. Reads block the event loop for one
+ * lookup: 5–10 µs from memory, otherwise a disk access. The caller has to check the records' checksums, because LevelDB
+ * does not verify its own when it reads.
+ */
+export class LevelDisk implements Disk {
+  /**
+   * Maximum bytes of a batch: half of LevelDB's write buffer. If a batch exceeded the buffer, LevelDB would write it to
+   * a single table, and might then compact up to twelve such oversized tables together.
+   */
+  readonly batchBytesMax: number
+  readonly #opened: OpenedDirectory
+  readonly #database: Database
+  readonly #target: LevelTarget
+  readonly #queue: WriteQueue
+  /** Ranges whose deletion has been requested but not completed. */
+  readonly #clearing = new Set<KeyRange>()
+  #reclaimer: Reclaimer | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(opened: OpenedDirectory) {
+    this.#opened = opened
+    this.batchBytesMax = opened.batchBytesMax
+    this.#database = opened.database
+    this.#target = new LevelTarget(opened)
+    this.#queue = new WriteQueue(this.#target)
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#database.getSync(key)
+    } catch (thrown) {
+      throw toDiskError(thrown, 'read_failed', 'a key could not be read')
+    }
+  }
+
+  getUncached(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#database.getSync<Uint8Array, Uint8Array>(key, UNCACHED)
+    } catch (thrown) {
+      throw toDiskError(thrown, 'read_failed', 'a key could not be read')
+    }
+  }
+
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
+    this.#queue.write(operations, done)
+  }
+
+  /**
+   * Deletes everything in the range, after all earlier writes are durable. A later write into the range waits for the
+   * deletion; a later write outside the range may be completed before the deletion. After a crash or `close`, any part
+   * of the range may have been deleted.
+   */
+  clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+    this.#clearing.add(range)
+    this.#queue.clear(
+      range,
+      (error) => {
+        this.#clearing.delete(range)
+        this.#reclaimer?.searchSoon()
+        done(error)
+      },
+      isAwaited
+    )
+  }
+
+  /**
+   * Starts to free the space of deleted and overwritten data, in the background.
+   * @param uses returns the key ranges that should contain data; all other ranges should be empty
+   */
+  reclaim(uses: () => readonly DiskUse[]): void {
+    if (this.#closed !== undefined) return
+    // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is
+    // about to be deleted.
+    const all = (): DiskUse[] => [
+      ...uses(),
+      ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))
+    ]
+    this.#reclaimer ??= new Reclaimer(this.#opened, all, () => this.writeSomething())
+  }
+
+  /**
+   * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written
+   * until the database is reopened, and only a write notices that this is needed.
+   */
+  writeSomething(): Promise<void> {
+    return new Promise((resolve) => {
+      this.write([{ kind: 'delete', key: LAST_KEY }], () => {
+        resolve()
+      })
+    })
+  }
+
+  /**
+   * From now on, writes do not fail if the disk is full. They wait until there is space, and the database is then
+   * reopened. While they wait, the caller gets no result, as if the disk did not respond.
+   * @param away called with true before the database is closed, and with false once it is open again; nothing can be
+   * read in between
+   */
+  reopenWhenFull(away: (isAway: boolean) => void): void {
+    this.#target.reopening ??= new Reopening(this.#opened)
+    this.#target.reopening.reportTo(away)
+  }
+
+  snapshot(): DiskSnapshot {
+    return new LevelSnapshot(this.#database)
+  }
+
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void {
+    const reading =
+      snapshot === undefined ? readRanges(this.#database, reads) : (snapshot as LevelSnapshot).readRanges(reads)
+    void reading.then(done) // only `done` can throw, which would be a bug, and stops the process
+  }
+
+  freeBytes(pendingBytes = 0): number {
+    return this.#opened.free.bytes(pendingBytes)
+  }
+
+  room(pendingBytes = 0): DiskRoom {
+    return this.#opened.free.room(pendingBytes)
+  }
+
+  get free(): FreeSpace {
+    return this.#opened.free
+  }
+
+  /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */
+  get isBehind(): boolean {
+    return this.#opened.backlog.isLarge
+  }
+
+  /**
+   * Reads a range in bounded chunks, and returns all its entries at once. Meant for data that has to be in memory
+   * anyway.
+   * @throws {DiskError}
+   */
+  async scan(range: KeyRange): Promise<DiskEntry[]> {
+    const found: DiskEntry[] = []
+    for await (const chunk of readChunks(this.#database, range, SCAN_CHUNK_BYTES)) {
+      for (const entry of chunk) found.push(entry)
+    }
+    return found
+  }
+
+  /** From now on, a write that finds no space fails instead of waiting for it. */
+  stopWaitingForSpace(): void {
+    this.#target.reopening?.giveUp()
+  }
+
+  /**
+   * Waits for earlier writes, then closes the database and releases the directory. Later reads and writes fail. A
+   * second call has no further effect.
+   */
+  async close(): Promise<void> {
+    this.#closed ??= this.#close()
+    await this.#closed
+  }
+
+  async #close(): Promise<void> {
+    const { directory, free, release } = this.#opened
+    this.stopWaitingForSpace()
+    await this.#queue.close(new DiskError('write_failed', `the disk in ${directory} is closed`))
+    await this.#reclaimer?.close()
+    await free.stop()
+    // Before the lock is released, because the next process will then write a file of the same name.
+    await removePid(directory)
+    await this.#database.close()
+    release()
+  }
+}

@@ -1,0 +1,53 @@
+import type { Snapshot } from 'classic-level'
+import type { DiskEntry, DiskError, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../ports/index.js'
+import { toDiskError } from './disk-errors.js'
+import { readChunks } from './level-entries.js'
+import type { Database } from './level-entries.js'
+import { readRanges } from './level-ranges.js'
+
+/**
+ * A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress
+ * fail when it is closed.
+ */
+export class LevelSnapshot implements DiskSnapshot {
+  readonly #database: Database
+  readonly #snapshot: Snapshot
+  /** All options of a read, so that `level` does not have to add defaults every time. */
+  readonly #options: {
+    readonly snapshot: Snapshot
+    readonly keyEncoding: 'view'
+    readonly valueEncoding: 'view'
+    readonly fillCache: false
+  }
+
+  constructor(database: Database) {
+    this.#database = database
+    try {
+      this.#snapshot = database.snapshot()
+    } catch (thrown) {
+      throw toDiskError(thrown, 'read_failed', 'no snapshot can be taken')
+    }
+    this.#options = { snapshot: this.#snapshot, keyEncoding: 'view', valueEncoding: 'view', fillCache: false }
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#database.getSync<Uint8Array, Uint8Array>(key, this.#options)
+    } catch (thrown) {
+      throw toDiskError(thrown, 'read_failed', 'a key could not be read')
+    }
+  }
+
+  range(range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]> {
+    return readChunks(this.#database, range, chunkBytes, this.#snapshot)
+  }
+
+  /** For `Disk.readRanges`. Never rejects. */
+  readRanges(reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
+    return readRanges(this.#database, reads, this.#snapshot)
+  }
+
+  close(): void {
+    void this.#snapshot.close() // returns at once; a rejection would be a bug, and stops the process
+  }
+}

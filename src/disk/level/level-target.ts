@@ -1,0 +1,139 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { DiskError } from '../../ports/index.js'
+import type { DiskOperation, KeyRange } from '../../ports/index.js'
+import { toDiskError } from './disk-errors.js'
+import { LAST_KEY } from './garbage.js'
+import { nextKeys } from './level-entries.js'
+import type { Database } from './level-entries.js'
+import { isDatabaseGone, writeMarker } from './marker.js'
+import type { OpenedDirectory } from './opened-directory.js'
+import type { Reopening } from './reopening.js'
+import { ReusedBatch } from './reused-batch.js'
+import type { WriteTarget } from './write-queue.js'
+
+/**
+ * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if
+ * the operations have at most this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread,
+ * and an array takes 7–14 µs. But the native memory of a large chained batch, which is not reused, is only freed by the
+ * garbage collector, which does not know its size.
+ */
+const CHAINED_BYTES_PER_OPERATION_MAX = 4096
+
+/**
+ * On a nearly full disk, a write may have to wait for space. It checks every `CHECK_INTERVAL_MS`, and proceeds anyway
+ * after `WAIT_MS_MAX`.
+ */
+const CHECK_INTERVAL_MS = 20
+const WAIT_MS_MAX = 30_000
+/**
+ * Batches smaller than this never wait, because they do not make a compaction noticeably larger. Most of them are
+ * deletions.
+ */
+const SMALL_BYTES = 64 * 1024
+/** A write first checks that the database's files still exist, unless that was checked less than this many ms ago. */
+const EXISTENCE_CHECK_MS = 1000
+
+/**
+ * Writes the batches of the write queue to LevelDB. Every batch is synced. LevelDB does not sync a log file when it
+ * switches to the next one, so an unsynced batch could be lost although later batches are durable.
+ */
+export class LevelTarget implements WriteTarget {
+  readonly #opened: OpenedDirectory
+  readonly #database: Database
+  readonly #chained: ReusedBatch
+  /** Whether the marker file exists. That file records that the database contains data. */
+  #marked: boolean
+  #checkAtMs = -Infinity
+  /**
+   * Recovers the database after a write has failed because the disk was full. If undefined, such a write is not
+   * repeated, and its error is thrown.
+   */
+  reopening: Reopening | undefined
+
+  constructor(opened: OpenedDirectory) {
+    this.#opened = opened
+    this.#database = opened.database
+    this.#chained = new ReusedBatch(opened.database)
+    this.#marked = opened.marked
+  }
+
+  /**
+   * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first
+   * attempt was written either completely or not at all, and no other batch was written after it.
+   */
+  async write(operations: readonly DiskOperation[]): Promise<void> {
+    for (let isRepeated = false; ; isRepeated = true) {
+      try {
+        await this.#write(operations, isRepeated)
+        return
+      } catch (thrown) {
+        const error = toDiskError(thrown, 'write_failed', 'a write failed')
+        if (error.code !== 'full' || this.reopening === undefined) throw error
+        await this.reopening.run(error)
+      }
+    }
+  }
+
+  /** @throws {DiskError} if the data directory was deleted or moved while the database is open */
+  async #checkExistence(): Promise<void> {
+    const { directory } = this.#opened
+    if (await isDatabaseGone(directory))
+      throw new DiskError('lost', `the database in ${directory} was deleted or moved while this node was running`)
+    this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
+  }
+
+  nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
+    return nextKeys(this.#database, range, after)
+  }
+
+  /**
+   * @param isRepeated whether the batch is written again after the database was reopened. If so, the write does not
+   * wait for a compaction to free space: the disk has just been full, so the compaction might fail too
+   */
+  async #write(operations: readonly DiskOperation[], isRepeated: boolean): Promise<void> {
+    let sizeBytes = 0
+    for (const operation of operations) {
+      sizeBytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
+    }
+    this.#opened.free.spend(sizeBytes)
+    this.#opened.backlog.wrote(sizeBytes, operations.length)
+    if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
+    // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop
+    // is over.
+    if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
+    if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX)
+      await this.#chained.write(operations, sizeBytes)
+    else await this.#writeArray(operations)
+    if (!this.#marked && operations.length > 0) {
+      await writeMarker(this.#opened.directory)
+      this.#marked = true
+    }
+  }
+
+  /**
+   * On a disk that is nearly full, waits until there is space for the new data and a compaction. LevelDB frees space by
+   * compacting its first levels, one table at a time. Does not wait if no compaction of these levels is running or due,
+   * or if the batch is small.
+   */
+  async #awaitRoom(writtenBytes: number): Promise<void> {
+    const { free, firstLevels } = this.#opened
+    for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
+      const { compactionBytes, isShrinking } = firstLevels.measure()
+      // New data needs twice its size in free space: first in a log file, and then also in a table, which the next
+      // compaction reads.
+      if ((await free.has(compactionBytes + 2 * writtenBytes)) || !isShrinking || writtenBytes < SMALL_BYTES) return
+      await this.#database.del(LAST_KEY) // throws if the compaction has failed
+    }
+  }
+
+  #writeArray(operations: readonly DiskOperation[]): Promise<void> {
+    return this.#database.batch(
+      operations.map((operation) =>
+        operation.kind === 'put'
+          ? { type: 'put', key: operation.key, value: operation.value }
+          : { type: 'del', key: operation.key }
+      ),
+      { sync: true }
+    )
+  }
+}

@@ -1,0 +1,59 @@
+import { open, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { beginsSegment, HEADER_BYTES } from '../log/index.js'
+import { hasCode } from './disk-errors.js'
+import { logDirectory } from './marker.js'
+
+/** No further file is opened after this many ms. The newest come first. */
+const READ_MS_MAX = 2000
+
+/** What the log's files show without the database, which alone knows which of them are needed. */
+export interface LogExamination {
+  readonly fileCount: number
+  /** The paths of the files that do not begin with their own first record. */
+  readonly damaged: readonly string[]
+  /**
+   * The log is on another file system than the data directory, whose free space is the only one that a node watches.
+   */
+  readonly isElsewhere: boolean
+}
+
+/**
+ * Changes nothing, and a node may be using the files.
+ * @throws the system's error if one cannot be opened for reading and writing
+ */
+export async function examineLog(dataDirectory: string): Promise<LogExamination> {
+  const directory = logDirectory(dataDirectory)
+  const names = ((await readdir(directory).catch(unlessMissing)) ?? [])
+    .filter((name) => /^\d{10}\.segment$/.test(name))
+    .sort()
+    .reverse()
+  const damaged: string[] = []
+  const untilMs = performance.now() + READ_MS_MAX
+  for (const [age, name] of names.entries()) {
+    if (performance.now() > untilMs) break
+    const header = await readHeader(join(directory, name)).catch(unlessMissing) // it may just have been recycled
+    // The newest file is made before it is needed.
+    if (age > 0 && header !== undefined && !beginsSegment(header, Number.parseInt(name, 10)))
+      damaged.push(join(directory, name))
+  }
+  return {
+    fileCount: names.length,
+    damaged,
+    isElsewhere: names.length > 0 && (await stat(directory)).dev !== (await stat(dataDirectory)).dev
+  }
+}
+
+/** What a short file lacks is filled with zeros. */
+async function readHeader(path: string): Promise<Buffer> {
+  const file = await open(path, 'r+')
+  try {
+    return (await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0)).buffer
+  } finally {
+    await file.close()
+  }
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!hasCode(error, 'ENOENT')) throw error
+}

@@ -1,0 +1,150 @@
+import { randomInt } from 'node:crypto'
+import { silentLogger } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import { DiskError } from '../../ports/index.js'
+import type {
+  DiskDone,
+  DiskEntry,
+  DiskMeasurement,
+  DiskOperation,
+  DiskUse,
+  KeyRange,
+  MemoryBudgets
+} from '../../ports/index.js'
+import { REFERRERS_RANGE, SegmentLog, segmentLogOptions } from '../log/index.js'
+import type { SegmentLogOptions } from '../log/index.js'
+import { BatchMeter } from './batch-meter.js'
+import { damaged, toDiskError } from './disk-errors.js'
+import type { LevelDisk } from './level-disk.js'
+import { openLevelDisk } from './open-level-disk.js'
+import { SegmentDirectory } from './segment-directory.js'
+
+const TICK_MS = 1000
+const SCAN_CHUNK_BYTES = 256 * 1024
+
+export interface NodeDiskOptions extends Partial<SegmentLogOptions> {
+  /** Undefined if the node has no memory limit. */
+  readonly budgets?: MemoryBudgets | undefined
+  readonly log?: Logger
+}
+
+/**
+ * Opens the log and the database in a data directory, exclusively for this process.
+ * @throws {DiskError} as `openLevelDisk` does; `corrupt` also if a file of the log is damaged or missing
+ */
+export async function openNodeDisk(
+  directory: string,
+  { budgets, log = silentLogger, ...chosen }: NodeDiskOptions = {}
+): Promise<NodeDisk> {
+  const database = await openLevelDisk(directory, {}, budgets)
+  let files: SegmentDirectory | undefined
+  try {
+    files = await SegmentDirectory.open(directory, database)
+    return new NodeDisk(database, files, log, {
+      ...segmentLogOptions(database.free.capacityBytes, database.batchBytesMax),
+      ...chosen
+    })
+  } catch (thrown) {
+    await files?.close()
+    await database.close()
+    const error = toDiskError(thrown, 'read_failed', `the log in ${directory} cannot be opened`)
+    throw error.code === 'corrupt' ? damaged(directory, error) : error
+  }
+}
+
+/** The `Disk` of a running node: a `SegmentLog` on real files and LevelDB, with a clock. */
+export class NodeDisk extends SegmentLog {
+  /** Only to be written to after `finish`. */
+  readonly database: LevelDisk
+  readonly #files: SegmentDirectory
+  readonly #overlayBytesMax: number
+  readonly #meter = new BatchMeter()
+  readonly #timer: NodeJS.Timeout
+  #closed: Promise<void> | undefined
+
+  constructor(database: LevelDisk, files: SegmentDirectory, log: Logger, options: SegmentLogOptions) {
+    super({ database, files, log, freshSalt: randomInt(1, 2 ** 32) }, options)
+    this.database = database
+    this.#files = files
+    this.#overlayBytesMax = options.overlayBytesMax
+    this.#timer = setInterval(() => {
+      this.tick(database.free.wasShort)
+    }, TICK_MS).unref()
+  }
+
+  override write(operations: readonly DiskOperation[], done: DiskDone): void {
+    super.write(operations, this.#meter.measured(operations, done))
+  }
+
+  /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
+  async *scanChunks(range: KeyRange): AsyncIterable<readonly DiskEntry[]> {
+    const snapshot = this.snapshot(range)
+    let chunk: DiskEntry[] = []
+    let sizeBytes = 0
+    try {
+      for await (const stored of snapshot.storedRange(range, SCAN_CHUNK_BYTES)) {
+        for (const entry of stored) {
+          const loaded = this.loadOrReport(entry)
+          chunk.push(loaded)
+          sizeBytes += loaded.value.length
+          if (sizeBytes < SCAN_CHUNK_BYTES) continue
+          yield chunk
+          chunk = []
+          sizeBytes = 0
+        }
+      }
+      yield chunk
+    } finally {
+      snapshot.close()
+    }
+  }
+
+  /** Like `scanChunks`, for entries that have to be in memory together anyway. */
+  async scan(range: KeyRange): Promise<DiskEntry[]> {
+    const chunks: Array<readonly DiskEntry[]> = []
+    for await (const chunk of this.scanChunks(range)) chunks.push(chunk)
+    return chunks.flat()
+  }
+
+  /** See `LevelDisk.reclaim`. Segments are emptied without being asked. */
+  reclaim(uses: () => readonly DiskUse[]): void {
+    this.database.reclaim(() => [...uses(), { ...REFERRERS_RANGE, neededBytes: Infinity }])
+  }
+
+  /** From now on, writes wait for space if the disk is full. See `LevelDisk.reopenWhenFull`. */
+  reopenWhenFull(away: (isAway: boolean) => void): void {
+    this.#files.waitsForSpace = true
+    this.database.reopenWhenFull(away)
+  }
+
+  /** From now on, a write that finds no space fails. */
+  stopWaitingForSpace(): void {
+    this.#files.waitsForSpace = false
+    this.database.stopWaitingForSpace()
+  }
+
+  /** Whether the database is so far behind that bulk writes should wait. */
+  get isBehind(): boolean {
+    return this.waitingBytes > this.#overlayBytesMax / 2 || this.database.isBehind
+  }
+
+  measurement(): DiskMeasurement {
+    const { durationMs, records, bytes } = this.#meter
+    return { durationMs, records, bytes, capacityBytes: this.database.free.capacityBytes, isBehind: this.isBehind }
+  }
+
+  /** Waits for earlier writes, and releases the directory. A second call has no further effect. */
+  async close(): Promise<void> {
+    await (this.#closed ??= this.#close())
+  }
+
+  async #close(): Promise<void> {
+    clearInterval(this.#timer)
+    this.stopWaitingForSpace()
+    await new Promise((resolve) => {
+      this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
+    }) // if that fails, the log has it all
+    await this.#files.close()
+    await this.database.close()
+  }
+}

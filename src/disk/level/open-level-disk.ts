@@ -1,0 +1,168 @@
+import { access, constants } from 'node:fs/promises'
+import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
+import { assert } from '../../base/index.js'
+import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
+import type { MemoryBudgets } from '../../ports/index.js'
+import { Backlog } from './backlog.js'
+import { Ballast } from './ballast.js'
+import { claimDirectory, describeHolder, writePid } from './claim.js'
+import { openWithLowPriorityCompactions } from './compaction-thread.js'
+import { damaged, describeCause, hasCode, toDiskError } from './disk-errors.js'
+import { makeDirectory, syncDirectory } from './durable-file.js'
+import { FirstLevels } from './first-levels.js'
+import { FreeSpace, measureRoom } from './free-space.js'
+import { LevelDisk } from './level-disk.js'
+import type { Database } from './level-entries.js'
+import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
+import { measureOpeningBytes, ReplayedLogs } from './replayed-logs.js'
+import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
+import type { LevelDiskOptions } from './options.js'
+
+/**
+ * Opens a node's database in `directory`, exclusively for this process. Creates the directory and the database if the
+ * directory never contained data. While the database is open, nothing else in this process may open LevelDB's LOCK
+ * file, not even to copy the directory: closing any descriptor of that file releases the process's lock.
+ * @throws {DiskError} `locked`, `lost`, `corrupt`, `full`, or `read_failed` if the file system reported another error
+ */
+export async function openLevelDisk(
+  directory: string,
+  chosen: Partial<LevelDiskOptions> = {},
+  budgets?: MemoryBudgets
+): Promise<LevelDisk> {
+  try {
+    await makeWritableDirectory(directory)
+    const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes, budgets)
+    const claim = claimDirectory(directory)
+    try {
+      return await openClaimed(directory, options, claim.release)
+    } catch (thrown) {
+      claim.release()
+      throw thrown
+    }
+  } catch (thrown) {
+    throw toDiskError(thrown, 'read_failed', `the database in ${directory} cannot be opened`)
+  }
+}
+
+/** The codes with which the system refuses to write. Under /proc, `mkdir` reports ENOENT. */
+const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
+
+/** Creates the data directory if it is missing, and checks that this process may write in it. */
+async function makeWritableDirectory(directory: string): Promise<void> {
+  const refuse =
+    (what: string) =>
+    (thrown: unknown): never => {
+      if (!NOT_WRITABLE.some((code) => hasCode(thrown, code))) throw thrown
+      const advice =
+        'its file system is read-only, or this user has no permission; choose another one with --data or storage.path'
+      throw new DiskError(
+        'read_failed',
+        `the data directory ${directory} cannot be ${what}: ${advice} (${describeCause(thrown)})`,
+        { cause: thrown }
+      )
+    }
+  await makeDirectory(directory).catch(refuse('created'))
+  await access(directory, constants.W_OK).catch(refuse('written to'))
+}
+
+async function openClaimed(directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {
+  const { marked, current, remains, hasFormat, isForeign } = await inspectDirectory(directory)
+  if (!current && (marked || remains)) throw lost(directory, `${databaseDirectory(directory)}/CURRENT is missing`)
+  if (isForeign)
+    throw new DiskError(
+      'read_failed',
+      `the data directory ${directory} cannot be used: ${FOREIGN_FORMAT.unusable}. ${FOREIGN_FORMAT.advice}`
+    )
+  if (!hasFormat) await writeFormat(directory)
+  const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
+  // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no
+  // more writes.
+  const { availableBytes } = await measureRoom(directory)
+  if (availableBytes < BALLAST_SHARE * options.reserveBytes)
+    await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
+  const logs = await ReplayedLogs.keep(directory)
+  // LevelDB takes no mode, so only this folder keeps its files private.
+  await makeDirectory(databaseDirectory(directory))
+  const database = makeDatabase(directory, options, !marked)
+  await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => {
+    throw await toOpenError(directory, thrown)
+  })
+  try {
+    if (await logs.lackBatches())
+      throw damaged(directory, new Error('a write-ahead log is missing batches, although later ones are there'))
+    await logs.release()
+    const [first] = await database.keys({ limit: 1 }).all()
+    if (marked && first === undefined) throw lost(directory, `${databaseDirectory(directory)} is empty`)
+    await syncDirectory(directory)
+    if (!marked && first !== undefined) await writeMarker(directory)
+    await writePid(directory)
+    const startBytes = startBytesOf(options)
+    const firstLevels = new FirstLevels(database, startBytes)
+    const free = await FreeSpace.watch(directory, {
+      reserveBytes: options.reserveBytes,
+      startBytes,
+      ballast,
+      firstLevels
+    })
+    return new LevelDisk({
+      directory,
+      database,
+      free,
+      firstLevels,
+      backlog: new Backlog(database, options),
+      reclaimIntervalMs: options.reclaimIntervalMs,
+      batchBytesMax: options.writeBufferBytes / 2,
+      marked: first !== undefined,
+      release
+    })
+  } catch (thrown) {
+    await database.close()
+    throw thrown
+  }
+}
+
+/**
+ * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The
+ * result has the type from `classic-level`, because the declarations of `level` lack `getSync` and some options.
+ */
+function makeDatabase(directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
+  const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    createIfMissing,
+    cacheSize: options.cacheBytes,
+    writeBufferSize: options.writeBufferBytes,
+    maxFileSize: options.tableBytes,
+    maxOpenFiles: options.openFilesMax
+  })
+  assert(database instanceof ClassicLevel, 'level is not classic-level here')
+  return database
+}
+
+async function toOpenError(directory: string, thrown: unknown): Promise<DiskError> {
+  if (hasCode(thrown, 'LEVEL_LOCKED')) {
+    const holder = await describeHolder(directory)
+    return new DiskError(
+      'locked',
+      `${directory} is in use by ${holder}: stop that process, or start this node with another directory`,
+      { cause: thrown }
+    )
+  }
+  if (/does not exist/.test(describeCause(thrown))) return lost(directory, describeCause(thrown), thrown)
+  // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the
+  // database is damaged.
+  if (hasCode(thrown, 'LEVEL_CORRUPTION') || /no such file/i.test(describeCause(thrown))) {
+    return damaged(directory, thrown)
+  }
+  return toDiskError(thrown, 'read_failed', `the database in ${directory} cannot be opened`)
+}
+
+function lost(directory: string, reason: string, cause?: unknown): DiskError {
+  return new DiskError(
+    'lost',
+    `the database in ${directory} is lost (${reason}): it contained data before, and this node has lost the writes and votes that it had confirmed. ` +
+      `The node must not start empty under its old identity. If its disk is just not mounted, mount it. ${START_AS_NEW_NODE}`,
+    { cause }
+  )
+}

@@ -1,0 +1,119 @@
+import type { DiskError } from '../../ports/index.js'
+import { toDiskError } from './disk-errors.js'
+import type { FreeSpace } from './free-space.js'
+import type { Database } from './level-entries.js'
+import type { OpenedDirectory } from './opened-directory.js'
+import { measureOpeningBytes } from './replayed-logs.js'
+
+/** The interval in ms between two checks of the free space. */
+const CHECK_INTERVAL_MS = 100
+
+/**
+ * If the disk is full again within `SOON_MS` of a recovery, the next recovery first waits until the whole reserve (the
+ * space set aside for compactions and restarts) is free. This wait has a time limit, which grows by `WAIT_STEP_MS` with
+ * each such recovery, up to `WAIT_MS_MAX`. Once the limit has passed, the recovery no longer needs the whole reserve,
+ * just enough space to open the database.
+ */
+const SOON_MS = 60_000
+const WAIT_STEP_MS = 250
+const WAIT_MS_MAX = 5000
+
+/**
+ * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then
+ * either refuses all writes, or appends after a torn record. The remedy is to reopen the database. Reopening keeps all
+ * data that were durable, just like a restart after a crash: LevelDB writes the contents of its logs to new tables,
+ * syncs them, and deletes incomplete tables. Until there is space for these new tables, the database stays open for
+ * reads.
+ *
+ * If a compaction needs more space than there is, the disk is soon full again. Recovering still helps: some writes
+ * succeed after each recovery, and the deletions among them make the next compaction smaller.
+ */
+export class Reopening {
+  readonly #directory: string
+  readonly #database: Database
+  readonly #free: FreeSpace
+  #away: ((isAway: boolean) => void) | undefined
+  #isAway = false
+  #waitMs = 0
+  #openedMs = -Infinity
+  #isGivenUp = false
+
+  constructor({ directory, database, free }: OpenedDirectory) {
+    this.#directory = directory
+    this.#database = database
+    this.#free = free
+  }
+
+  /**
+   * Waits for space from now on, and replaces the listener, also in the middle of a recovery.
+   * @param away called with true before the database is closed and becomes unreadable, and with false once it can be
+   * read again
+   */
+  reportTo(away: (isAway: boolean) => void): void {
+    this.#away = away
+    this.#isGivenUp = false
+    if (this.#isAway) away(true)
+  }
+
+  #report(isAway: boolean): void {
+    this.#isAway = isAway
+    this.#away?.(isAway)
+  }
+
+  /** Stops waiting for space. */
+  giveUp(): void {
+    this.#isGivenUp = true
+  }
+
+  /**
+   * Resolves once the database accepts writes again.
+   * @param error the failure that made the recovery necessary
+   * @throws {DiskError} rethrows `error` if `giveUp` was called before there was enough space. Throws a new error if
+   * the database cannot be reopened.
+   */
+  async run(error: DiskError): Promise<void> {
+    const isSoon = performance.now() - this.#openedMs < SOON_MS
+    if (isSoon && this.#isGivenUp) throw error
+    this.#waitMs = isSoon ? Math.min(this.#waitMs + WAIT_STEP_MS, WAIT_MS_MAX) : 0
+    await this.#awaitSpace(error)
+    this.#report(true)
+    try {
+      await this.#database.close()
+      while (!(await this.#open())) {
+        if (this.#isGivenUp) throw error
+        await this.#awaitSpace(error)
+      }
+    } finally {
+      this.#report(false)
+    }
+    this.#openedMs = performance.now()
+  }
+
+  async #awaitSpace(error: DiskError): Promise<void> {
+    const endMs = performance.now() + this.#waitMs
+    while (
+      (await this.#free.bytesWithoutBallast()) <
+      (performance.now() < endMs ? this.#free.reserveBytes : await measureOpeningBytes(this.#directory))
+    ) {
+      await new Promise((resolve) => {
+        setTimeout(resolve, CHECK_INTERVAL_MS)
+      })
+      if (this.#isGivenUp) throw error
+    }
+  }
+
+  /** @returns false if there is no longer enough space, because other programs have taken it */
+  async #open(): Promise<boolean> {
+    try {
+      // The ballast is a file that reserves space for opening the database. It is shrunk only now that the database is
+      // closed, because otherwise a compaction could take the freed space.
+      const neededBytes = await measureOpeningBytes(this.#directory)
+      await this.#free.withShortBallast(neededBytes, () => this.#database.open({ createIfMissing: false }))
+      return true
+    } catch (thrown) {
+      const error = toDiskError(thrown, 'read_failed', 'the database cannot be opened again')
+      if (error.code !== 'full') throw error
+      return false
+    }
+  }
+}

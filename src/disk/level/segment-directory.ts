@@ -1,0 +1,268 @@
+import { constants, existsSync, fdatasync, read, readdirSync, readSync, statSync, writev } from 'node:fs'
+import { access, rename, rm, writeFile } from 'node:fs/promises'
+import { sep } from 'node:path'
+import { setImmediate as nextPass, setTimeout as pause } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { PRIVATE_FILE_MODE } from '../../base/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { DiskDone, SegmentFiles, SegmentRead } from '../../ports/index.js'
+import { hasCode, toDiskError } from './disk-errors.js'
+import { makeDirectory, syncDirectory } from './durable-file.js'
+import type { LevelDisk } from './level-disk.js'
+import { isDatabaseGone, logDirectory } from './marker.js'
+import { OpenFiles } from './open-files.js'
+
+const [readAt, writeAt, syncData] = [promisify(read), promisify(writev), promisify(fdatasync)]
+
+/**
+ * With O_DSYNC, a durable write is one trip to the thread pool instead of two. On macOS it would not empty the drive's
+ * cache, as `fdatasync` does.
+ */
+const WRITES_ARE_DURABLE = process.platform === 'linux'
+/**
+ * A write that makes a file longer also waits for the file system's journal. So a small one preallocates this much
+ * after itself. Node.js has no fallocate(2), and zeroing whole segments would write every byte of a growing database
+ * twice.
+ */
+const ZEROS = Buffer.alloc(128 * 1024)
+const SMALL_WRITE_BYTES = 32 * 1024
+/**
+ * How many reads of one call are in progress together. With fewer, a busy node needs many passes of its event loop.
+ * With more, writes wait longer.
+ */
+const LANE_COUNT = 16
+/** On a full disk, a write is tried again after this many ms. */
+const RETRY_MS = 100
+/** A write first checks that the node's files still exist, unless that was checked less than this many ms ago. */
+const EXISTENCE_CHECK_MS = 1000
+
+/** The database with which the log shares its file system. */
+type Database = Pick<LevelDisk, 'free' | 'writeSomething'>
+
+/** The files of a node's log, in the folder `log` of its data directory. */
+export class SegmentDirectory implements SegmentFiles {
+  /** Whether a write that finds the disk full waits for space, instead of failing. */
+  waitsForSpace = false
+  readonly #dataDirectory: string
+  readonly #directory: string
+  readonly #database: Database
+  readonly #forReading = new OpenFiles(constants.O_RDONLY)
+  readonly #forWriting = new OpenFiles(constants.O_WRONLY | (WRITES_ARE_DURABLE ? constants.O_DSYNC : 0), 1)
+  readonly #running = new Set<Promise<unknown>>()
+  /** The file that was written last. */
+  #head = { segment: 0, path: '', sizeBytes: 0 }
+  #checkAtMs = -Infinity
+  #isClosed = false
+
+  private constructor(dataDirectory: string, database: Database) {
+    this.#dataDirectory = dataDirectory
+    this.#directory = logDirectory(dataDirectory)
+    this.#database = database
+  }
+
+  /** Makes the names durable that a killed process has left. The folder is only created with its first file. */
+  static async open(dataDirectory: string, database: Database): Promise<SegmentDirectory> {
+    if (existsSync(logDirectory(dataDirectory))) await syncDirectory(logDirectory(dataDirectory))
+    return new SegmentDirectory(dataDirectory, database)
+  }
+
+  list(): number[] {
+    const names = existsSync(this.#directory) ? readdirSync(this.#directory) : []
+    return names
+      .filter((name) => /^\d{10}\.segment$/.test(name))
+      .sort()
+      .map((name) => Number.parseInt(name, 10))
+  }
+
+  nameOf(segment: number): string {
+    return `${this.#directory}${sep}${String(segment).padStart(10, '0')}.segment`
+  }
+
+  sizeOf(segment: number): number {
+    try {
+      return statSync(this.nameOf(segment)).size
+    } catch (thrown) {
+      throw this.#readError(segment, thrown)
+    }
+  }
+
+  read({ segment, offset, into }: SegmentRead): void {
+    let file
+    try {
+      file = this.#openToRead(segment)
+      for (let at = 0; at < into.length;)
+        at += this.#unlessAtEnd(segment, readSync(file.descriptor, into, at, into.length - at, offset + at))
+    } catch (thrown) {
+      throw this.#readError(segment, thrown)
+    } finally {
+      file?.release()
+    }
+  }
+
+  readLater(reads: readonly SegmentRead[], done: DiskDone): void {
+    const waiting = reads.values() // shared by the lanes
+    const lane = async (): Promise<void> => {
+      for (const next of waiting) await this.#read(next)
+    }
+    this.#report(
+      reads.length === 0 ? nextPass() : Promise.all(Array.from({ length: Math.min(LANE_COUNT, reads.length) }, lane)),
+      done
+    )
+  }
+
+  async #read({ segment, offset, into }: SegmentRead): Promise<void> {
+    let file
+    try {
+      file = this.#openToRead(segment)
+      for (let at = 0; at < into.length;)
+        at += this.#unlessAtEnd(
+          segment,
+          (await readAt(file.descriptor, into, at, into.length - at, offset + at)).bytesRead
+        )
+    } catch (thrown) {
+      throw this.#readError(segment, thrown)
+    } finally {
+      file?.release()
+    }
+  }
+
+  #openToRead(segment: number): ReturnType<OpenFiles['use']> {
+    if (this.#isClosed) throw new DiskError('closed', `the log in ${this.#directory} is closed`)
+    return this.#forReading.use(this.nameOf(segment))
+  }
+
+  #unlessAtEnd(segment: number, readBytes: number): number {
+    if (readBytes === 0) throw new DiskError('corrupt', `${this.nameOf(segment)} has lost its end`)
+    return readBytes
+  }
+
+  #readError(segment: number, thrown: unknown): DiskError {
+    return hasCode(thrown, 'ENOENT')
+      ? new DiskError('corrupt', `${this.nameOf(segment)} is missing`)
+      : toDiskError(thrown, 'read_failed', `${this.nameOf(segment)} could not be read`)
+  }
+
+  write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
+    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0)
+    this.#report(
+      this.#withSpace(sizeBytes, async (isRepeated) => {
+        if (isRepeated) await this.#database.writeSomething() // a failed compaction may have the space
+        if (performance.now() >= this.#checkAtMs) await this.#checkExistence(segment)
+        if (this.#head.segment !== segment)
+          this.#head = { segment, path: this.nameOf(segment), sizeBytes: this.sizeOf(segment) }
+        const head = this.#head
+        const preallocates = offset + sizeBytes > head.sizeBytes && sizeBytes < SMALL_WRITE_BYTES && !isRepeated
+        const allBytes = sizeBytes + (preallocates ? ZEROS.length : 0)
+        const grownBytes = Math.max(0, offset + allBytes - head.sizeBytes)
+        this.#database.free.spend(grownBytes)
+        head.sizeBytes += grownBytes
+        await this.#writeAll(head.path, offset, preallocates ? [...parts, ZEROS] : parts, allBytes)
+      }),
+      done
+    )
+  }
+
+  /**
+   * A write that is cut short reports no error, and need not be durable. Writing all of it again, in one piece, either
+   * succeeds or gives the reason.
+   */
+  async #writeAll(path: string, offset: number, parts: readonly Uint8Array[], sizeBytes: number): Promise<void> {
+    const { descriptor, release } = this.#forWriting.use(path)
+    try {
+      if ((await writeAt(descriptor, parts, offset)).bytesWritten < sizeBytes) {
+        const joined = Buffer.concat(parts)
+        for (let at = 0; at < sizeBytes;)
+          at += (await writeAt(descriptor, [joined.subarray(at)], offset + at)).bytesWritten
+      }
+      if (!WRITES_ARE_DURABLE) await syncData(descriptor)
+    } finally {
+      release()
+    }
+  }
+
+  /** Writes to a deleted file succeed, although no later process can find them. */
+  async #checkExistence(segment: number): Promise<void> {
+    const gone = await Promise.all([
+      isDatabaseGone(this.#dataDirectory),
+      access(this.nameOf(segment)).then(
+        () => false,
+        (error: unknown) => hasCode(error, 'ENOENT')
+      )
+    ])
+    if (gone.includes(true))
+      throw new DiskError(
+        'lost',
+        `the database in ${this.#dataDirectory} was deleted or moved while this node was running`
+      )
+    this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
+  }
+
+  create(segment: number, recycled: number | undefined, done: DiskDone): void {
+    let old = recycled === undefined ? undefined : this.#forget(recycled)
+    this.#report(
+      this.#withSpace(0, async () => {
+        if (this.#head.segment === 0) await makeDirectory(this.#directory)
+        if (old === undefined)
+          await writeFile(this.nameOf(segment), '', { flag: 'a', mode: PRIVATE_FILE_MODE, flush: true })
+        else await rename(old, this.nameOf(segment))
+        old = undefined
+        await syncDirectory(this.#directory)
+      }),
+      done
+    )
+  }
+
+  remove(segment: number, done: DiskDone): void {
+    if (!this.#isClosed)
+      this.#report(
+        this.#withSpace(0, () => rm(this.#forget(segment), { force: true })),
+        done
+      )
+  }
+
+  /** An open file would keep its space. @returns its path */
+  #forget(segment: number): string {
+    const path = this.nameOf(segment)
+    this.#forReading.forget(path)
+    this.#forWriting.forget(path)
+    return path
+  }
+
+  /**
+   * Repeats a change while the disk is full. That is safe, because each attempt writes all of its bytes to the same
+   * place.
+   */
+  async #withSpace(sizeBytes: number, change: (isRepeated: boolean) => Promise<void>): Promise<void> {
+    for (let isRepeated = false; ; isRepeated = true) {
+      try {
+        await change(isRepeated)
+        return
+      } catch (thrown) {
+        const error = toDiskError(thrown, 'write_failed', `a write to ${this.#directory} failed`)
+        if (error.code !== 'full' || !this.waitsForSpace) throw error
+        await this.#database.free.has(sizeBytes + ZEROS.length) // shrinks the ballast
+        if (isRepeated) await pause(RETRY_MS)
+      }
+    }
+  }
+
+  /** @param work rejects only with a `DiskError`. An exception in `done` stops the process */
+  #report(work: Promise<unknown>, done: DiskDone): void {
+    const end = (error: unknown): void => {
+      this.#running.delete(work)
+      done(error as DiskError | undefined)
+    }
+    this.#running.add(work)
+    work.then(() => {
+      end(undefined)
+    }, end)
+  }
+
+  /** Resolves once nothing changes the files any more. A later `remove` is left to the next process. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.allSettled(this.#running)
+    this.#forReading.forgetAll()
+    this.#forWriting.forgetAll()
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges.
+ */
+import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX } from '../../core/disk-format/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../../ports/index.js'
+import { decodeOrCorrupt } from './errors.js'
+import { extentsOf } from './record.js'
+import type { Position } from './reference.js'
+
+/** The database has every batch before this position. */
+export interface Checkpoint extends Position {
+  readonly salt: number
+}
+
+/**
+ * A key that took `sizeBytes`, with its value, at `offset` of a certain segment. It may have been overwritten since.
+ */
+export interface Referrer {
+  readonly key: Uint8Array
+  readonly offset: number
+  readonly sizeBytes: number
+}
+
+const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
+/** The version of the segments' format, and of these records. */
+const FORMAT = 1
+
+export const REFERRERS_RANGE: KeyRange = {
+  from: Buffer.of(KEY_PREFIX.referrers),
+  to: Buffer.of(KEY_PREFIX.referrers + 1)
+}
+
+export const isOwnKey = (key: Uint8Array): boolean =>
+  key[0] === KEY_PREFIX.checkpoint || key[0] === KEY_PREFIX.referrers
+
+export function putCheckpoint({ salt, segment, offset }: Checkpoint): DiskOperation {
+  return {
+    kind: 'put',
+    key: CHECKPOINT_KEY,
+    value: encodeWithChecksum(CHECKPOINT_KEY, (writer) => {
+      writer.varint(FORMAT).varint(salt).varint(segment).varint(offset)
+    })
+  }
+}
+
+/** Undefined if the database is new. @throws {DiskError} */
+export function readCheckpoint(database: Pick<Disk, 'get'>): Checkpoint | undefined {
+  const record = database.get(CHECKPOINT_KEY)
+  return (
+    record &&
+    decodeOrCorrupt(() =>
+      decodeWithChecksum(CHECKPOINT_KEY, record, (reader) => {
+        if (reader.varint() !== FORMAT)
+          throw new DiskError(
+            'read_failed',
+            'another version of the program wrote this database, and this version cannot read its log. Start the version that ran here last'
+          )
+        return { salt: reader.varint(), segment: reader.varint(), offset: reader.varint() }
+      })
+    )
+  )
+}
+
+function referrersKey(segment: number, checkpoint: Position = { segment: 0, offset: 0 }): Buffer {
+  const key = Buffer.alloc(13, KEY_PREFIX.referrers)
+  key.writeUInt32BE(segment, 1)
+  key.writeUInt32BE(checkpoint.segment, 5)
+  key.writeUInt32BE(checkpoint.offset, 9)
+  return key
+}
+
+/** The segment that a list is about, from the list's key. */
+export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
+
+/** The lists of the segments `first` to `last`, both included. */
+export const referrersRange = (first: number, last: number): KeyRange => ({
+  from: referrersKey(first),
+  to: referrersKey(last + 1)
+})
+
+/** One list for each segment that the operations of a checkpoint refer to. */
+export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
+  const lists = new Map<number, Referrer[]>()
+  for (const operation of operations) {
+    for (const { segment, offset, length } of extentsOf(operation)) {
+      if (!lists.has(segment)) lists.set(segment, [])
+      lists.get(segment)?.push({ key: operation.key, offset, sizeBytes: operation.key.length + length })
+    }
+  }
+  return [...lists].map(([segment, list]) => {
+    const key = referrersKey(segment, checkpoint)
+    return {
+      kind: 'put',
+      key,
+      value: encodeWithChecksum(key, (writer) => {
+        for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.offset).varint(referrer.sizeBytes)
+      })
+    }
+  })
+}
+
+/** @throws {DiskError} */
+export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] =>
+  decodeOrCorrupt(() =>
+    decodeWithChecksum(key, value, (reader) => {
+      const list: Referrer[] = []
+      while (reader.field() !== 0)
+        list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
+      return list
+    })
+  )

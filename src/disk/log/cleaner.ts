@@ -1,0 +1,386 @@
+import { keyText } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../../ports/index.js'
+import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
+import type { Referrer } from './checkpoint-records.js'
+import { attempt } from './errors.js'
+import { Loader } from './loader.js'
+import type { SegmentLogOptions } from './options.js'
+import type { RecordBuilder } from './record-builder.js'
+import { isExtent, piecesOf, sizeOf } from './reference.js'
+import type { Extent, Piece } from './reference.js'
+import { storedValue } from './snapshot.js'
+import type { LogWriter } from './writer.js'
+
+/**
+ * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of
+ * new data: at most 0.5 under load. Leaving it costs space: at worst 1 / s times the live data. A full disk pays that
+ * price for one round: partitions share all segments, so deleting one of sixteen frees only a sixteenth of each.
+ */
+const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
+/**
+ * How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8,
+ * the log grows by an eighth in a round.
+ */
+const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
+/** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
+const SAMPLE_COUNT = 64
+/** A step of emptying usually looks up this many keys, because each lookup blocks the event loop. */
+const LOOKUPS = 512
+/**
+ * To keep up, it goes through its segment this many times as fast as others fill one, but with at most `LOOKUPS_MAX` in
+ * a step.
+ */
+const KEEP_UP_FACTOR = 2
+const LOOKUPS_MAX = 4096
+/**
+ * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a
+ * set waits for one step at each of its hops.
+ */
+const DEAD_LOOKUPS = 32
+/**
+ * Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise
+ * it could fall behind.
+ */
+const SHORT_STEPS_SHARE = 1 / 8
+/** The log is quiet once no segment was filled for this many ticks. */
+const QUIET_TICKS = 10
+/**
+ * A tick in which others append this share of a segment does not count: a slow machine at full load needs over
+ * `QUIET_TICKS` to fill one.
+ */
+const BUSY_TICK_SHARE = 1 / 32
+/**
+ * A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead
+ * segments may have that space.
+ */
+const MOVE_TICKS_MAX = 3
+const NO_LIMIT = 2 ** 30
+
+interface Reference {
+  readonly key: Uint8Array
+  readonly pieces: readonly Piece[]
+}
+
+interface Emptying {
+  readonly segment: number
+  readonly lists: readonly DiskEntry[]
+  /** The keys that have not been looked up yet. One that was written several times is listed as often. */
+  readonly keys: Uint8Array[]
+  /** How many there were at first. */
+  readonly keyCount: number
+  /** `LogWriter.appendedBytes` at the last step. */
+  appendedBytes: number
+  hasMoved: boolean
+}
+
+const listsRead = (first: number, last: number, countMax: number): RangeRead => ({
+  ...referrersRange(first, last),
+  reverse: false,
+  countMax,
+  bytesMax: NO_LIMIT
+})
+const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
+
+/**
+ * Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the
+ * log again.
+ */
+export class Cleaner {
+  readonly #writer: LogWriter
+  readonly #database: Disk
+  /**
+   * Most keys that are looked up are dead. Their blocks would fill the database's cache, and push out those that
+   * clients read.
+   */
+  readonly #lookups: Pick<Disk, 'get'>
+  readonly #files: SegmentFiles
+  readonly #options: SegmentLogOptions
+  readonly #log: Logger
+  /** The segments that this round has yet to survey, the oldest last. */
+  #round: number[] = []
+  /** The segment that this round has looked at before the present one. */
+  #previous = 0
+  #surveysLeft = 0
+  #isWorking = false
+  /** `LogWriter.appendedBytes` when the cleaner was last idle. */
+  #idleAtBytes = 0
+  /** The move that the writer has, and for how many ticks. */
+  #move: { readonly segment: number; tickCount: number } | undefined
+  #isShort = false
+  /**
+   * How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need
+   * more.
+   */
+  #fullSurveysLeft = 0
+  #quietTicks = 0
+  /** `LogWriter.appendedBytes` at the last tick. */
+  #tickAtBytes = 0
+  /**
+   * How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep
+   * itself busy.
+   */
+  #filledCount = 0
+  readonly #reported = new Set<number>()
+
+  constructor(writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
+    this.#writer = writer
+    this.#database = database
+    this.#lookups = {
+      get: (key) => (database.getUncached === undefined ? database.get(key) : database.getUncached(key))
+    }
+    this.#files = files
+    this.#options = options
+    this.#log = log
+  }
+
+  get #mode(): keyof typeof LIVE_SHARE_MAX {
+    if (this.#fullSurveysLeft > 0) return 'full'
+    return this.#isShort ? 'short' : this.#quietTicks >= QUIET_TICKS ? 'quiet' : 'busy'
+  }
+
+  /** @param isFull whether the node takes no new values */
+  tick(isShort: boolean, isFull: boolean): void {
+    if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
+    this.#isShort = isShort
+    const { appendedBytes } = this.#writer
+    if (appendedBytes - this.#tickAtBytes < BUSY_TICK_SHARE * this.#options.segmentBytes) this.#quietTicks++
+    this.#tickAtBytes = appendedBytes
+    this.#writer.segments.keepSpares(this.#mode === 'busy')
+    if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX)
+      this.#continue(this.#move.segment, () => false)
+    this.#allow(SURVEYS.tick[this.#mode])
+  }
+
+  checkpointed(): void {
+    const newCount = Math.floor(this.#writer.appendedBytes / this.#options.segmentBytes) - this.#filledCount
+    if (newCount === 0) return
+    this.#filledCount += newCount
+    this.#quietTicks = 0
+    this.#allow(SURVEYS.segment * newCount)
+  }
+
+  #allow(surveyCount: number): void {
+    this.#surveysLeft = Math.min(this.#surveysLeft + surveyCount, this.#writer.segments.inUse.length)
+    if (this.#isWorking) return
+    this.#idleAtBytes = this.#writer.appendedBytes
+    this.#next()
+  }
+
+  #next(): void {
+    const { segments } = this.#writer
+    this.#isWorking = false
+    for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
+      if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
+      const segment = this.#round.pop() as number
+      if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
+      if (segments.isSettled(segment, segments.checkpoint)) {
+        this.#survey(segment)
+        return
+      }
+      this.#previous = segment
+    }
+  }
+
+  /**
+   * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are
+   * deleted. But if a key still needs the file, they stay, and that is reported: the file may be put back, and would
+   * look dead without its lists.
+   */
+  #survey(segment: number, hasFile = true): void {
+    const { segments, overlay } = this.#writer
+    const { checkpoint } = segments
+    this.#isWorking = true
+    const reads = [listsRead(segment, segment, NO_LIMIT)]
+    if (hasFile && this.#previous + 1 < segment) reads.push(listsRead(this.#previous + 1, segment - 1, 1))
+    this.#database.readRanges(reads, (found) => {
+      this.#continue(segment, () => {
+        if (found instanceof DiskError) throw found
+        const [lists = [], [orphan] = []] = found.map(({ entries }) => entries)
+        if (orphan !== undefined && overlay.get(orphan.key) === undefined) {
+          this.#round.push(segment)
+          this.#survey(segmentOfList(orphan.key), false)
+          return true
+        }
+        const referrers = lists.flatMap(decodeReferrers)
+        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers)))
+          return false
+        segments.emptying = segment
+        const keys = referrers.map(({ key }) => key).reverse()
+        return this.#step({
+          segment,
+          lists,
+          keys,
+          keyCount: keys.length,
+          appendedBytes: this.#writer.appendedBytes,
+          hasMoved: false
+        })
+      })
+    })
+  }
+
+  /**
+   * Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is
+   * never given up.
+   */
+  #continue(segment: number, work: () => boolean): void {
+    const outcome = this.#writer.isRunning && attempt(work)
+    if (outcome === true) return
+    if (outcome !== false && outcome.code !== 'closed' && !this.#reported.has(segment)) {
+      this.#reported.add(segment)
+      this.#log.warn('a file of the log cannot be emptied', {
+        file: this.#files.nameOf(segment),
+        reason: outcome.message
+      })
+    }
+    this.#writer.segments.emptying = undefined
+    this.#previous = segment
+    this.#surveysLeft--
+    this.#next()
+  }
+
+  /**
+   * While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers
+   * end within milliseconds.
+   */
+  #mayMoveFrom(segment: number): boolean {
+    const { segments } = this.#writer
+    if (this.#move !== undefined) return false
+    return this.#mode === 'busy'
+      ? segment + this.#options.youngCount <= segments.end.segment
+      : !segments.wouldBeHeld(segment)
+  }
+
+  /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
+  #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
+    const liveBytesMax = this.#mayMoveFrom(segment)
+      ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
+      : 0
+    const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
+    const isFull = this.#mode === 'full'
+    let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
+    // Sorting takes time, but the share of a deleted range is then exact to one sample.
+    for (const referrer of isFull
+      ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
+      : referrers) {
+      const { sizeBytes } = referrer
+      const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
+      passedBytes += sizeBytes
+      if (sampleCount > 0 && this.#isLive(segment, referrer)) liveBytes += sampleCount * gapBytes
+      else deadCount += sampleCount
+      if (liveBytes > liveBytesMax) return false
+    }
+    // Headers and references alone can take more than a full disk tolerates. Without dead keys, the same values would
+    // then be moved for ever.
+    return !isFull || deadCount > 0 || liveBytes <= LIVE_SHARE_MAX.short * liveBytesMax
+  }
+
+  /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */
+  #isLive(segment: number, { key, offset }: Referrer): boolean {
+    return (
+      this.#referenceInto(segment, key)?.pieces.some((piece) => isIn(segment, piece) && piece.offset === offset) ===
+      true
+    )
+  }
+
+  /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
+  #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
+    const value = storedValue(this.#writer.overlay, this.#lookups, key)
+    const pieces = value === undefined ? [] : piecesOf({ key, value })
+    return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
+  }
+
+  /**
+   * Reads and moves the next live values: as many bytes as others have appended since the last step.
+   * @throws {DiskError}
+   */
+  #step(emptying: Emptying): boolean {
+    const { segment, keys } = emptying
+    const { appendedBytes } = this.#writer
+    const loader = new Loader(this.#files)
+    const moves: Reference[] = []
+    let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
+    const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
+    const countMax = Math.min(Math.max(LOOKUPS, KEEP_UP_FACTOR * filledShare * emptying.keyCount), LOOKUPS_MAX)
+    const deadCountMax =
+      appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : countMax
+    const moving = new Set<string>()
+    emptying.appendedBytes = appendedBytes
+    for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {
+      if (moves.length === 0 && count >= deadCountMax) break
+      const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
+      if (live === undefined || moving.has(keyText(live.key))) continue
+      moving.add(keyText(live.key))
+      moves.push({
+        ...live,
+        pieces: live.pieces.map((piece) => (isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece))
+      })
+      leftBytes -= sizeOf(live.pieces)
+    }
+    if (moves.length > 0 && this.#move !== undefined) return false
+    emptying.hasMoved ||= moves.length > 0
+    let isMoved: boolean | DiskError = true
+    const done = (error: DiskError | undefined): void => {
+      this.#continue(segment, () => {
+        if (error !== undefined) throw error
+        return isMoved === true && (keys.length > 0 ? this.#step(emptying) : this.#release(emptying))
+      })
+    }
+    loader.later((error) => {
+      if (error !== undefined || moves.length === 0) done(error)
+      else
+        this.#append(
+          segment,
+          (record) => {
+            isMoved = attempt(() => this.#addMoves(record, segment, moves))
+          },
+          done
+        )
+    })
+    return true
+  }
+
+  /**
+   * Calls neither function once the move is given up: its segment takes references again, so its values may be out of
+   * date.
+   */
+  #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
+    const move = (this.#move = { segment, tickCount: 0 })
+    this.#writer.add({
+      kind: 'move',
+      build: (record) => {
+        if (move.tickCount < MOVE_TICKS_MAX) build(record)
+      },
+      done: (error) => {
+        this.#move = undefined
+        if (move.tickCount < MOVE_TICKS_MAX) done(error)
+      }
+    })
+  }
+
+  /**
+   * A key that was written meanwhile no longer refers to the segment, which takes no new references.
+   * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the
+   * clear has ended
+   */
+  #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
+    if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
+    for (const { key, pieces } of moves)
+      if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, pieces)
+    return true
+  }
+
+  /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. */
+  #release({ segment, lists, hasMoved }: Emptying): true {
+    const { segments, overlay } = this.#writer
+    overlay.add(lists.map(({ key }) => ({ kind: 'delete', key })))
+    segments.emptying = undefined
+    segments.release(segment)
+    this.#reported.delete(segment)
+    if (hasMoved) this.#surveysLeft--
+    this.#previous = segment
+    this.#next()
+    return true
+  }
+}

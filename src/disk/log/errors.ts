@@ -1,0 +1,21 @@
+import { DecodeError } from '../../base/index.js'
+import { DiskError } from '../../ports/index.js'
+
+/** Turns a `DecodeError` into a `DiskError`. */
+export function decodeOrCorrupt<Value>(decode: () => Value): Value {
+  try {
+    return decode()
+  } catch (error) {
+    throw error instanceof DecodeError ? new DiskError('corrupt', error.message, { cause: error }) : error
+  }
+}
+
+/** Returns a `DiskError` instead of throwing it. */
+export function attempt<Value>(work: () => Value): Value | DiskError {
+  try {
+    return work()
+  } catch (error) {
+    if (error instanceof DiskError) return error
+    throw error
+  }
+}

@@ -1,0 +1,74 @@
+import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
+
+const KIB = 1024
+const MIB = 1024 * KIB
+const GIB = 1024 * MIB
+
+export interface SegmentLogOptions {
+  /**
+   * A segment ends with the first record that reaches this size. Larger ones mean fewer files; with smaller ones, space
+   * is freed in smaller steps.
+   */
+  readonly segmentBytes: number
+  /**
+   * Values of this size stay in their segment. With a lower value, LevelDB rewrites fewer bytes, but more reads need a
+   * second access.
+   */
+  readonly largeValueBytes: number
+  /**
+   * The same for records of Raft logs and histories, which are rarely read, and for each part of a value. Below it, a
+   * reference saves too little.
+   */
+  readonly extentBytesMin: number
+  /**
+   * A checkpoint begins when the changes that wait for it take this many bytes of memory. Larger ones block the event
+   * loop for longer.
+   */
+  readonly checkpointBytes: number
+  /**
+   * A record with this many operations goes to the database as it is. It usually has a partition's state, whose keys
+   * are all different anyway.
+   */
+  readonly bulkCountMin: number
+  /**
+   * Writes wait while the changes take this many bytes. With a higher value, a longer stall of the database goes
+   * unnoticed.
+   */
+  readonly overlayBytesMax: number
+  /** Writes wait while a start would have to read this many segments again. */
+  readonly replayedSegmentsMax: number
+  /** How many emptied segments are kept to be recycled. */
+  readonly spareCountMax: number
+  /**
+   * Under load, nothing is moved out of this many of the newest segments, because most of it is about to be deleted
+   * anyway. A higher value saves moves and costs space, so it grows with the disk: beyond 16 GiB, they take at most
+   * 1/256 of it.
+   */
+  readonly youngCount: number
+  /**
+   * The cleaner moves this many bytes in one record, which other writes wait for. It moves more only to keep up with
+   * them.
+   */
+  readonly moveBytes: number
+}
+
+/**
+ * The defaults, which are smaller on a small disk.
+ * @param capacityBytes the size of the file system
+ * @param batchBytesMax the database's `Disk.batchBytesMax`
+ */
+export function segmentLogOptions(capacityBytes: number, batchBytesMax: number): SegmentLogOptions {
+  const overlayBytesMax = Math.min(4 * MIB, batchBytesMax)
+  return {
+    segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),
+    largeValueBytes: LARGE_VALUE_BYTES,
+    extentBytesMin: 256,
+    checkpointBytes: Math.min(128 * KIB, overlayBytesMax / 2),
+    bulkCountMin: 512,
+    overlayBytesMax,
+    replayedSegmentsMax: 16,
+    spareCountMax: 4,
+    youngCount: Math.min(32, Math.max(8, Math.floor(capacityBytes / (2 * GIB)))),
+    moveBytes: 256 * KIB
+  }
+}

@@ -1,0 +1,179 @@
+import { keyText, lastingBytes } from '../../base/index.js'
+import type { DiskEntry, DiskOperation, KeyRange } from '../../ports/index.js'
+import { isOwnKey } from './checkpoint-records.js'
+import { decodeOperations, encodeOperations } from './record.js'
+
+/** What a change costs besides its key and value, counted in bytes. */
+const CHANGE_OVERHEAD_BYTES = 64
+
+/**
+ * The operations of a record: encoded, or as they were given if it is a bulk record (`SegmentLogOptions.bulkCountMin`).
+ */
+type KeptRecord = Uint8Array | readonly DiskOperation[]
+
+/**
+ * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep.
+ * The index holds only their places, because every table that a `Map` has outgrown keeps its contents alive
+ * (`docs/internals/measured.md`, "What survives a young collection").
+ */
+class Layer {
+  /** The records that are not in the index yet. */
+  readonly #records: KeptRecord[] = []
+  readonly #decoded: DiskOperation[] = []
+  #index: Map<string, number> | undefined
+
+  add(record: KeptRecord): void {
+    this.#records.push(record)
+  }
+
+  /** For each key, the place of its newest change. */
+  get index(): ReadonlyMap<string, number> {
+    return this.#indexWith(this.#records.length)
+  }
+
+  /**
+   * The changes, to be written in this order. Overwritten ones are left out only up to the first bulk record, which
+   * would take ms to index.
+   */
+  get changes(): DiskOperation[] {
+    const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
+    const index = this.#indexWith(bulk < 0 ? this.#records.length : bulk)
+    const changes = [...index.values()].map((place) => this.at(place))
+    for (const record of this.#records) for (const operation of operationsOf(record)) changes.push(operation)
+    return changes
+  }
+
+  #indexWith(recordCount: number): ReadonlyMap<string, number> {
+    const index = (this.#index ??= new Map<string, number>())
+    if (recordCount === 0) return index
+    for (const record of this.#records.splice(0, recordCount)) {
+      for (const operation of operationsOf(record)) index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
+    }
+    return index
+  }
+
+  at(place: number): DiskOperation {
+    return this.#decoded[place] as DiskOperation
+  }
+
+  get(text: string): DiskOperation | undefined {
+    const place = this.index.get(text)
+    return place === undefined ? undefined : this.at(place)
+  }
+
+  /** A layer that was merely dropped would keep its changes alive until a full garbage collection. */
+  clear(): void {
+    this.#records.length = this.#decoded.length = 0
+    this.#index = undefined
+  }
+}
+
+const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
+  record instanceof Uint8Array ? decodeOperations(record) : record
+
+/** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
+export class Overlay {
+  #waiting = new Layer()
+  /** Those of the checkpoint that is being written. */
+  #taken = new Layer()
+  #waitingBytes = 0
+  readonly #bulkCountMin: number
+
+  constructor(bulkCountMin = Infinity) {
+    this.#bulkCountMin = bulkCountMin
+  }
+
+  /** Bytes of the changes since the last `take`, including those that were overwritten. */
+  get waitingBytes(): number {
+    return this.#waitingBytes
+  }
+
+  add(operations: readonly DiskOperation[], encoded = encodeOperations(operations)): void {
+    this.#waiting.add(operations.length >= this.#bulkCountMin ? operations : lastingBytes(encoded))
+    for (const operation of operations) {
+      this.#waitingBytes +=
+        CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
+    }
+  }
+
+  get(key: Uint8Array): DiskOperation | undefined {
+    const text = keyText(key)
+    return this.#waiting.get(text) ?? this.#taken.get(text)
+  }
+
+  /** The changes for a checkpoint. They can be read here until `release`. */
+  take(): DiskOperation[] {
+    const taken = (this.#taken = this.#waiting)
+    this.#waiting = new Layer()
+    this.#waitingBytes = 0
+    return taken.changes
+  }
+
+  release(): void {
+    this.#taken.clear()
+  }
+
+  /** @param range only these keys will be read; default: all */
+  freeze(range?: KeyRange): FrozenOverlay {
+    const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
+    const changes = new Map<string, DiskOperation>()
+    for (const layer of [this.#taken, this.#waiting])
+      layer.index.forEach((place, text) => {
+        if (text >= from && text < to) changes.set(text, layer.at(place))
+      })
+    return new FrozenOverlay(changes)
+  }
+}
+
+/** The overlay as it was at one moment. */
+export class FrozenOverlay {
+  readonly #changes: ReadonlyMap<string, DiskOperation>
+  #order: string[] | undefined
+
+  constructor(changes: ReadonlyMap<string, DiskOperation>) {
+    this.#changes = changes
+  }
+
+  get(key: Uint8Array): DiskOperation | undefined {
+    return this.#changes.get(keyText(key))
+  }
+
+  /** The changes of a range, in ascending order. */
+  within({ from, to }: KeyRange): DiskOperation[] {
+    if (this.#changes.size === 0) return []
+    const order = (this.#order ??= [...this.#changes.keys()].sort())
+    return order
+      .slice(countBelow(order, keyText(from)), countBelow(order, keyText(to)))
+      .map((text) => this.#changes.get(text) as DiskOperation)
+  }
+
+  /**
+   * The entries of a range as readers get them.
+   * @param stored all that the database has in it, in ascending order, or with `reverse` descending
+   */
+  layOver(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {
+    const changes = this.within(range)
+    const merged: DiskEntry[] = []
+    let at = 0
+    for (const change of reverse ? changes.reverse() : changes) {
+      for (; at < stored.length; at++) {
+        const entry = stored[at] as DiskEntry
+        const order = Buffer.compare(entry.key, change.key) * (reverse ? -1 : 1)
+        if (order > 0) break
+        if (order < 0) merged.push(entry)
+      }
+      if (change.kind === 'put') merged.push({ key: change.key, value: change.value })
+    }
+    return merged.concat(stored.slice(at)).filter(({ key }) => !isOwnKey(key))
+  }
+}
+
+function countBelow(order: readonly string[], text: string): number {
+  let [low, high] = [0, order.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((order[middle] as string) < text) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,106 @@
+import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
+import type { KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
+import { attempt } from './errors.js'
+import type { FrozenOverlay } from './overlay.js'
+import { headOf, loadedSizeOf } from './reference.js'
+
+export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
+
+/** Divides a range into the part up to and including `last`, and the rest, in the direction in which it is read. */
+export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = false): [KeyRange, KeyRange] {
+  const cut = reverse ? last : Buffer.concat([last, Buffer.of(0)])
+  return reverse
+    ? [
+        { from: cut, to },
+        { from, to: cut }
+      ]
+    : [
+        { from, to: cut },
+        { from: cut, to }
+      ]
+}
+
+/** One read in progress. It needs another round if the overlay has deleted what the database found. */
+class Progress {
+  readonly entries: RangeEntry[] = []
+  sizeBytes = 0
+  state: 'new' | 'begun' | 'limited' | 'exhausted' = 'new'
+  readonly #read: RangeRead
+  readonly #overlay: FrozenOverlay
+  #rest: KeyRange
+
+  constructor(read: RangeRead, overlay: FrozenOverlay) {
+    this.#read = this.#rest = read
+    this.#overlay = overlay
+  }
+
+  get next(): RangeRead {
+    const { reverse, countMax, bytesMax } = this.#read
+    const { from, to } = this.#rest
+    if (this.state === 'new') return this.#read
+    return {
+      from,
+      to,
+      reverse,
+      bytesMax,
+      countMax: countMax - this.entries.length + this.#overlay.within(this.#rest).length
+    }
+  }
+
+  /** Takes the database's answer to `next`. @throws {DiskError} */
+  take({ entries, isExhausted }: RangeResult): void {
+    const { reverse, countMax, bytesMax } = this.#read
+    const last = entries.at(-1)
+    let covered = this.#rest
+    if (!isExhausted) {
+      if (last === undefined) return // the database has left this read out
+      ;[covered, this.#rest] = divideAfter(covered, last.key, reverse)
+    }
+    this.state = isExhausted ? 'exhausted' : 'begun'
+    for (const stored of this.#overlay.layOver(entries, covered, reverse)) {
+      const head = this.#read.headsSuffice === true ? headOf(stored)?.head : undefined
+      const entry: RangeEntry = head === undefined ? stored : { key: stored.key, value: head, isHead: true }
+      this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + head.length
+      if (this.entries.push(entry) < countMax && this.sizeBytes <= bytesMax) continue
+      this.state = 'limited'
+      return
+    }
+  }
+}
+
+/**
+ * `Disk.readRanges` over a database and an overlay. References are not loaded yet, but count with the sizes of their
+ * values.
+ * @param readDatabase reads the same moment each time
+ */
+export function readMerged(
+  reads: readonly RangeRead[],
+  overlay: FrozenOverlay,
+  readDatabase: (reads: readonly RangeRead[], done: RangesDone) => void,
+  done: RangesDone
+): void {
+  const all = reads.map((read) => new Progress(read, overlay))
+  let totalBytes = 0
+  const isOpen = ({ state }: Progress): boolean =>
+    state === 'begun' || (state === 'new' && totalBytes < RANGE_READS_BYTES_MAX)
+  const take = (open: readonly Progress[], results: readonly RangeResult[]): Progress[] => {
+    for (const [at, progress] of open.entries()) {
+      const beforeBytes = progress.sizeBytes
+      if (isOpen(progress)) progress.take(results[at] as RangeResult)
+      totalBytes += progress.sizeBytes - beforeBytes
+    }
+    return open.filter(isOpen)
+  }
+  const round = (open: readonly Progress[]): void => {
+    readDatabase(
+      open.map(({ next }) => next),
+      (results) => {
+        const left = results instanceof DiskError ? results : attempt(() => take(open, results))
+        if (left instanceof DiskError) done(left)
+        else if (left.length > 0) round(left)
+        else done(all.map(({ entries, state }) => ({ entries, isExhausted: state === 'exhausted' })))
+      }
+    )
+  }
+  round(all)
+}

@@ -1,0 +1,79 @@
+import { crc32OfPart, KEY_PREFIX } from '../../core/disk-format/index.js'
+import { PutOfParts } from '../../ports/index.js'
+import type { DiskOperation } from '../../ports/index.js'
+import type { SegmentLogOptions } from './options.js'
+import { HEADER_BYTES } from './record.js'
+import { encodeReference, isExtent, isReference } from './reference.js'
+import type { Extent, Piece, Position } from './reference.js'
+import type { Segments } from './segments.js'
+
+/** Remembers where large parts of Raft log records were written, for as long as their memory lives. */
+export class WrittenMemory {
+  readonly #places = new WeakMap<ArrayBufferLike, Array<Position & { readonly start: number; readonly end: number }>>()
+
+  add({ buffer, byteOffset, length }: Uint8Array, { segment, offset }: Position): void {
+    const place = { segment, offset, start: byteOffset, end: byteOffset + length }
+    const places = this.#places.get(buffer)
+    if (places === undefined) this.#places.set(buffer, [place])
+    else places.push(place)
+  }
+
+  /** Where these bytes were last written, alone or within larger ones. */
+  find({ buffer, byteOffset, length }: Uint8Array): Position | undefined {
+    const place = this.#places
+      .get(buffer)
+      ?.findLast(({ start, end }) => start <= byteOffset && byteOffset + length <= end)
+    return place && { segment: place.segment, offset: place.offset + byteOffset - place.start }
+  }
+}
+
+/** Divides a batch into the bytes that stay in the segment, and the operations that the database will get. */
+export class RecordBuilder {
+  readonly extents: Uint8Array[] = []
+  readonly operations: DiskOperation[] = []
+  readonly #segments: Segments
+  readonly #written: WrittenMemory
+  readonly #options: SegmentLogOptions
+  /** Where the next extent goes. */
+  #offset: number
+
+  /** Begins the record that will be written at `segments.end`. */
+  constructor(segments: Segments, written: WrittenMemory, options: SegmentLogOptions) {
+    this.#segments = segments
+    this.#written = written
+    this.#options = options
+    this.#offset = segments.end.offset + HEADER_BYTES
+  }
+
+  add(operation: DiskOperation): void {
+    if (operation instanceof PutOfParts) this.addReference(operation.key, operation.parts)
+    else if (operation.kind === 'put' && this.#staysInSegment(operation.key, operation.value))
+      this.addReference(operation.key, [operation.value])
+    else this.operations.push(operation)
+  }
+
+  #staysInSegment(key: Uint8Array, value: Uint8Array): boolean {
+    const isLog = key[0] === KEY_PREFIX.log || key[0] === KEY_PREFIX.historyChanges
+    return value.length >= (isLog ? this.#options.extentBytesMin : this.#options.largeValueBytes) || isReference(value)
+  }
+
+  addReference(key: Uint8Array, pieces: readonly Piece[]): void {
+    const placed = pieces.map((piece) =>
+      isExtent(piece) || piece.length < this.#options.extentBytesMin ? piece : this.#place(key, piece)
+    )
+    for (const piece of placed) if (isExtent(piece)) this.#segments.referTo(piece.segment)
+    this.operations.push({ kind: 'put', key, value: encodeReference(key, placed) })
+  }
+
+  #place(key: Uint8Array, bytes: Uint8Array): Extent {
+    const isLarge = bytes.length >= this.#options.largeValueBytes
+    let at = isLarge ? this.#written.find(bytes) : undefined
+    if (at === undefined || !this.#segments.takesReferences(at.segment)) {
+      at = { segment: this.#segments.end.segment, offset: this.#offset }
+      this.extents.push(bytes)
+      this.#offset += bytes.length
+      if (isLarge && key[0] === KEY_PREFIX.log) this.#written.add(bytes, at)
+    }
+    return { segment: at.segment, offset: at.offset, length: bytes.length, crc: crc32OfPart(bytes) }
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * A batch as it lies in a segment: header ‖ extents ‖ operations. The operations are those that the database will get,
+ * so with references. The header has their checksum, and they have the checksums of the extents.
+ */
+import { Reader, Writer } from '../../base/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
+import type { DiskOperation } from '../../ports/index.js'
+import { isBefore, isExtent, isReference, piecesOf } from './reference.js'
+import type { Extent, Position } from './reference.js'
+
+/** The offsets of the header's numbers, which have four bytes each. */
+const [SALT, SEGMENT, OFFSET, EXTENTS_BYTES, OPERATIONS_BYTES, IS_LAST, OPERATIONS_CRC, HEADER_CRC] = [
+  0, 4, 8, 12, 16, 20, 24, 28
+]
+export const HEADER_BYTES = 32
+/** The protobuf fields of the operations. A value follows its key. */
+const [PUT, VALUE, DELETE] = [1, 2, 3]
+const OPERATION_OVERHEAD_BYTES = 16
+
+export interface LogRecord {
+  readonly at: Position
+  /** Where the next record begins. */
+  readonly next: Position
+  readonly operations: readonly DiskOperation[]
+  /** `encodeOperations` of them. */
+  readonly encoded: Uint8Array
+  /** The record's bytes. */
+  readonly parts: readonly Uint8Array[]
+}
+
+/** The extents that an operation refers to. */
+export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
+  operation.kind === 'put' && isReference(operation.value) ? piecesOf(operation).filter(isExtent) : NO_EXTENTS
+const NO_EXTENTS: readonly Extent[] = []
+
+export function encodeOperations(operations: readonly DiskOperation[]): Uint8Array {
+  let capacity = 0
+  for (const operation of operations)
+    capacity +=
+      OPERATION_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
+  const writer = new Writer(capacity)
+  for (const operation of operations) {
+    if (operation.kind === 'put') writer.bytes(PUT, operation.key).bytes(VALUE, operation.value)
+    else writer.bytes(DELETE, operation.key)
+  }
+  return writer.finish()
+}
+
+/** Keys and values are views of `encoded`. */
+export function decodeOperations(encoded: Uint8Array): DiskOperation[] {
+  const reader = new Reader(encoded)
+  const operations: DiskOperation[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    const key = reader.bytes()
+    operations.push(
+      field === PUT && reader.field() === VALUE ? { kind: 'put', key, value: reader.bytes() } : { kind: 'delete', key }
+    )
+  }
+  return operations
+}
+
+const after = (segment: number, end: number, isLast: boolean): Position =>
+  isLast ? { segment: segment + 1, offset: 0 } : { segment, offset: end }
+
+/**
+ * @param salt this log's random number. Clients do not know it, so no value can pass for a header
+ * @param endsAt the record is the last one of its segment if it reaches this offset
+ */
+export function encodeRecord(
+  salt: number,
+  at: Position,
+  extents: readonly Uint8Array[],
+  operations: readonly DiskOperation[],
+  endsAt: number
+): LogRecord {
+  const encoded = encodeOperations(operations)
+  const extentsBytes = extents.reduce((sum, { length }) => sum + length, 0)
+  const end = at.offset + HEADER_BYTES + extentsBytes + encoded.length
+  const header = Buffer.allocUnsafe(HEADER_BYTES)
+  header.writeUInt32BE(salt, SALT)
+  header.writeUInt32BE(at.segment, SEGMENT)
+  header.writeUInt32BE(at.offset, OFFSET)
+  header.writeUInt32BE(extentsBytes, EXTENTS_BYTES)
+  header.writeUInt32BE(encoded.length, OPERATIONS_BYTES)
+  header.writeUInt32BE(Number(end >= endsAt), IS_LAST)
+  header.writeUInt32BE(crc32(encoded), OPERATIONS_CRC)
+  header.writeUInt32BE(crc32(header, 0, 0, HEADER_CRC), HEADER_CRC)
+  return { at, next: after(at.segment, end, end >= endsAt), operations, encoded, parts: [header, ...extents, encoded] }
+}
+
+/** The position for which the header at `offset` was written, or undefined if no intact header of this log is there. */
+function claimedPosition(salt: number, file: Buffer, offset: number): Position | undefined {
+  if (offset + HEADER_BYTES > file.length || file.readUInt32BE(offset + SALT) !== salt) return undefined
+  if (file.readUInt32BE(offset + HEADER_CRC) !== crc32(file, 0, offset, offset + HEADER_CRC)) return undefined
+  return { segment: file.readUInt32BE(offset + SEGMENT), offset: file.readUInt32BE(offset + OFFSET) }
+}
+
+/**
+ * The record at a position. Undefined if none is there, or it is incomplete, damaged, misplaced, or left from the
+ * file's earlier use.
+ */
+export function decodeRecord(salt: number, file: Buffer, at: Position): LogRecord | undefined {
+  const claimed = claimedPosition(salt, file, at.offset)
+  if (claimed === undefined || claimed.segment !== at.segment || claimed.offset !== at.offset) return undefined
+  const start = at.offset + HEADER_BYTES + file.readUInt32BE(at.offset + EXTENTS_BYTES)
+  const end = start + file.readUInt32BE(at.offset + OPERATIONS_BYTES)
+  if (end > file.length || crc32(file, 0, start, end) !== file.readUInt32BE(at.offset + OPERATIONS_CRC))
+    return undefined
+  // A copy, or the operations would keep the whole file in memory.
+  const encoded = Buffer.from(file.subarray(start, end))
+  const operations = decodeOperations(encoded)
+  const own = operations
+    .flatMap(extentsOf)
+    .filter(({ segment, offset }) => segment === at.segment && offset > at.offset)
+  if (own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)) return undefined
+  return {
+    at,
+    next: after(at.segment, end, file.readUInt32BE(at.offset + IS_LAST) === 1),
+    operations,
+    encoded,
+    parts: [file.subarray(at.offset, end)]
+  }
+}
+
+/** Whether the file has, anywhere, the header of a record that was written after the one at `end`. */
+export function hasRecordAfter(salt: number, file: Buffer, end: Position): boolean {
+  const sought = Buffer.allocUnsafe(4)
+  sought.writeUInt32BE(salt)
+  for (let offset = file.indexOf(sought); offset >= 0; offset = file.indexOf(sought, offset + 1)) {
+    const claimed = claimedPosition(salt, file, offset)
+    if (claimed !== undefined && isBefore(end, claimed)) return true
+  }
+  return false
+}
+
+/** Whether these `HEADER_BYTES` are the intact first header of a segment, in any log. */
+export function beginsSegment(header: Buffer, segment: number): boolean {
+  const claimed = claimedPosition(header.readUInt32BE(SALT), header, 0)
+  return claimed?.segment === segment && claimed.offset === 0
+}

@@ -1,0 +1,74 @@
+/** What the database has in place of a value whose bytes are in segments. */
+import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
+import type { DiskEntry, ValueHead } from '../../ports/index.js'
+import { decodeOrCorrupt } from './errors.js'
+
+/** A place in the log. Segments are numbered from 1, and no number is used twice. */
+export interface Position {
+  readonly segment: number
+  readonly offset: number
+}
+
+export const isBefore = (one: Position, other: Position): boolean =>
+  (one.segment - other.segment || one.offset - other.offset) < 0
+
+/** Consecutive bytes of a segment, and their CRC-32. */
+export interface Extent extends Position {
+  readonly length: number
+  readonly crc: number
+}
+
+/** A part of a value: its bytes, or where they are. */
+export type Piece = Uint8Array | Extent
+
+export const isExtent = (piece: Piece): piece is Extent => !(piece instanceof Uint8Array)
+export const sizeOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0)
+
+/**
+ * A reference is checksum(4) ‖ `MARK` ‖ pieces. Other records have a format byte or a protobuf tag after their
+ * checksum, and this is neither. So other values need no mark. A value that has the mark by chance is stored as a
+ * reference, however small it is.
+ */
+const MARK = 0x7f
+const MARK_AT = 4
+
+export const isReference = (stored: Uint8Array): boolean => stored.length > MARK_AT && stored[MARK_AT] === MARK
+
+export const encodeReference = (key: Uint8Array, pieces: readonly Piece[]): Buffer =>
+  encodeWithChecksum(key, (writer) => {
+    writer.varint(MARK)
+    for (const piece of pieces) {
+      if (isExtent(piece)) writer.uint(2, piece.segment).varint(piece.offset).varint(piece.length).varint(piece.crc)
+      else writer.bytes(1, piece)
+    }
+  })
+
+/** The pieces of a value as the database has it, whether it is a reference or not. @throws {DiskError} */
+export function piecesOf({ key, value }: DiskEntry): Piece[] {
+  if (!isReference(value)) return [value]
+  return decodeOrCorrupt(() =>
+    decodeWithChecksum(key, value, (reader) => {
+      const pieces: Piece[] = []
+      reader.varint()
+      for (let field = reader.field(); field !== 0; field = reader.field()) {
+        pieces.push(
+          field === 1
+            ? reader.bytes()
+            : { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
+        )
+      }
+      return pieces
+    })
+  )
+}
+
+/** Undefined unless the database has the value's first part, and the rest is in a segment. @throws {DiskError} */
+export function headOf(stored: DiskEntry): ValueHead | undefined {
+  if (!isReference(stored.value)) return undefined
+  const [head, ...rest] = piecesOf(stored)
+  return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
+}
+
+/** The bytes of an entry's key and value, once the value is loaded. @throws {DiskError} */
+export const loadedSizeOf = (entry: DiskEntry): number =>
+  entry.key.length + (isReference(entry.value) ? sizeOf(piecesOf(entry)) : entry.value.length)

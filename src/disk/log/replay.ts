@@ -1,0 +1,43 @@
+import { DiskError } from '../../ports/index.js'
+import type { SegmentFiles } from '../../ports/index.js'
+import type { Checkpoint } from './checkpoint-records.js'
+import { decodeRecord, hasRecordAfter } from './record.js'
+import type { LogRecord } from './record.js'
+import type { Position } from './reference.js'
+
+function readWhole(files: SegmentFiles, segment: number): Buffer {
+  const into = Buffer.allocUnsafe(files.sizeOf(segment))
+  files.read({ segment, offset: 0, into })
+  return into
+}
+
+/**
+ * The records that the database lacks, in order. They end where no intact record is. That is a torn write, which was
+ * never acknowledged, unless a later record exists: none is begun before the previous one is durable.
+ * @throws {DiskError} while iterating; `corrupt` with the name of the file
+ */
+export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<LogRecord, void, undefined> {
+  const { salt } = checkpoint
+  let end: Position = checkpoint
+  let file = readWhole(files, end.segment)
+  if (file.length < end.offset)
+    throw new DiskError(
+      'corrupt',
+      `${files.nameOf(end.segment)} has ${file.length} bytes, and had at least ${end.offset}`
+    )
+  for (let record = decodeRecord(salt, file, end); record !== undefined; record = decodeRecord(salt, file, end)) {
+    yield record
+    if (record.next.segment !== end.segment) file = readWhole(files, record.next.segment)
+    end = record.next
+  }
+  const later = files.list().filter((segment) => segment > end.segment)
+  if (
+    hasRecordAfter(salt, file, end) ||
+    later.some((segment) => segment > end.segment + 1 || hasRecordAfter(salt, readWhole(files, segment), end))
+  ) {
+    throw new DiskError(
+      'corrupt',
+      `${files.nameOf(end.segment)} has no intact record at byte ${end.offset}, although later ones are there`
+    )
+  }
+}

@@ -1,0 +1,174 @@
+import type { Logger } from '../../base/index.js'
+import { describeKey } from '../../core/disk-format/index.js'
+import { DiskError } from '../../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  KeyRange,
+  RangeRead,
+  SegmentFiles,
+  ValueHead
+} from '../../ports/index.js'
+import { Cleaner } from './cleaner.js'
+import { attempt } from './errors.js'
+import { findMissingFiles } from './missing-files.js'
+import type { SegmentLogOptions } from './options.js'
+import type { RangesDone } from './range-reads.js'
+import { headOf } from './reference.js'
+import { loadedValue, LogSnapshot, storedValue } from './snapshot.js'
+import { LogWriter } from './writer.js'
+
+/** Changes go to the database after this many ticks at the latest. */
+const CHECKPOINT_TICKS = 5
+const UNREADABLE = new Uint8Array(0)
+
+export interface SegmentLogParts {
+  /** Nothing else may write to it. */
+  readonly database: Disk
+  readonly files: SegmentFiles
+  readonly log: Logger
+  /** A random number of 32 bits, in case the disk has no log yet. */
+  readonly freshSalt: number
+}
+
+/**
+ * A `Disk` on which a batch is durable after one append to a file. The database gets the keys and small values later;
+ * large values stay in the files. Keys with the prefixes `KEY_PREFIX.checkpoint` and `KEY_PREFIX.referrers` must be
+ * neither written nor cleared.
+ */
+export class SegmentLog implements Disk {
+  readonly batchBytesMax: number
+  readonly #parts: SegmentLogParts
+  readonly #writer: LogWriter
+  readonly #cleaner: Cleaner
+  #tickCount = 0
+
+  /**
+   * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new
+   * database.
+   * @throws {DiskError} `corrupt` with the name of the damaged or missing file
+   */
+  constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
+    const { database, files, log, freshSalt } = parts
+    this.#parts = parts
+    this.batchBytesMax = database.batchBytesMax
+    this.#writer = new LogWriter(database, files, options, freshSalt, () => {
+      this.#cleaner.checkpointed()
+    })
+    this.#cleaner = new Cleaner(this.#writer, database, files, options, log)
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))
+  }
+
+  peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
+    const value = storedValue(this.#writer.overlay, this.#parts.database, key)
+    return value && (headOf({ key, value }) ?? loadedValue(this.#parts.files, key, value))
+  }
+
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
+    this.#writer.add({ kind: 'write', operations, done })
+  }
+
+  clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
+    this.#writer.add({ kind: 'clear', range, done, isAwaited })
+  }
+
+  /** @param range only these keys will be read; default: all */
+  snapshot(range?: KeyRange): LogSnapshot {
+    const { overlay, segments } = this.#writer
+    return new LogSnapshot(this.#parts.database, this.#parts.files, overlay.freeze(range), segments)
+  }
+
+  readRanges(reads: readonly RangeRead[], done: RangesDone, given?: DiskSnapshot): void {
+    const snapshot = (given as LogSnapshot | undefined) ?? attempt(() => this.snapshot(spanOf(reads)))
+    if (snapshot instanceof DiskError) {
+      this.#parts.files.readLater([], () => {
+        done(snapshot)
+      })
+      return
+    }
+    snapshot.readRanges(reads, (outcome) => {
+      if (given === undefined) snapshot.close()
+      done(outcome)
+    })
+  }
+
+  /**
+   * Loads an entry of `LogSnapshot.storedRange` for a node's start. A damaged value is reported, and comes back empty.
+   * No record is valid like that, so only the replica that it belongs to is given up.
+   * @throws {DiskError} for other failures than damage
+   */
+  loadOrReport({ key, value }: DiskEntry): DiskEntry {
+    const loaded = attempt(() => loadedValue(this.#parts.files, key, value) as Uint8Array)
+    if (!(loaded instanceof DiskError)) return { key, value: loaded }
+    if (loaded.code !== 'corrupt') throw loaded
+    this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })
+    return { key, value: UNREADABLE }
+  }
+
+  /**
+   * Logs an error for each file that is needed and was missing at the start. To be called after the first write; other
+   * work may go on meanwhile.
+   */
+  reportMissingFiles(done = (): void => {}): void {
+    const { database, files, log } = this.#parts
+    findMissingFiles(
+      this.#writer,
+      database,
+      (segment, key) => {
+        log.error(
+          'a file of the log is missing, so its values cannot be read here: put it back, or replace this node',
+          { file: files.nameOf(segment), neededBy: describeKey(key) }
+        )
+      },
+      (error) => {
+        if (error !== undefined)
+          log.warn('the search for missing files of the log has failed', { reason: error.message })
+        done()
+      }
+    )
+  }
+
+  freeBytes(pendingBytes = 0): number {
+    return this.#parts.database.freeBytes(pendingBytes + this.#writer.overlay.waitingBytes)
+  }
+
+  room(pendingBytes = 0): DiskRoom {
+    return this.#parts.database.room(pendingBytes + this.#writer.overlay.waitingBytes)
+  }
+
+  /** Bytes of the changes that wait for a checkpoint to begin. */
+  get waitingBytes(): number {
+    return this.#writer.overlay.waitingBytes
+  }
+
+  /** To be called once a second. @param isShort whether free space is so short that more may be copied to gain some */
+  tick(isShort: boolean): void {
+    if (!this.#writer.isRunning) return
+    if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()
+    this.#cleaner.tick(isShort, isShort && this.room() !== 'ample')
+  }
+
+  /**
+   * Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that
+   * has failed.
+   */
+  finish(refusal: DiskError, done: DiskDone): void {
+    this.#writer.close(refusal, done)
+  }
+}
+
+/** The smallest range that contains all these, if there are any. */
+function spanOf(ranges: readonly KeyRange[]): KeyRange | undefined {
+  if (ranges.length === 0) return undefined
+  return ranges.reduce((span, { from, to }) => ({
+    from: Buffer.compare(from, span.from) < 0 ? from : span.from,
+    to: Buffer.compare(to, span.to) > 0 ? to : span.to
+  }))
+}

@@ -1,0 +1,158 @@
+import type { DiskDone, SegmentFiles } from '../../ports/index.js'
+import { attempt } from './errors.js'
+import type { SegmentLogOptions } from './options.js'
+import { isBefore } from './reference.js'
+import type { Position } from './reference.js'
+
+/**
+ * A file is only recycled if a large last record has not made it longer than this share. Its old end would count as
+ * garbage for ever.
+ */
+const OVERSIZE_SHARE = 1 / 4
+
+/** A snapshot or a range read. It may refer to every segment that was in use when it began. */
+interface Reader {
+  readonly newestSegment: number
+}
+
+/** The life of the files: prepared, written, in use, emptied, held for readers, spare, and then recycled or removed. */
+export class Segments {
+  /** Where the next record goes. Everything before it is durable. */
+  end: Position
+  /** The database has everything before this position. */
+  checkpoint: Position
+  /** The segment that the cleaner is emptying. */
+  emptying: number | undefined
+  readonly #files: SegmentFiles
+  readonly #options: SegmentLogOptions
+  readonly #ended: DiskDone
+  /**
+   * The segments in use, oldest first, each with the newest record that refers to it, if that was written by this
+   * process.
+   */
+  readonly #inUse = new Map<number, Position | undefined>()
+  readonly #readers = new Set<Reader>()
+  /** Emptied segments, and the readers that each is kept for. */
+  readonly #held = new Map<number, Set<Reader>>()
+  readonly #spares: number[] = []
+  #spareCountMax: number
+  /** The highest number that a file durably has. */
+  #newest: number
+  #isPreparing = false
+
+  /** @param ended called when a file was made or removed, or that has failed */
+  constructor(files: SegmentFiles, checkpoint: Position, options: SegmentLogOptions, ended: DiskDone) {
+    this.#files = files
+    this.#options = options
+    this.#ended = ended
+    this.#spareCountMax = options.spareCountMax
+    this.end = this.checkpoint = checkpoint
+    const found = files.list()
+    for (const segment of found) if (segment < checkpoint.segment) this.#inUse.set(segment, undefined)
+    this.#inUse.set(checkpoint.segment, undefined)
+    this.#newest = Math.max(checkpoint.segment, found.at(-1) ?? 0)
+  }
+
+  /** Oldest first. */
+  get inUse(): number[] {
+    return [...this.#inUse.keys()]
+  }
+
+  /**
+   * The offset from which a record ends its segment. No segment ends before the next file exists, so a missing file is
+   * always a loss.
+   */
+  get endsAt(): number {
+    return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
+  }
+
+  /**
+   * Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would
+   * let it outgrow its offsets.
+   */
+  get isOverlong(): boolean {
+    return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
+  }
+
+  /** The record at `end` is durable. */
+  advance(next: Position): void {
+    if (next.segment !== this.end.segment) this.#inUse.set(next.segment, undefined)
+    this.end = next
+  }
+
+  /** Makes the next file once half of this one is written, so that no write waits for it. */
+  prepareNext(): void {
+    if (this.#isPreparing || this.#newest > this.end.segment || this.end.offset < this.#options.segmentBytes / 2) return
+    this.#isPreparing = true
+    this.#files.create(this.#newest + 1, this.#spares.pop(), (error) => {
+      this.#isPreparing = false
+      if (error === undefined) this.#newest++
+      this.#ended(error)
+    })
+  }
+
+  /** How many bytes were written to an ended segment, at least. @throws {DiskError} */
+  writtenBytes(segment: number): number {
+    const { segmentBytes } = this.#options
+    return Math.max(segmentBytes, this.#files.sizeOf(segment) - OVERSIZE_SHARE * segmentBytes)
+  }
+
+  takesReferences(segment: number): boolean {
+    return this.#inUse.has(segment) && segment !== this.emptying
+  }
+
+  /** The record at `end` refers to a segment. */
+  referTo(segment: number): void {
+    if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
+  }
+
+  /**
+   * Whether no start would replay the segment, and the database had all its referrers, when its checkpoint was this
+   * one.
+   */
+  isSettled(segment: number, checkpoint: Position): boolean {
+    const referredAt = this.#inUse.get(segment)
+    return segment < checkpoint.segment && (referredAt === undefined || isBefore(referredAt, checkpoint))
+  }
+
+  /** Keeps the segments that are in use now, until the returned function is called. */
+  hold(): () => void {
+    const reader = { newestSegment: this.end.segment }
+    this.#readers.add(reader)
+    return () => {
+      this.#readers.delete(reader)
+      for (const readers of this.#held.values()) readers.delete(reader)
+      this.#free()
+    }
+  }
+
+  /** Whether the segment would be kept for a reader for which an emptied one is kept already. */
+  wouldBeHeld(segment: number): boolean {
+    for (const readers of this.#held.values())
+      for (const reader of readers) if (reader.newestSegment >= segment) return true
+    return false
+  }
+
+  /** No key refers to the segment any more. */
+  release(segment: number): void {
+    if (!this.#inUse.delete(segment)) return // only its lists were left
+    this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))
+    this.#free()
+  }
+
+  /** Without spares, emptied segments give their space back to the file system. */
+  keepSpares(areKept: boolean): void {
+    this.#spareCountMax = areKept ? this.#options.spareCountMax : 0
+    this.#free()
+  }
+
+  #free(): void {
+    for (const [segment, readers] of this.#held) {
+      if (readers.size > 0) continue
+      this.#held.delete(segment)
+      if (attempt(() => this.writtenBytes(segment)) === this.#options.segmentBytes) this.#spares.push(segment)
+      else this.#files.remove(segment, this.#ended)
+    }
+    for (const segment of this.#spares.splice(this.#spareCountMax)) this.#files.remove(segment, this.#ended)
+  }
+}

@@ -1,0 +1,287 @@
+import { assert } from '../../base/index.js'
+import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.js'
+import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../../ports/index.js'
+import { putCheckpoint, putReferrers, readCheckpoint } from './checkpoint-records.js'
+import type { SegmentLogOptions } from './options.js'
+import { Overlay } from './overlay.js'
+import { encodeRecord } from './record.js'
+import type { LogRecord } from './record.js'
+import { RecordBuilder, WrittenMemory } from './record-builder.js'
+import { isBefore, sizeOf } from './reference.js'
+import type { Position } from './reference.js'
+import { replay } from './replay.js'
+import { Segments } from './segments.js'
+
+/** A node has one batch in progress, and clears for the replicas that it has lost. Thousands more would be a bug. */
+const JOBS_WAITING_MAX = 4096
+
+interface Clear {
+  readonly kind: 'clear'
+  readonly range: KeyRange
+  readonly isAwaited: () => boolean
+  readonly done: DiskDone
+}
+
+export type Job =
+  | Clear
+  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
+  /** The cleaner's. `build` is called when all earlier batches can be read, and no other is in progress. */
+  | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
+
+/**
+ * Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a
+ * checkpoint.
+ */
+export class LogWriter {
+  readonly overlay: Overlay
+  readonly segments: Segments
+  /** Bytes that this process has appended for others than the cleaner. */
+  appendedBytes = 0
+  readonly #database: Disk
+  readonly #files: SegmentFiles
+  readonly #options: SegmentLogOptions
+  readonly #checkpointed: () => void
+  readonly #salt: number
+  readonly #written = new WrittenMemory()
+  /** In the order of the calls. A batch stays here until it is durable. */
+  readonly #jobs: Job[] = []
+  /**
+   * The clears whose turn has come, each with the position that the database has to reach first, or undefined once the
+   * database is deleting.
+   */
+  readonly #clears = new Map<Clear, Position | undefined>()
+  /** What has to be durable before the first job. Until that job comes, the disk is only read. */
+  readonly #preparations: Array<(done: DiskDone) => void> = []
+  #hasBegun = false
+  #isAppending = false
+  #isCheckpointing = false
+  /** Whether the next batch waits until the next file exists. */
+  #awaitsFile = false
+  #failure: DiskError | undefined
+  #whenClosed: DiskDone | undefined
+  /** The answer to all further jobs. */
+  #refusal: DiskError | undefined
+
+  /**
+   * Reads the records that the database lacks.
+   * @param freshSalt a random number of 32 bits, in case this disk has no log yet
+   * @param checkpointed called after each checkpoint
+   * @throws {DiskError}
+   */
+  constructor(
+    database: Disk,
+    files: SegmentFiles,
+    options: SegmentLogOptions,
+    freshSalt: number,
+    checkpointed: () => void
+  ) {
+    this.overlay = new Overlay(options.bulkCountMin)
+    this.#database = database
+    this.#files = files
+    this.#options = options
+    this.#checkpointed = checkpointed
+    const stored = readCheckpoint(database)
+    const orphan = stored === undefined ? files.list().find((segment) => files.sizeOf(segment) > 0) : undefined
+    if (orphan !== undefined)
+      throw new DiskError(
+        'lost',
+        `the database that belongs to ${files.nameOf(orphan)} is lost: this one knows nothing of that file. ${START_AS_NEW_NODE}`
+      )
+    const isNew = stored === undefined
+    const checkpoint = isNew ? { salt: freshSalt, segment: (files.list().at(-1) ?? 0) + 1, offset: 0 } : stored
+    this.#salt = checkpoint.salt
+    this.segments = new Segments(files, checkpoint, options, (error) => {
+      if (error !== undefined) this.#fail(error)
+      if (this.#awaitsFile) this.#proceed()
+    })
+    if (isNew)
+      this.#preparations.push((done) => {
+        files.create(checkpoint.segment, undefined, done)
+      })
+    for (const record of isNew ? [] : replay(files, checkpoint)) {
+      this.#apply(record)
+      // The last record may be only in the page cache, if its process was killed or its write failed. After a failure,
+      // an fsync would skip it.
+      this.#preparations[0] = (done) => {
+        files.write(record.at.segment, record.at.offset, record.parts, done)
+      }
+    }
+    this.#preparations.push((done) => {
+      this.#writeCheckpoint(done)
+    })
+  }
+
+  /** Whether work in the background may change the disk. */
+  get isRunning(): boolean {
+    return this.#hasBegun && this.#refusal === undefined
+  }
+
+  isClearing(key: Uint8Array): boolean {
+    return this.#meetsClear([{ key }])
+  }
+
+  #meetsClear(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
+    for (const { range } of this.#clears.keys()) if (touches(operations, range)) return true
+    return false
+  }
+
+  add(job: Job): void {
+    const refusal = this.#refusal
+    if (refusal !== undefined) {
+      this.#files.readLater([], () => {
+        job.done(refusal)
+      })
+      return
+    }
+    assert(this.#jobs.length < JOBS_WAITING_MAX, 'too many writes wait for the disk')
+    this.#jobs.push(job)
+    this.#proceed()
+  }
+
+  /**
+   * Refuses further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
+   * for clears.
+   */
+  close(refusal: DiskError, done: DiskDone): void {
+    this.#refusal ??= refusal
+    this.#whenClosed = done
+    this.#proceed()
+  }
+
+  #proceed(): void {
+    if (this.#failure === undefined) {
+      if (!this.#isAppending) this.#startJob()
+      this.#startClears()
+      if (this.#isCheckpointDue) this.checkpoint()
+    }
+    if (this.#jobs.length > 0 || this.#isAppending || this.#isCheckpointing) return
+    const closed = this.#whenClosed
+    this.#whenClosed = undefined
+    closed?.(this.#failure)
+  }
+
+  #startJob(): void {
+    if (this.#jobs.length === 0) return
+    const preparation = this.#preparations.shift()
+    if (preparation !== undefined) {
+      preparation(this.#appending(() => {}))
+      return
+    }
+    this.#hasBegun = true
+    const { segments } = this
+    while (this.#jobs[0]?.kind === 'clear') this.#clears.set(this.#jobs.shift() as Clear, segments.end)
+    const job = this.#jobs[0]
+    if (job === undefined || this.#isTooFarAhead || (job.kind === 'write' && this.#meetsClear(job.operations))) return
+    this.#awaitsFile = segments.isOverlong
+    if (this.#awaitsFile) return segments.prepareNext()
+    const builder = new RecordBuilder(segments, this.#written, this.#options)
+    if (job.kind === 'move') job.build(builder)
+    else for (const operation of job.operations) builder.add(operation)
+    const record = encodeRecord(this.#salt, segments.end, builder.extents, builder.operations, segments.endsAt)
+    if (job.kind === 'write') this.appendedBytes += sizeOf(record.parts)
+    this.#files.write(
+      record.at.segment,
+      record.at.offset,
+      record.parts,
+      this.#appending(() => {
+        this.#apply(record)
+        segments.prepareNext()
+        this.#jobs.shift()
+        job.done(undefined)
+      })
+    )
+  }
+
+  /** Starts no job until the returned function is called. */
+  #appending(succeeded: () => void): DiskDone {
+    this.#isAppending = true
+    return (error) => {
+      this.#isAppending = false
+      if (error !== undefined) this.#fail(error)
+      if (this.#failure === undefined) succeeded()
+      this.#proceed()
+    }
+  }
+
+  #apply({ operations, encoded, next }: LogRecord): void {
+    this.overlay.add(operations, encoded)
+    this.segments.advance(next)
+  }
+
+  get #isTooFarAhead(): boolean {
+    const { end, checkpoint } = this.segments
+    return (
+      this.overlay.waitingBytes >= this.#options.overlayBytesMax ||
+      end.segment - checkpoint.segment >= this.#options.replayedSegmentsMax
+    )
+  }
+
+  /** A clear is not logged. It waits for a checkpoint instead, so that no replay brings its keys back. */
+  #startClears(): void {
+    for (const [clear, after] of this.#clears) {
+      if (after === undefined || isBefore(this.segments.checkpoint, after)) continue
+      this.#clears.set(clear, undefined)
+      const isAwaited = (): boolean =>
+        clear.isAwaited() ||
+        (!this.#isAppending && this.#jobs[0]?.kind === 'write' && touches(this.#jobs[0].operations, clear.range))
+      this.#database.clear(
+        clear.range,
+        (error) => {
+          if (error !== undefined) this.#fail(error)
+          else if (this.#clears.delete(clear)) clear.done(undefined)
+          this.#proceed()
+        },
+        isAwaited
+      )
+    }
+  }
+
+  get #isCheckpointDue(): boolean {
+    const { end, checkpoint } = this.segments
+    for (const after of this.#clears.values()) if (after !== undefined) return true
+    return (
+      this.overlay.waitingBytes >= this.#options.checkpointBytes ||
+      end.segment > checkpoint.segment ||
+      this.#whenClosed !== undefined
+    )
+  }
+
+  /** Begins a checkpoint, unless one is in progress or the database has everything. */
+  checkpoint(): void {
+    const hasNews = this.overlay.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)
+    if (!hasNews || !this.#hasBegun || this.#failure !== undefined || this.#isCheckpointing) return
+    this.#writeCheckpoint((error) => {
+      if (error === undefined) this.#checkpointed()
+      else this.#fail(error)
+      this.#proceed()
+    })
+    if (!this.#isAppending) this.#startJob() // it may have waited for room in the overlay
+  }
+
+  #writeCheckpoint(done: DiskDone): void {
+    const { segments, overlay } = this
+    const { end } = segments
+    const changes = overlay.take()
+    this.#isCheckpointing = true
+    this.#database.write(
+      changes.concat(putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
+      (error) => {
+        this.#isCheckpointing = false
+        if (error === undefined) {
+          overlay.release()
+          segments.checkpoint = end
+        }
+        done(error)
+      }
+    )
+  }
+
+  /** After a failure it is unknown what the files contain, so nothing more is written. */
+  #fail(error: DiskError): void {
+    if (this.#failure !== undefined) return
+    this.#failure = this.#refusal = error
+    const failed = [...this.#clears.keys(), ...this.#jobs.splice(0)]
+    this.#clears.clear()
+    for (const { done } of failed) done(error)
+  }
+}

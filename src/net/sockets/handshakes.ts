@@ -1,0 +1,126 @@
+import { constants } from 'node:crypto'
+import type { Socket } from 'node:net'
+import { createServer } from 'node:tls'
+import type { Server, TLSSocket } from 'node:tls'
+import { FairQueue } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import type { Credentials } from '../certificates/index.js'
+import { addressBlockOf } from './address-block.js'
+import { CertifiedSockets } from './certified-names.js'
+import { reserveForTls, setCarrier } from './handle.js'
+
+/**
+ * Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must
+ * not hold up heartbeats.
+ */
+const STARTS_PER_TURN_MAX = 4
+
+interface Handshake {
+  readonly carrier: Socket
+  readonly firstBytes: Buffer
+  readonly onSecure: (socket: TLSSocket) => void
+}
+
+/** Turns TCP connections into TLS connections. The caller limits their number and their time, by closing them. */
+export class Handshakes {
+  readonly #log: Logger
+  readonly #certified = new CertifiedSockets()
+  /** By `addressBlockOf`, so that a flood from one address does not delay the handshakes of others. */
+  readonly #waiting = new FairQueue<string, Handshake>()
+  /** By `endsOf`, the only public link between a TLS socket and the TCP socket that it was made of. */
+  readonly #begun = new Map<string, Handshake>()
+  #isScheduled = false
+  #authorities: readonly string[] = []
+  /** It never listens, and is given its connections. */
+  #server: Server
+
+  constructor(credentials: Credentials, log: Logger) {
+    this.#log = log
+    this.#server = this.#serverFor(credentials)
+  }
+
+  /**
+   * Later handshakes use these credentials. No earlier session can be resumed, since a new server has new keys for its
+   * tickets.
+   */
+  use(credentials: Credentials): void {
+    if (this.#authorities.some((authority) => !credentials.authorities.includes(authority))) {
+      this.#certified.revokeAll()
+      for (const { carrier } of this.#begun.values()) carrier.destroy()
+      this.#begun.clear()
+    }
+    this.#server = this.#serverFor(credentials)
+  }
+
+  /** @param onSecure is called if the handshake succeeds. If it fails, the connection is closed */
+  begin(carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
+    const handshake = { carrier, firstBytes, onSecure }
+    const ends = endsOf(carrier)
+    const block = addressBlockOf(carrier.remoteAddress)
+    reserveForTls(carrier)
+    carrier.pause().once('close', () => {
+      this.#waiting.delete(block, handshake)
+      if (this.#begun.get(ends) === handshake) this.#begun.delete(ends)
+    })
+    this.#waiting.add(block, handshake)
+    this.#schedule()
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return
+    this.#isScheduled = true
+    setImmediate(() => {
+      this.#isScheduled = false
+      for (let count = 0; count < STARTS_PER_TURN_MAX && this.#waiting.size > 0; count++)
+        this.#start(this.#waiting.take() as Handshake)
+      this.#schedule()
+    })
+  }
+
+  #start(handshake: Handshake): void {
+    const { carrier, firstBytes } = handshake
+    if (!carrier.readable || carrier.remoteAddress === undefined) return void carrier.destroy()
+    this.#begun.set(endsOf(carrier), handshake)
+    carrier.allowHalfOpen = false // a client that stops sending in mid-handshake has left
+    carrier.setNoDelay(true) // or the first answer would wait until the session tickets are acknowledged
+    carrier.unshift(firstBytes)
+    this.#server.emit('connection', carrier)
+  }
+
+  #serverFor({ texts, authorities }: Credentials): Server {
+    this.#authorities = authorities
+    return createServer(
+      {
+        ...texts,
+        requestCert: texts.ca !== undefined,
+        rejectUnauthorized: false, // a client without a valid certificate may still have a token
+        minVersion: 'TLSv1.2',
+        // It would cost a handshake each time, and could change the client's certificate.
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION
+      },
+      (socket) => {
+        this.#finish(socket)
+      }
+    ).on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+      this.#log.debug('a TLS handshake failed', { error: error.code ?? error.message })
+      socket.destroy()
+    })
+  }
+
+  #finish(socket: TLSSocket): void {
+    socket.on('error', () => {
+      socket.destroy()
+    }) // Node.js reports a damaged record, but leaves the socket open
+    const ends = endsOf(socket)
+    const handshake = this.#begun.get(ends)
+    if (handshake === undefined) return void socket.destroy()
+    this.#begun.delete(ends)
+    socket.allowHalfOpen = true
+    setCarrier(socket, handshake.carrier)
+    this.#certified.add(socket)
+    handshake.onSecure(socket)
+  }
+}
+
+const endsOf = (socket: Socket): string =>
+  `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress} ${socket.localPort}`

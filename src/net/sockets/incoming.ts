@@ -1,0 +1,158 @@
+import type { Socket } from 'node:net'
+import { viewOf } from '../../base/index.js'
+import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
+
+/**
+ * The most that is read from a socket at a time. A client that has to wait keeps up to this much input in memory, and
+ * libuv reads a socket up to 32 times in one pass of the event loop.
+ */
+const READ_BYTES = 64 * 1024
+/**
+ * The same after `enlargeReads`. It is several noise messages, because one that arrives in two reads has to be copied
+ * together.
+ */
+const LARGE_READ_BYTES = 256 * 1024
+
+type Take = (bytes: Buffer) => void
+
+/** The buffer into which all sockets are read, one after another. */
+let shared: Buffer | undefined
+/**
+ * Size of a slab, a buffer that holds many small requests. Larger slabs need fewer allocations, but a request that
+ * waits for a long time keeps its whole slab in memory.
+ */
+const SLAB_BYTES = 16 * 1024
+/** Small inputs are copied here from `shared`. */
+let slab = Buffer.alloc(0)
+let slabMemory = slab.buffer
+let slabUsed = 0
+
+function copyOf(buffer: Buffer, size: number): Buffer {
+  if (size > SLAB_BYTES / 4) {
+    const copy = Buffer.allocUnsafeSlow(size) // `Buffer.copyBytesFrom` would copy twice
+    buffer.copy(copy, 0, 0, size)
+    return copy
+  }
+  if (slabUsed + size > slab.length) {
+    slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
+    slabMemory = slab.buffer
+    slabUsed = 0
+  }
+  const copy = viewOf(slabMemory, slabUsed, size)
+  buffer.copy(copy, 0, 0, size)
+  slabUsed += size
+  return copy
+}
+
+/**
+ * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks
+ * it, which accounts for a tenth of the cost of a small request. The socket option `onread` avoids that, but a server
+ * cannot set this option for the sockets that it accepts. So this class sets the socket's internal fields directly. If
+ * Node.js lacks those fields, it falls back to 'data' events.
+ */
+export class Incoming {
+  readonly #socket: Socket
+  readonly #take: Take
+  readonly #isShared: boolean
+  readonly #usesStream: boolean
+  #isReleased = false
+
+  /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
+  constructor(socket: Socket, take: Take) {
+    this.#socket = socket
+    this.#take = take
+    this.#isShared = share(socket, this.#onread)
+    this.#usesStream = !this.#isShared || plainHandleOf(socket) === undefined
+    if (this.#isShared && this.#usesStream) keepStreamMethods(socket)
+    if (this.#usesStream) socket.on('data', take)
+  }
+
+  /** Whether the socket is read into the shared buffer. */
+  get isShared(): boolean {
+    return this.#isShared
+  }
+
+  /**
+   * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all
+   * records of one read, even if it is paused after the first.
+   */
+  get usesStream(): boolean {
+    return this.#usesStream
+  }
+
+  /** From now on the socket is an ordinary stream again. */
+  release(): void {
+    this.#isReleased = true
+    if (this.#usesStream) this.#socket.off('data', this.#take)
+  }
+
+  /** Returns whether the socket should continue reading. */
+  readonly #onread = (size: number, buffer: Buffer): boolean => {
+    const bytes = copyOf(buffer, size)
+    const socket = this.#socket
+    if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0)))
+      return socket.push(bytes)
+    this.#take(bytes)
+    return true
+  }
+}
+
+/**
+ * Reads a plain socket that is never paused, without allocating anything.
+ * @param take gets a buffer whose first `size` bytes have arrived. They are overwritten after the call
+ */
+export function readBorrowed(socket: Socket, take: (buffer: Buffer, size: number) => void): void {
+  const isShared =
+    socket.readableLength === 0 &&
+    share(socket, (size, buffer) => {
+      take(buffer, size)
+      return true
+    })
+  if (!isShared)
+    socket.on('data', (bytes: Buffer) => {
+      take(bytes, bytes.length)
+    })
+}
+
+/**
+ * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four
+ * times as long. It may be called during a read, because both buffers begin at the same byte.
+ */
+export function enlargeReads(socket: Socket): void {
+  const field = fields?.buffer
+  if (field === undefined || shared === undefined) return
+  const present: unknown = Reflect.get(socket, field)
+  if (!Buffer.isBuffer(present) || present === shared) return
+  Reflect.set(socket, field, shared)
+  inputHandleOf(socket)?.useUserBuffer?.(shared)
+}
+
+/**
+ * Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`.
+ * @returns false if that is not possible
+ */
+function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
+  const handle = inputHandleOf(socket)
+  if (typeof handle?.useUserBuffer !== 'function') return false
+  fields ??= fieldsOf(socket)
+  const { buffer, callback } = fields
+  if (buffer === undefined || callback === undefined) return false
+  shared ??= Buffer.allocUnsafeSlow(LARGE_READ_BYTES)
+  const part = shared.subarray(0, READ_BYTES)
+  Reflect.set(socket, buffer, part)
+  Reflect.set(socket, callback, onread)
+  handle.useUserBuffer(part)
+  return true
+}
+
+/**
+ * The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a
+ * connection for each request.
+ */
+let fields: ReturnType<typeof fieldsOf> | undefined
+
+function fieldsOf(socket: Socket): { readonly buffer: symbol | undefined; readonly callback: symbol | undefined } {
+  const symbols = Object.getOwnPropertySymbols(socket)
+  const named = (name: string): symbol | undefined => symbols.find(({ description }) => description === name)
+  return { buffer: named('kBuffer'), callback: named('kBufferCb') }
+}

@@ -1,0 +1,125 @@
+import type { Socket } from 'node:net'
+import type { Logger } from '../../base/index.js'
+import { CredentialsWatcher } from '../certificates/index.js'
+import type { CertificateReport, Credentials } from '../certificates/index.js'
+import { Handshakes } from './handshakes.js'
+import { Incoming } from './incoming.js'
+import { isLoopbackAddress } from './loopback.js'
+
+/** The first byte of every TLS connection. No request of HTTP or Redis begins with it. */
+const TLS_HANDSHAKE = 0x16
+const NOTHING = Buffer.alloc(0)
+/**
+ * A refused client has this many ms to read its error. Its input is discarded meanwhile, since closing with unread
+ * input could lose the error.
+ */
+const LINGER_MS = 1000
+
+export interface TlsGateOptions {
+  /**
+   * Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. As long as
+   * for the head of a request.
+   */
+  readonly handshakeTimeoutMs: number
+  /** Milliseconds between two readings of the certificate's files. A change takes effect after two. */
+  readonly reloadIntervalMs: number
+  /** Whether a client at this address may do without TLS. */
+  readonly mayBePlain: (address: string) => boolean
+}
+
+export const tlsGateOptionsDefault: TlsGateOptions = {
+  handshakeTimeoutMs: 10_000,
+  reloadIntervalMs: 1000,
+  mayBePlain: isLoopbackAddress
+}
+
+/** Where a port's connections go once they have passed the gate. */
+export interface Destination {
+  /** Takes a connection over: its TLS socket, or its plain socket with the input that was read from it. */
+  open(socket: Socket, unread: Buffer): void
+  /**
+   * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed
+   * to tell which that is, but only for a few KiB.
+   */
+  plainRefusal(bytes: Buffer): string | undefined
+}
+
+/** With `network.tls`, each connection of a client begins here. Its first byte says whether it speaks TLS. */
+export class TlsGate {
+  readonly #options: TlsGateOptions
+  readonly #handshakes: Handshakes
+  readonly #watcher: CredentialsWatcher
+
+  /** Follows the files of the credentials until `stop`. */
+  constructor(credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
+    this.#options = options
+    this.#handshakes = new Handshakes(credentials, log)
+    this.#watcher = new CredentialsWatcher(
+      credentials,
+      (changed) => {
+        this.#handshakes.use(changed)
+      },
+      log
+    )
+    this.#watcher.start(options.reloadIntervalMs)
+  }
+
+  report(): CertificateReport {
+    return this.#watcher.report()
+  }
+
+  stop(): void {
+    this.#watcher.stop()
+  }
+
+  /**
+   * Passes a new connection on to `destination`, or closes it. The caller counts it, listens for its errors, and may
+   * close it meanwhile.
+   */
+  admit(socket: Socket, destination: Destination): void {
+    const mayBePlain = (): boolean => this.#options.mayBePlain(socket.remoteAddress ?? '')
+    let received: Buffer = NOTHING
+    let isRefused = false
+    const close = (): void => {
+      socket.destroy()
+    }
+    const stopReading = (): void => {
+      incoming.release()
+      socket.off('end', close)
+    }
+    const pass = (passed: Socket, unread: Buffer): void => {
+      clearTimeout(timer)
+      received = NOTHING
+      destination.open(passed, unread)
+    }
+    // A TLS client speaks at once. A plain one may keep its connection for later, as pools do.
+    let timer = setTimeout(() => {
+      if (socket.destroyed || received.length > 0 || !mayBePlain()) return close()
+      stopReading()
+      pass(socket, NOTHING)
+    }, this.#options.handshakeTimeoutMs)
+    const incoming = new Incoming(socket, (chunk) => {
+      if (isRefused) return
+      received = received.length === 0 ? chunk : Buffer.concat([received, chunk])
+      if (received[0] === TLS_HANDSHAKE) {
+        stopReading()
+        return this.#handshakes.begin(socket, received, (secure) => {
+          pass(secure, NOTHING)
+        })
+      }
+      if (mayBePlain()) {
+        stopReading()
+        return pass(socket, received)
+      }
+      const refusal = destination.plainRefusal(received)
+      if (refusal === undefined) return
+      isRefused = true
+      clearTimeout(timer)
+      timer = setTimeout(close, LINGER_MS)
+      socket.end(refusal)
+    })
+    socket.on('end', close).on('close', () => {
+      clearTimeout(timer)
+    })
+  }
+}

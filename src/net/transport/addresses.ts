@@ -1,0 +1,87 @@
+import dns from 'node:dns'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr } from '../../base/index.js'
+import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../../protocols/index.js'
+
+/** Longer texts are not accepted as addresses. */
+const MULTIADDR_CHARS_MAX = 512
+
+/** Parses a multiaddr. Returns undefined if the text is not one. */
+export function parseMultiaddr(text: string): Libp2pMultiaddr | undefined {
+  if (text.length > MULTIADDR_CHARS_MAX) return undefined
+  try {
+    return multiaddr(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** The peer in an address's last `/p2p/…`, or undefined if the address names no peer. */
+export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
+  address.getComponents().findLast(({ name }) => name === 'p2p')?.value
+
+/** An address as text, without its `/p2p/…`. */
+export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
+
+/**
+ * Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host
+ * name, or the lookup fails.
+ */
+export async function resolvedHost(address: Libp2pMultiaddr): Promise<string | undefined> {
+  const [host] = address.getComponents()
+  const name = host !== undefined && /^dns[46]?$/.test(host.name) ? host.value : undefined
+  if (name === undefined) return undefined
+  return await new Promise((resolve) => {
+    dns.lookup(name, { all: true }, (error, found) => {
+      resolve(
+        error === null
+          ? found
+              .map(({ address: ip }) => ip)
+              .sort()
+              .join()
+          : undefined
+      )
+    })
+  })
+}
+
+/** Converts an address to our own type. */
+export const toMultiaddr = (address: Libp2pMultiaddr): Multiaddr => address.toString() as Multiaddr
+
+/** The addresses of one peer, each with its `/p2p/…`. Invalid addresses and addresses of other peers are left out. */
+export function addressesOfPeer(peer: string, texts: readonly string[], countMax: number): Libp2pMultiaddr[] {
+  const addresses = new Map<string, Libp2pMultiaddr>()
+  for (const text of texts) {
+    if (addresses.size >= countMax) break
+    const parsed = parseMultiaddr(text)
+    if (parsed === undefined || parsed.getComponents().length === 0) continue
+    const named = peerOfMultiaddr(parsed)
+    if (named !== undefined && named !== peer) continue
+    const address = named === undefined ? parseMultiaddr(`${text}/p2p/${peer}`) : parsed
+    if (address !== undefined) addresses.set(address.toString(), address)
+  }
+  return [...addresses.values()]
+}
+
+const isLoopback = (text: string): boolean => /^\/ip4\/127\.|^\/ip6\/::1\//.test(text)
+/**
+ * Addresses that other machines can seldom reach: those of Docker and Kubernetes networks in 172.16.0.0/12, and
+ * link-local ones, which can only be dialled together with an interface name.
+ */
+const isRarelyReachable = (text: string): boolean =>
+  /^\/ip4\/(172\.(1[6-9]|2\d|3[01])|169\.254)\.|^\/ip6\/fe80:/.test(text)
+
+/**
+ * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback
+ * comes first, because users are shown only the first address, and a loopback address lets other nodes on the same
+ * machine join.
+ */
+export function addressesToAnnounce(addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
+  const rank = (address: Libp2pMultiaddr): number =>
+    isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1
+  return addresses
+    .filter((address) => bareText(address).length <= MULTIADDR_SIZE_BYTES_MAX)
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, MULTIADDR_COUNT_MAX)
+}

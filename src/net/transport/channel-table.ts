@@ -1,0 +1,36 @@
+import {
+  CLUSTER_PROTOCOL,
+  KV_PROTOCOL,
+  KV_VALUES_PROTOCOL,
+  MEMBERSHIP_PROTOCOL,
+  REPLICATION_PROTOCOL,
+  URGENT_REPLICATION_PROTOCOL
+} from '../../../protocols/index.js'
+import { channelLimits } from '../../ports/index.js'
+import type { ChannelLimit, ChannelName } from '../../ports/index.js'
+import type { Priority } from './write-scheduler.js'
+
+/** The protocol and limits of one channel. */
+export interface ChannelRules extends ChannelLimit {
+  readonly protocol: string
+  /** Its priority on a busy connection. */
+  readonly priority: Priority
+}
+
+/** The six long-lived protocols between two peers. */
+export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
+  cluster: { protocol: CLUSTER_PROTOCOL, priority: 'control', ...channelLimits.cluster },
+  membership: { protocol: MEMBERSHIP_PROTOCOL, priority: 'probes', ...channelLimits.membership },
+  replication: { protocol: REPLICATION_PROTOCOL, priority: 'bulk', ...channelLimits.replication },
+  urgent: { protocol: URGENT_REPLICATION_PROTOCOL, priority: 'control', ...channelLimits.urgent },
+  kv: { protocol: KV_PROTOCOL, priority: 'bulk', ...channelLimits.kv },
+  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', ...channelLimits.values }
+}
+
+export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
+
+/**
+ * The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay
+ * out of the routing table.
+ */
+export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'

@@ -1,0 +1,75 @@
+import { WRONG_SECRET } from '../../ports/index.js'
+import { messageOf } from './errors.js'
+
+/** The error text if a node has dialled itself. */
+export const SELF = 'self'
+
+/** Why a dial failed. */
+export interface DialFailure {
+  /** Text for the log of the node that dialled. */
+  readonly reason: string
+  /** Whether every address refused the connection. This means that the host is up, but the process is not running. */
+  readonly refused: boolean
+}
+
+/** A failed dial; its message is text for the operator. */
+export class DialError extends Error {
+  override readonly name = 'DialError'
+  readonly refused: boolean
+
+  constructor({ reason, refused }: DialFailure, options?: ErrorOptions) {
+    super(reason, options)
+    this.refused = refused
+  }
+}
+
+/**
+ * Why an attempt to connect failed. The error can come from the dial itself, or from a step before or after the dial.
+ */
+export const dialFailureOf = (error: unknown): DialFailure => ({
+  reason: messageOf(error),
+  refused: error instanceof DialError && error.refused
+})
+
+/** Why libp2p could not dial a peer. */
+export function describeDialError(error: unknown, timeoutMs: number): DialFailure {
+  if (error instanceof AggregateError) {
+    const failures = error.errors.map((each: unknown) => describeDialError(each, timeoutMs))
+    const reasons = [...new Set(failures.map(({ reason }) => reason))]
+    // a wrong cluster secret fails at every address, and is the only reason that the operator can fix
+    const reason = reasons.find((each) => each === WRONG_SECRET) ?? reasons.join('; ')
+    return {
+      reason: reason === '' ? messageOf(error) : reason,
+      refused: failures.length > 0 && failures.every(({ refused }) => refused)
+    }
+  }
+  const message = messageOf(error)
+  if (message.includes('ECONNREFUSED'))
+    return { reason: `nothing listens at ${/ECONNREFUSED (\S+)/.exec(message)?.[1] ?? 'this address'}`, refused: true }
+  return { reason: reasonOf(error, message, timeoutMs), refused: false }
+}
+
+function reasonOf(error: unknown, message: string, timeoutMs: number): string {
+  const name = error instanceof Error ? error.name : ''
+  if (/dial self/i.test(message)) return SELF
+  if (isWrongSecret(error)) return WRONG_SECRET
+  if (isWrongIdentity(error)) return 'another node answers at this address'
+  if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message))
+    return `no answer within ${timeoutMs} ms`
+  if (name === 'EncryptionFailedError') {
+    return `the other side closed the connection during the handshake (${message}); it may have too many connections, or not be a GoKeyDB node`
+  }
+  return message
+}
+
+/** Whether a dial failed because the other side, which has the same secret, has another peer id than was expected. */
+export const isWrongIdentity = (error: unknown): boolean =>
+  error instanceof AggregateError
+    ? error.errors.some(isWrongIdentity)
+    : messageOf(error).includes('does not match expected remote identity key')
+
+/** Whether a dial or a handshake failed because the other side has another secret. */
+export const isWrongSecret = (error: unknown): boolean =>
+  error instanceof AggregateError
+    ? error.errors.some(isWrongSecret)
+    : /handshake stage \d validation fail/.test(messageOf(error))

@@ -1,0 +1,144 @@
+import { assert, joinBytes } from '../../base/index.js'
+import type { ByteParts, Bytes } from '../../base/index.js'
+import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
+
+/**
+ * The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed.
+ */
+const COMPACT_AT = 1024
+
+/**
+ * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take`
+ * returns many frames at once, or a piece of a long one, so that no frame fills the stream multiplexer's buffer. It
+ * copies nothing.
+ */
+export class FrameQueue {
+  /** Taken frames are replaced by undefined, so that their memory can be freed. */
+  #frames: Array<Bytes | undefined> = []
+  #head = 0
+  /** Bytes of the first frame, including its length prefix, that were already taken. */
+  #headTaken = 0
+  #bytes = 0
+
+  /** Number of frames that are not completely taken. */
+  get count(): number {
+    return this.#frames.length - this.#head
+  }
+
+  /** Number of bytes that are not taken, including length prefixes. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The frame is not copied, so the caller must not change it. */
+  push(frame: Bytes): void {
+    this.#frames.push(frame)
+    this.#bytes += FRAME_LENGTH_BYTES + frame.length
+  }
+
+  /**
+   * Drops the oldest frame whose sending has not begun. Frames that `keeps` selects are dropped only if there are no
+   * others. Returns false if no frame can be dropped.
+   */
+  dropOldest(keeps: (frame: Uint8Array) => boolean = () => false): boolean {
+    const first = this.#headTaken === 0 ? this.#head : this.#head + 1
+    const other = this.#frames.findIndex(
+      (frame, index) => index >= first && frame !== undefined && !keeps(joinBytes(frame))
+    )
+    const index = other === -1 ? first : other
+    const frame = this.#frames[index]
+    if (frame === undefined) return false
+    this.#bytes -= FRAME_LENGTH_BYTES + frame.length
+    if (index === this.#head) this.#advance()
+    else this.#frames.splice(index, 1)
+    return true
+  }
+
+  /** Drops all frames, and returns their number. */
+  clear(): number {
+    const { count } = this
+    this.#frames = []
+    this.#head = 0
+    this.#headTaken = 0
+    this.#bytes = 0
+    return count
+  }
+
+  /** Removes all frames, and returns them whole. */
+  takeFrames(): Bytes[] {
+    const frames = this.#frames.filter((frame) => frame !== undefined)
+    this.clear()
+    return frames
+  }
+
+  /** The stream has ended: its partly sent frame will be sent again from its beginning. */
+  rewind(): void {
+    this.#bytes += this.#headTaken
+    this.#headTaken = 0
+  }
+
+  /**
+   * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at
+   * most `bytesMax` bytes, and `bytesMax` must be greater than 4.
+   */
+  take(bytesMax: number): ByteParts {
+    const size = this.#measure(bytesMax)
+    const parts: Uint8Array[] = []
+    let at = 0
+    while (at < size) {
+      const frame = this.#frames[this.#head]
+      assert(frame !== undefined, 'a measured frame is there')
+      if (this.#headTaken === 0) {
+        const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
+        at += prefix.writeUInt32BE(frame.length)
+        parts.push(prefix)
+        this.#headTaken = FRAME_LENGTH_BYTES
+      }
+      const from = this.#headTaken - FRAME_LENGTH_BYTES
+      const count = Math.min(frame.length - from, size - at)
+      addRange(parts, frame, from, from + count)
+      at += count
+      this.#headTaken += count
+      if (this.#headTaken === FRAME_LENGTH_BYTES + frame.length) this.#advance()
+    }
+    this.#bytes -= size
+    return { parts, length: size }
+  }
+
+  #measure(bytesMax: number): number {
+    let size = 0
+    let taken = this.#headTaken
+    for (let index = this.#head; index < this.#frames.length; index++) {
+      const frame = this.#frames[index]
+      assert(frame !== undefined, 'only taken frames leave holes')
+      const rest = FRAME_LENGTH_BYTES + frame.length - taken
+      if (size + rest > bytesMax) return size === 0 ? bytesMax : size
+      size += rest
+      taken = 0
+    }
+    return size
+  }
+
+  #advance(): void {
+    this.#frames[this.#head++] = undefined
+    this.#headTaken = 0
+    if (this.#head === this.#frames.length) {
+      this.#frames = []
+      this.#head = 0
+    } else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#frames.length) {
+      this.#frames = this.#frames.slice(this.#head)
+      this.#head = 0
+    }
+  }
+}
+
+/** Adds views of a frame's bytes from `start` up to `end` to `parts`. */
+function addRange(parts: Uint8Array[], frame: Bytes, start: number, end: number): void {
+  let at = 0
+  for (const part of frame instanceof Uint8Array ? [frame] : frame.parts) {
+    if (at >= end) return
+    if (at >= start && at + part.length <= end) parts.push(part)
+    else if (at + part.length > start) parts.push(part.subarray(Math.max(0, start - at), end - at))
+    at += part.length
+  }
+}

@@ -1,0 +1,156 @@
+import type { Logger } from '../../base/index.js'
+import type { Stream } from '@libp2p/interface'
+import type { ChannelName } from '../../ports/index.js'
+import { channelTable } from './channel-table.js'
+import type { Counters } from './counters.js'
+import { messageOf, toError } from './errors.js'
+import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
+import { copyOf } from './free-buffers.js'
+import { toYamuxStream } from './yamux/stream.js'
+
+/**
+ * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such
+ * frames (see `trust`) but are not listed in the cluster map. It is large enough for any frame that such a peer needs
+ * to send.
+ */
+export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
+
+/**
+ * Enough for a frame with the largest value. Only members can make this node allocate it unchecked: long frames of
+ * untrusted peers are skipped, and those of other peers count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
+ */
+const FIRST_ALLOCATION_BYTES = 1280 * 1024
+
+/**
+ * Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be
+ * larger than they are.
+ */
+const UNPOOLED_FRAME_BYTES_MIN = 64
+
+/** A member that sends a piece of this size has its connection read in larger steps from then on. */
+const LONG_PIECE_BYTES = 32 * 1024
+
+const copyFrame = (frame: Uint8Array): Buffer =>
+  frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
+
+/** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
+export interface NonMemberSpace {
+  freeBytes: number
+}
+
+/** What `InboundChannels` needs from the object that owns it. */
+export interface InboundHost {
+  readonly counters: Counters
+  readonly log: Logger
+  readonly nonMemberSpace: NonMemberSpace
+  /** Passes a frame to the node's main loop; never throws. */
+  receive(channel: ChannelName, payload: Uint8Array): void
+}
+
+/**
+ * The receiving half of a peer's channels: each channel has one stream, which the peer opens. A newer stream replaces
+ * and resets the older one, because a peer opens a second stream only if it has lost the first. Idle streams cost
+ * nothing.
+ */
+export class InboundChannels {
+  readonly #host: InboundHost
+  readonly #streams = new Map<ChannelName, Stream>()
+  /**
+   * Whether a warning about invalid data was logged. There is only one warning per peer, because a hostile peer could
+   * otherwise fill the log.
+   */
+  #hasWarned = false
+  #isTrusted = false
+  #isMember = false
+  /** See `Transport.arrivedValueBytes`. */
+  valueBytes = 0
+
+  constructor(host: InboundHost) {
+    this.#host = host
+  }
+
+  accept(channel: ChannelName, stream: Stream): void {
+    if (stream.status !== 'open') return
+    const older = this.#streams.get(channel)
+    this.#streams.set(channel, stream)
+    older?.abort(new Error('replaced by a newer stream'))
+    const space = this.#host.nonMemberSpace
+    let takenBytes = 0
+    const release = (): void => {
+      space.freeBytes += takenBytes
+      takenBytes = 0
+    }
+    const decoder = new FrameDecoder(
+      channelTable[channel].frameBytesMax,
+      (frameBytes) => {
+        if (!this.#isTrusted || this.#isMember) return this.#isTrusted
+        if (frameBytes > space.freeBytes) return false
+        space.freeBytes -= frameBytes
+        takenBytes = frameBytes
+        return true
+      },
+      FIRST_ALLOCATION_BYTES
+    )
+    const onFrame = (payload: Uint8Array, isView: boolean): void => {
+      if (takenBytes > 0) release()
+      if (this.#streams.get(channel) !== stream) return
+      const { counters } = this.#host
+      counters.framesReceived++
+      counters.bytesReceived += payload.length
+      this.#host.receive(channel, isView ? copyFrame(payload) : payload)
+    }
+    stream.addEventListener('close', () => {
+      release()
+      if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
+    })
+    const yamuxStream = toYamuxStream(stream)
+    // an error thrown by a listener would be an uncaught exception (docs/internals/measured.md,
+    // "A listener that throws")
+    yamuxStream.readWith((bytes) => {
+      try {
+        if (this.#streams.get(channel) !== stream) return
+        if (this.#isMember && bytes.length >= LONG_PIECE_BYTES) yamuxStream.enlargeReads()
+        if (channel === 'values') this.valueBytes += bytes.length
+        decoder.push(bytes, onFrame)
+      } catch (error) {
+        this.#refuse(channel, stream, error)
+      }
+    })
+    // the stream is one-way: our writing end is closed at once, so that the stream ends when the peer closes its own
+    stream.close().catch((error: unknown) => {
+      stream.abort(toError(error))
+    })
+  }
+
+  /** The peer has disconnected: further bytes from its streams are ignored. */
+  clear(): void {
+    this.#streams.clear()
+    this.#isTrusted = false
+    this.#isMember = false
+  }
+
+  /** Whether long frames and snapshots of the peer are accepted. */
+  get isTrusted(): boolean {
+    return this.#isTrusted
+  }
+
+  /** Whether the peer is both trusted and listed in the cluster map. */
+  get isMember(): boolean {
+    return this.#isMember
+  }
+
+  /** From now on, this peer may also send snapshots and long frames (over 64 KiB). */
+  trust(isMember: boolean): void {
+    this.#isTrusted = true
+    this.#isMember = isMember
+  }
+
+  #refuse(channel: ChannelName, stream: Stream, error: unknown): void {
+    this.#streams.delete(channel)
+    if (error instanceof FrameTooLongError) this.#host.counters.framesTooLong++
+    if (!this.#hasWarned)
+      this.#host.log.warn('a peer sent invalid data; its stream was reset', { channel, reason: messageOf(error) })
+    this.#hasWarned = true
+    stream.abort(toError(error))
+  }
+}

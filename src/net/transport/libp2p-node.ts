@@ -1,0 +1,115 @@
+import '../../runtime/polyfill.js'
+import { randomBytes } from 'node:crypto'
+import { createLibp2p } from 'libp2p'
+import { tcp } from '@libp2p/tcp'
+import { identify } from '@libp2p/identify'
+import { ping } from '@libp2p/ping'
+import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
+import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import type { Cable } from './cable.js'
+import { createDht } from './dht.js'
+import { encrypter } from './encrypter.js'
+import type { Prologues } from './encrypter.js'
+import { messageOf, TransportError } from './errors.js'
+import { HandshakeGuard } from './handshake-guard.js'
+import { yamux } from './yamux/muxer.js'
+import type { TransportLimits } from './options.js'
+
+/** The libp2p node underneath a transport. */
+export type Node = Libp2p<{ dht: KadDHT }>
+
+export interface NodeOptions {
+  readonly privateKey: PrivateKey
+  readonly listen: readonly string[]
+  readonly announce: readonly string[]
+  /** Bytes derived from the cluster's secret. A Noise handshake succeeds only if both ends use the same bytes. */
+  readonly prologues: Prologues
+  readonly limits: TransportLimits
+  readonly cable?: Cable | undefined
+  /**
+   * Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified.
+   */
+  readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
+}
+
+const CLOSE_TIMEOUT_MS = 500
+/**
+ * By default, libp2p forgets a peer's addresses an hour after the peer connected, even if the peer is still connected.
+ * The DHT would then know no peers. The addresses are only kept in memory, so a restart deletes them anyway.
+ */
+const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
+
+/**
+ * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The
+ * options are rebuilt for each call, because `createLibp2p` changes the object that it gets
+ * (`docs/internals/measured.md`, "Options that libp2p changes").
+ */
+export async function createNode(options: NodeOptions): Promise<Node> {
+  const { limits, prologues } = options
+  return await createLibp2p({
+    start: false,
+    privateKey: options.privateKey,
+    nodeInfo: { name: 'gokeydb', version: '1.0.0', userAgent: `gokeydb/1.0.0 ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
+    addresses: { listen: [...options.listen], announce: [...options.announce], announceFilter: options.announceFilter },
+    transports: [tcp()],
+    connectionProtector: () => new HandshakeGuard(options.cable),
+    connectionEncrypters: [encrypter(prologues)],
+    streamMuxers: [yamux(options.cable)],
+    connectionManager: {
+      maxConnections: limits.connectionsMax,
+      inboundConnectionThreshold: limits.inboundPerSecondMax,
+      maxIncomingPendingConnections: limits.inboundPendingMax,
+      inboundUpgradeTimeout: limits.handshakeTimeoutMs,
+      inboundStreamProtocolNegotiationTimeout: limits.streamOpenTimeoutMs,
+      outboundStreamProtocolNegotiationTimeout: limits.streamOpenTimeoutMs,
+      connectionCloseTimeout: CLOSE_TIMEOUT_MS,
+      maxParallelDials: limits.dialsMax * 2, // the DHT dials too
+      dialTimeout: limits.dialTimeoutMs,
+      addressDialTimeout: limits.addressDialTimeoutMs,
+      reconnectRetries: 0 // the node's main loop decides which peers are redialled
+    },
+    peerStore: { maxAddressAge: ADDRESS_AGE_MS_MAX },
+    connectionMonitor: { enabled: false }, // SWIM decides which peers are alive
+    services: {
+      identify: identify(),
+      ping: ping(),
+      dht: (components: KadDHTComponents) => createDht(components, limits.discoveryIntervalMs)
+    }
+  })
+}
+
+/**
+ * Starts the node.
+ * @throws {TransportError} if it cannot listen on an address; the message names the address and the reason
+ */
+export async function startLibp2p(node: Node): Promise<void> {
+  try {
+    await node.start()
+  } catch (cause) {
+    throw listenError(cause)
+  }
+}
+
+/**
+ * Parses libp2p's error, which lists all failed addresses in one text:
+ * `  /ip4/…/tcp/9080: Error: listen EADDRINUSE: …`.
+ */
+function listenError(cause: unknown): TransportError {
+  const text = messageOf(cause)
+  const failed = [...text.matchAll(/^\s*(\/\S+): (?:Error: )?(.*)$/gm)].map(([, address = '', reason = '']) => ({
+    address,
+    reason
+  }))
+  const inUse = failed.find(({ reason }) => reason.includes('EADDRINUSE'))
+  if (inUse !== undefined) {
+    return new TransportError(
+      'address_in_use',
+      `${inUse.address} is in use by another process; stop it or choose another port`,
+      { cause }
+    )
+  }
+  const [first] = failed
+  const why = first === undefined ? text : `${first.address}: ${first.reason}`
+  return new TransportError('address_invalid', `cannot listen for other nodes: ${why}`, { cause })
+}

@@ -1,0 +1,369 @@
+import { peerIdFromString } from '@libp2p/peer-id'
+import type { Connection, Stream } from '@libp2p/interface'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { toPeerId } from '../../base/index.js'
+import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
+import type { ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
+import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
+import {
+  bareText,
+  parseMultiaddr,
+  peerOfMultiaddr,
+  resolvedHost,
+  toMultiaddr,
+  addressesToAnnounce
+} from './addresses.js'
+import { channelNames, channelTable } from './channel-table.js'
+import { createCounters } from './counters.js'
+import type { TransportCounters } from './counters.js'
+import { dialFailureOf, SELF } from './dial-errors.js'
+import { Dialer } from './dialer.js'
+import { Discovery } from './discovery.js'
+import { messageOf } from './errors.js'
+import { IdleTurns } from './idle-turns.js'
+import { startLibp2p } from './libp2p-node.js'
+import type { Node } from './libp2p-node.js'
+import type { TransportLimits, TransportOptions } from './options.js'
+import type { PeerLink } from './peer-link.js'
+import { PeerLinks } from './peer-links.js'
+import { SnapshotPace } from './snapshot-pace.js'
+import { InboundSnapshots } from './snapshot-receiver.js'
+import { sendSnapshot } from './snapshot-sender.js'
+import { awaitPeersRead, closeConnection, stopLibp2p } from './stop-node.js'
+
+/**
+ * An incoming snapshot pauses while the disk has a backlog. But a stream that makes no progress for `snapshotStallMs`
+ * is aborted, so each pause lasts at most this fraction of that time. After it, a few more frames are read even if the
+ * backlog remains.
+ */
+const DISK_WAIT_SHARE = 1 / 30
+
+/** The connections between nodes, over libp2p: TCP, noise, yamux, a private DHT. */
+export interface Libp2pTransport extends Transport {
+  /** A copy of the current counters. */
+  counters(): TransportCounters
+  /** Of the send queues of all peers and channels, the one that is nearest to its limit. */
+  fullestQueue(): QueueUse
+  /** The number of peers for which this transport keeps any data, and the number of peers in libp2p's peer store. */
+  remembered(): Promise<{ readonly peers: number; readonly stored: number }>
+  /**
+   * Sends queued frames, closes all connections and frees the port, within 1.5 s even if peers do not respond. After
+   * the call no more inputs are delivered.
+   */
+  stop(): Promise<void>
+}
+
+/** Inbound streams per protocol and connection: one in use, one that replaces it, and some that are being reset. */
+const CHANNEL_STREAMS_MAX = 4
+/** How long, in ms, a stopping node waits for its peers to read its last frames. */
+const FLUSH_TIMEOUT_MS = 500
+/** The DHT puts this tag on peers in libp2p's peer store. When a tagged peer disconnects, libp2p dials it again. */
+const DHT_KEEP_ALIVE_TAG = 'keep-alive-kad-dht'
+
+/** Implements the `Transport` interface with libp2p. `start` must be called first. */
+export class NodeTransport implements Libp2pTransport {
+  readonly self: PeerId
+  readonly #node: Node
+  readonly #limits: TransportLimits
+  readonly #log: Logger
+  readonly #onInput: (input: TransportInput) => void
+  readonly #counters = createCounters()
+  readonly #dialer: Dialer
+  readonly #links: PeerLinks
+  readonly #snapshots: InboundSnapshots
+  readonly #sendingPace: SnapshotPace
+  readonly #discovery: Discovery
+  /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
+  readonly #dials = new Set<string>()
+  /**
+   * For each dialled address (without its `/p2p/…` part): the peer that answered, and what the host name resolved to
+   * then. While that peer is connected and the name still resolves to the same host, dialling the address again would
+   * only add a second connection.
+   */
+  readonly #peerByAddress = new Map<string, { readonly peer: string; readonly host: Promise<string | undefined> }>()
+  /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
+  #inputsBeforeStart: TransportInput[] | undefined = []
+  #stopped: Promise<void> | undefined
+
+  constructor(
+    node: Node,
+    limits: TransportLimits,
+    { logger: log, fallback, isDiskBehind = () => false }: TransportOptions,
+    onInput: (input: TransportInput) => void
+  ) {
+    this.self = toPeerId(node.peerId.toString())
+    this.#node = node
+    this.#limits = limits
+    this.#log = log
+    this.#onInput = onInput
+    const deliver = (input: TransportInput): void => {
+      this.#deliver(input)
+    }
+    this.#dialer = new Dialer(node, limits, this.#counters, fallback !== undefined)
+    this.#links = new PeerLinks({ node, limits, log, deliver, counters: this.#counters, dialer: this.#dialer })
+    const idleTurns = new IdleTurns()
+    this.#sendingPace = new SnapshotPace(idleTurns)
+    const receivingPace = new SnapshotPace(idleTurns, {
+      isBehind: isDiskBehind,
+      waitMsMax: limits.snapshotStallMs * DISK_WAIT_SHARE
+    })
+    this.#snapshots = new InboundSnapshots(limits, this.#counters, receivingPace, deliver)
+    this.#discovery = new Discovery({
+      node,
+      limits,
+      log,
+      deliver,
+      self: this.self,
+      storedAddresses: async (peer) => await this.#links.storedAddresses(peer)
+    })
+  }
+
+  /** Registers all handlers before the first peer can connect. */
+  async start(): Promise<void> {
+    const streams = { maxInboundStreams: CHANNEL_STREAMS_MAX, maxOutboundStreams: CHANNEL_STREAMS_MAX }
+    for (const channel of channelNames) {
+      await this.#node.handle(
+        channelTable[channel].protocol,
+        (stream, connection) => {
+          this.#accept(stream, connection, (link) => {
+            link.inbound.accept(channel, stream)
+          })
+        },
+        streams
+      )
+    }
+    const { snapshotsPerPeerMax } = this.#limits
+    await this.#node.handle(
+      SNAPSHOT_PROTOCOL,
+      (stream, connection) => {
+        this.#accept(stream, connection, (link) => {
+          this.#snapshots.accept(stream, link.peer, link.inbound.isTrusted)
+        })
+      },
+      { maxInboundStreams: snapshotsPerPeerMax, maxOutboundStreams: snapshotsPerPeerMax }
+    )
+    this.#node.addEventListener('connection:open', ({ detail }) => {
+      this.#connected(detail)
+    })
+    await startLibp2p(this.#node)
+    setImmediate(() => {
+      this.#deliverEarlyInputs()
+    })
+  }
+
+  multiaddrs(): readonly Multiaddr[] {
+    return addressesToAnnounce(this.#node.getMultiaddrs()).map(toMultiaddr)
+  }
+
+  counters(): TransportCounters {
+    return { ...this.#counters }
+  }
+
+  fullestQueue(): QueueUse {
+    return { name: 'peer_frames', unit: 'bytes', ...this.#links.fullestQueue() }
+  }
+
+  async remembered(): Promise<{ readonly peers: number; readonly stored: number }> {
+    return { peers: this.#links.count, stored: await this.#links.storedCount() }
+  }
+
+  isConnected(peer: PeerId): boolean {
+    return this.#links.get(peer)?.connected === true
+  }
+
+  arrivedValueBytes(peer: PeerId): number {
+    return this.#links.get(peer)?.inbound.valueBytes ?? 0
+  }
+
+  send(peer: PeerId, channel: ChannelName, frame: Bytes): void {
+    if (this.#stopped !== undefined || peer === this.self) return
+    this.#links.getOrAdd(peer)?.send(channel, frame)
+  }
+
+  setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
+    if (peer === this.self) return
+    if (multiaddrs.length > 0) this.#links.getOrAdd(peer)?.setAddresses(multiaddrs)
+    else this.#links.get(peer)?.setAddresses([])
+    this.#links.get(peer)?.forgetIfIdle()
+  }
+
+  dial(multiaddr: Multiaddr): void {
+    if (this.#stopped !== undefined || this.#dials.has(multiaddr)) return
+    this.#dials.add(multiaddr)
+    this.#dial(multiaddr)
+      .catch((error: unknown) => {
+        this.#deliver({ kind: 'dial-failed', target: multiaddr, ...dialFailureOf(error) })
+      })
+      .finally(() => {
+        this.#dials.delete(multiaddr)
+      })
+  }
+
+  hangUp(peer: PeerId): void {
+    this.#hangUp(peer).catch((error: unknown) => {
+      this.#log.debug('hanging up failed', { peer, reason: messageOf(error) })
+    })
+  }
+
+  trust(peer: PeerId, isMember = true): void {
+    this.#links.get(peer)?.trust(isMember)
+  }
+
+  findAddresses(peer: PeerId): void {
+    if (this.#stopped === undefined && peer !== this.self) this.#discovery.findAddresses(peer)
+  }
+
+  discover(rendezvous: string): void {
+    if (this.#stopped === undefined) this.#discovery.discover(rendezvous)
+  }
+
+  sendSnapshot(
+    peer: PeerId,
+    frames: AsyncIterable<Uint8Array>,
+    done: (error: string | undefined) => void,
+    isUrgent = (): boolean => false
+  ): void {
+    this.#sendSnapshot(peer, frames, isUrgent)
+      .then(
+        () => {
+          this.#counters.snapshotsSent++
+          return undefined
+        },
+        (error: unknown) => {
+          this.#counters.snapshotsFailed++
+          return messageOf(error)
+        }
+      )
+      .then(
+        (error) => {
+          if (this.#stopped === undefined)
+            this.#guard(() => {
+              done(error)
+            })
+        },
+        () => {}
+      )
+  }
+
+  snapshotNext(stream: number): void {
+    this.#snapshots.next(stream)
+  }
+
+  snapshotClose(stream: number, error: string | undefined): void {
+    this.#snapshots.close(stream, error)
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    return this.#stopped
+  }
+
+  async #stop(): Promise<void> {
+    this.#discovery.stop()
+    this.#dialer.stop()
+    this.#snapshots.stop()
+    const deadlineMs = performance.now() + FLUSH_TIMEOUT_MS
+    await this.#links.flush(FLUSH_TIMEOUT_MS)
+    await awaitPeersRead(this.#node.getConnections(), Math.max(0, deadlineMs - performance.now()))
+    await stopLibp2p(this.#node)
+    this.#links.drop()
+  }
+
+  async #dial(multiaddr: Multiaddr): Promise<void> {
+    const address = parseMultiaddr(multiaddr)
+    if (address === undefined) throw new Error(`${multiaddr} is not a multiaddr`)
+    const named = peerOfMultiaddr(address)
+    if (named === this.self) throw new Error(SELF)
+    await Promise.resolve() // so that no input is delivered before `dial` has returned
+    const known = this.#links.get(named ?? (await this.#connectedPeerAt(address)) ?? '')
+    if (known?.connected === true) {
+      known.announce()
+      return
+    }
+    const before = this.#links.announcements
+    const connection = await this.#dialer.dial([address])
+    const peer = connection.remotePeer.toString()
+    const link = this.#links.get(peer)
+    if (link?.connected !== true) throw new Error('the connection closed at once')
+    if (this.#peerByAddress.size >= this.#limits.peersMax) this.#peerByAddress.clear()
+    this.#peerByAddress.set(bareText(address), { peer, host: resolvedHost(address) })
+    if (link.announcement <= before) link.announce()
+  }
+
+  /**
+   * The connected peer that answered at this address, unless the address's host name now resolves to another machine.
+   */
+  async #connectedPeerAt(address: Libp2pMultiaddr): Promise<string | undefined> {
+    const earlier = this.#peerByAddress.get(bareText(address))
+    if (earlier === undefined || this.#links.get(earlier.peer)?.connected !== true) return undefined
+    const host = await resolvedHost(address)
+    return host === undefined || host === (await earlier.host) ? earlier.peer : undefined
+  }
+
+  async #hangUp(peer: PeerId): Promise<void> {
+    const link = this.#links.get(peer)
+    if (link === undefined) return
+    await this.#node.peerStore.merge(peerIdFromString(peer), { tags: { [DHT_KEEP_ALIVE_TAG]: undefined } })
+    link.flush()
+    await Promise.all([...link.connections].map(closeConnection))
+  }
+
+  async #sendSnapshot(peer: PeerId, frames: AsyncIterable<Uint8Array>, isUrgent: () => boolean): Promise<void> {
+    const link = this.#links.get(peer)
+    if (link?.connected !== true || this.#stopped !== undefined) throw new Error('the peer is not connected')
+    await sendSnapshot(
+      await link.openStream(SNAPSHOT_PROTOCOL),
+      this.#sendingPace.pass(frames, isUrgent),
+      link.writeScheduler,
+      this.#limits.snapshotStallMs
+    )
+  }
+
+  #connected(connection: Connection): void {
+    if (this.#links.addConnection(connection) !== undefined) this.#discovery.peerConnected()
+  }
+
+  /**
+   * Accepts a stream as soon as its connection is in use. If a peer is already connected, a second connection with its
+   * peer id may come from another process, so this node does not use the new connection until it knows which process is
+   * at the other end. If the connection is closed instead, its waiting streams are reset.
+   */
+  #accept(stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
+    const link = this.#links.get(connection.remotePeer.toString())
+    const isTaken =
+      this.#stopped === undefined &&
+      link?.whenInUse(connection, () => {
+        accept(link)
+      }) === true
+    if (!isTaken) stream.abort(new Error('the connection is not in use'))
+  }
+
+  #deliver(input: TransportInput): void {
+    if (this.#stopped !== undefined) return
+    if (this.#inputsBeforeStart !== undefined) this.#inputsBeforeStart.push(input)
+    else
+      this.#guard(() => {
+        this.#onInput(input)
+      })
+  }
+
+  #deliverEarlyInputs(): void {
+    const early = this.#inputsBeforeStart ?? []
+    this.#inputsBeforeStart = undefined
+    for (const input of early) this.#deliver(input)
+  }
+
+  /**
+   * An exception in a callback passed to this transport is a bug. It is rethrown outside libp2p's event handlers, to
+   * terminate the process.
+   */
+  #guard(call: () => void): void {
+    try {
+      call()
+    } catch (error) {
+      queueMicrotask(() => {
+        throw error
+      })
+    }
+  }
+}

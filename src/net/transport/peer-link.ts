@@ -1,0 +1,372 @@
+import type { Connection, Stream } from '@libp2p/interface'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
+import type { ChannelName, TransportInput } from '../../ports/index.js'
+import { addressesOfPeer, bareText, toMultiaddr } from './addresses.js'
+import { Backoff } from './backoff.js'
+import { channelTable } from './channel-table.js'
+import type { Counters } from './counters.js'
+import type { Dialer } from './dialer.js'
+import { dialFailureOf } from './dial-errors.js'
+import type { DialFailure } from './dial-errors.js'
+import { InboundChannels } from './inbound-channels.js'
+import type { NonMemberSpace } from './inbound-channels.js'
+import type { NonMemberQueues } from './non-member-queues.js'
+import type { Processes } from './processes.js'
+import { OutboundChannel } from './outbound-channel.js'
+import type { ChannelHost } from './outbound-channel.js'
+import type { TransportLimits } from './options.js'
+import { WriteScheduler } from './write-scheduler.js'
+
+/** What a link needs from its transport. */
+export interface LinkHost {
+  readonly limits: TransportLimits
+  readonly counters: Counters
+  readonly log: Logger
+  readonly dialer: Dialer
+  readonly processes: Processes
+  readonly nonMemberSpace: NonMemberSpace
+  readonly nonMemberQueues: NonMemberQueues
+  /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
+  deliver(input: TransportInput): void
+  /** Addresses that libp2p itself has learned, from identify or the DHT. */
+  storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
+  /**
+   * Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1.
+   */
+  nextAnnouncement(): number
+  /** Removes the link of a peer. */
+  forget(link: PeerLink): void
+}
+
+/**
+ * A connection that lasts less than this many ms counts as a failed dial, which delays the next dial. Otherwise, two
+ * nodes could dial each other in a tight loop.
+ */
+const STABLE_AFTER_MS = 1000
+
+/**
+ * The state of one peer: its connections (two if both sides dialled at the same time), its addresses, its channels, and
+ * when it may be dialled again. Two processes can have the same peer id, if one runs on a copy of the other's disk. The
+ * link uses connections to only one process at a time.
+ */
+export class PeerLink implements ChannelHost {
+  readonly peer: PeerId
+  readonly limits: TransportLimits
+  readonly counters: Counters
+  readonly log: Logger
+  readonly inbound: InboundChannels
+  /** Decides which channel or snapshot transfer writes to the peer next. */
+  readonly writeScheduler = new WriteScheduler()
+  readonly #host: LinkHost
+  /** The connections in use, the oldest first. */
+  readonly #connections = new Set<Connection>()
+  /**
+   * Connections that are not in use yet, because they might lead to a second process with this peer id. Each has
+   * callbacks that run when it is taken into use.
+   */
+  readonly #waiting = new Map<Connection, Array<() => void>>()
+  readonly #channels = new Map<ChannelName, OutboundChannel>()
+  readonly #backoff: Backoff
+  #addresses: Libp2pMultiaddr[] = []
+  /** The address at which this node last reached the peer. */
+  #lastReachedAddress: string | undefined
+  /** The connection whose address `peer-connected` reports, or undefined if the peer is not connected. */
+  #announcedConnection: Connection | undefined
+  #announcement = 0
+  #connectedAtMs = 0
+  #dialing = false
+  #redialTimer: NodeJS.Timeout | undefined
+
+  constructor(peer: PeerId, host: LinkHost) {
+    this.peer = peer
+    this.limits = host.limits
+    this.counters = host.counters
+    this.log = host.log
+    this.#host = host
+    this.#backoff = new Backoff(host.limits.backoffMsMin, host.limits.backoffMsMax)
+    this.inbound = new InboundChannels({
+      counters: host.counters,
+      log: host.log,
+      nonMemberSpace: host.nonMemberSpace,
+      receive: (channel, payload) => {
+        if (this.connected) host.deliver({ kind: 'frame', peer, channel, payload })
+      }
+    })
+  }
+
+  get connected(): boolean {
+    return this.#connections.size > 0
+  }
+
+  /** The number of this peer's last `peer-connected` input (`LinkHost.nextAnnouncement`), or 0 if there was none. */
+  get announcement(): number {
+    return this.#announcement
+  }
+
+  /** Number of frames that wait to be sent, or 0 if the peer is not connected. */
+  get queued(): number {
+    let count = 0
+    if (this.connected) for (const channel of this.#channels.values()) count += channel.queued
+    return count
+  }
+
+  get channels(): Iterable<OutboundChannel> {
+    return this.#channels.values()
+  }
+
+  get connections(): ReadonlySet<Connection> {
+    return this.#connections
+  }
+
+  send(channel: ChannelName, frame: Bytes): void {
+    let outbound = this.#channels.get(channel)
+    if (outbound === undefined) {
+      const rules = channelTable[channel]
+      outbound = new OutboundChannel(this, {
+        ...rules,
+        queueBytesMax: Math.min(rules.queueBytesMax, this.limits.sendQueueBytesMax)
+      })
+      this.#channels.set(channel, outbound)
+    }
+    if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length))
+      outbound.send(frame)
+    else this.counters.framesDropped++
+    if (!this.connected) this.#scheduleDial()
+  }
+
+  /** See `Transport.trust`. */
+  trust(isMember: boolean): void {
+    this.inbound.trust(isMember)
+    if (isMember) for (const channel of this.#channels.values()) this.#host.nonMemberQueues.release(channel)
+  }
+
+  /** Replaces the peer's known addresses. If one of them is new, a planned redial starts at once. */
+  setAddresses(multiaddrs: readonly Multiaddr[]): void {
+    const known = new Set(this.#addresses.map(String))
+    this.#addresses = addressesOfPeer(this.peer, multiaddrs, this.limits.addressesPerPeerMax)
+    if (this.#addresses.every((address) => known.has(address.toString()))) return
+    this.#backoff.reset()
+    if (this.#redialTimer === undefined) return
+    this.#cancelRedial()
+    this.#scheduleDial()
+  }
+
+  /**
+   * Adds an open connection. If the peer is already connected, the new connection is not used until this node knows
+   * which process it leads to. Closed connections are ignored, because their 'close' event has already fired.
+   */
+  add(connection: Connection): void {
+    if (connection.status !== 'open') return
+    if (this.connected) {
+      this.#waiting.set(connection, [])
+      void this.#identify(connection)
+    } else this.#use(connection)
+  }
+
+  /**
+   * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both
+   * sides dialled at the same time. It may also be a new process, if the previous one died unnoticed. If there are two
+   * processes and both are alive, one of them runs on a copy of the other's disk. In that case, the process that is
+   * already connected stays, and the other one is refused.
+   */
+  async #identify(connection: Connection): Promise<void> {
+    const { processes, deliver } = this.#host
+    const [incumbent] = this.#connections
+    const relation = incumbent === undefined ? 'same' : await processes.compare(incumbent, connection)
+    // The first connection has ended in the meantime, and `#remove` has admitted this one.
+    if (!this.#waiting.has(connection)) return
+    if (incumbent !== undefined && !this.#connections.has(incumbent)) {
+      // the first connection has ended, and the one that is now in use may lead to another process
+      await this.#identify(connection)
+      return
+    }
+    if (relation === 'rival' || relation === 'silent' || connection.status !== 'open') {
+      this.#waiting.delete(connection)
+      if (relation === 'rival')
+        deliver({
+          kind: 'duplicate-connected',
+          peer: this.peer,
+          remote: processes.addressOf(connection),
+          refuse: (frame) => {
+            void processes.refuse(connection, frame)
+          }
+        })
+      else connection.abort(new Error('the other side did not identify itself'))
+      return
+    }
+    if (relation === 'successor') {
+      for (const old of [...this.#connections]) {
+        this.#remove(old, 'replaced by a later process of this peer')
+        old.abort(new Error('replaced by a later process'))
+      }
+    }
+    const others = [...this.#connections]
+    this.#admit(connection)
+    if (relation === 'same') await Promise.all(others.map((other) => this.#dropIfSilent(other)))
+  }
+
+  /**
+   * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is
+   * broken, for example after a firewall dropped it.
+   */
+  async #dropIfSilent(connection: Connection): Promise<void> {
+    if (
+      (await this.#host.processes.answers(connection)) ||
+      !this.#connections.has(connection) ||
+      this.#connections.size === 1
+    )
+      return
+    this.#remove(connection, 'this connection does not answer, but a newer one does')
+    connection.abort(new Error('replaced by a newer connection'))
+  }
+
+  /** Takes a waiting connection into use, and accepts the streams that the peer has opened on it. */
+  #admit(connection: Connection): void {
+    const streams = this.#waiting.get(connection)
+    if (streams === undefined) return
+    this.#waiting.delete(connection)
+    if (connection.status !== 'open') return
+    this.#use(connection)
+    for (const accept of streams) accept()
+  }
+
+  /**
+   * Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to
+   * be used.
+   */
+  whenInUse(connection: Connection, accept: () => void): boolean {
+    if (this.#connections.has(connection)) accept()
+    else if (this.#waiting.get(connection)?.push(accept) === undefined) return false
+    return true
+  }
+
+  #use(connection: Connection): void {
+    this.#connections.add(connection)
+    if (connection.direction === 'outbound') this.#lastReachedAddress = bareText(connection.remoteAddr)
+    connection.addEventListener('close', (event) => {
+      this.#remove(connection, closeReason(event))
+    })
+    if (this.#connections.size > 1) return
+    this.#announcedConnection = connection
+    this.#connectedAtMs = performance.now()
+    this.#cancelRedial()
+    this.announce()
+    for (const channel of this.#channels.values()) channel.reconnected()
+  }
+
+  /**
+   * Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already
+   * connected.
+   */
+  announce(): void {
+    const connection = this.#announcedConnection
+    if (connection === undefined) return
+    this.#announcement = this.#host.nextAnnouncement()
+    this.#host.deliver({ kind: 'peer-connected', peer: this.peer, remote: toMultiaddr(connection.remoteAddr) })
+  }
+
+  /** @throws {Error} if no connection is open, or the peer accepts no more streams */
+  async openStream(protocol: string): Promise<Stream> {
+    const connection = [...this.#connections].find(({ status }) => status === 'open')
+    if (connection === undefined) throw new Error('no open connection')
+    const stream = await connection.newStream(protocol, {
+      signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
+    })
+    // a peer at its stream limit just resets the new stream, and `newStream` does not throw
+    // (docs/internals/measured.md, "Streams beyond a limit")
+    if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
+    return stream
+  }
+
+  /** Sends waiting frames now instead of at the end of this tick, as far as the streams accept them. */
+  flush(): void {
+    this.writeScheduler.run()
+  }
+
+  /** Drops all queued frames and cancels a planned redial, but keeps the connections. */
+  drop(): void {
+    this.#cancelRedial()
+    for (const channel of this.#channels.values()) channel.drop()
+  }
+
+  #remove(connection: Connection, reason: string): void {
+    if (!this.#connections.delete(connection)) return
+    if (this.connected) {
+      if (this.#announcedConnection === connection) [this.#announcedConnection] = this.#connections
+      return
+    }
+    this.#announcedConnection = undefined
+    if (performance.now() - this.#connectedAtMs >= STABLE_AFTER_MS) this.#backoff.reset()
+    else this.#backoff.failed(performance.now())
+    this.drop()
+    this.inbound.clear()
+    this.#host.deliver({ kind: 'peer-disconnected', peer: this.peer, reason })
+    const [next] = this.#waiting.keys()
+    if (next !== undefined) this.#admit(next)
+    this.forgetIfIdle()
+  }
+
+  /** Whether there is no connection, and no dial in progress or planned. Addresses may still be known. */
+  get idle(): boolean {
+    return !this.connected && this.#waiting.size === 0 && !this.#dialing && this.#redialTimer === undefined
+  }
+
+  /** Removes the link if it is idle and no address of the peer is known. */
+  forgetIfIdle(): void {
+    if (this.idle && this.#addresses.length === 0) this.#host.forget(this)
+  }
+
+  #scheduleDial(): void {
+    if (this.#dialing || this.#redialTimer !== undefined) return
+    const waitMs = this.#backoff.remainingMs(performance.now())
+    if (waitMs === 0) {
+      void this.#dial()
+      return
+    }
+    this.#redialTimer = setTimeout(() => {
+      this.#redialTimer = undefined
+      if (!this.connected) void this.#dial()
+    }, waitMs)
+    this.#redialTimer.unref()
+  }
+
+  #cancelRedial(): void {
+    clearTimeout(this.#redialTimer)
+    this.#redialTimer = undefined
+  }
+
+  async #dial(): Promise<void> {
+    this.#dialing = true
+    try {
+      const addresses = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
+      if (addresses.length === 0) throw new Error('no address of this peer is known')
+      await this.#host.dialer.dial(
+        [...addresses].sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
+      )
+      if (!this.connected) throw new Error('the connection closed at once')
+    } catch (error) {
+      this.#dialFailed(dialFailureOf(error))
+    } finally {
+      this.#dialing = false
+    }
+    this.forgetIfIdle()
+  }
+
+  /** Whether this node last reached the peer at this address. */
+  #isLastReached(address: Libp2pMultiaddr): boolean {
+    return bareText(address) === this.#lastReachedAddress
+  }
+
+  #dialFailed(failure: DialFailure): void {
+    if (this.connected) return // the peer has connected to this node in the meantime
+    this.#backoff.failed(performance.now())
+    this.drop()
+    this.#host.deliver({ kind: 'dial-failed', target: this.peer, ...failure })
+  }
+}
+
+function closeReason(event: { readonly error?: Error; readonly local?: boolean }): string {
+  if (event.error !== undefined) return `lost (${event.error.message})`
+  return event.local === true ? 'closed by this node' : 'closed by the other side'
+}

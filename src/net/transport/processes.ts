@@ -1,0 +1,122 @@
+import type { Connection } from '@libp2p/interface'
+import type { Multiaddr } from '../../base/index.js'
+import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
+import { toMultiaddr } from './addresses.js'
+import { channelTable } from './channel-table.js'
+import type { Node } from './libp2p-node.js'
+import type { TransportLimits } from './options.js'
+import { answersWithin, awaitPeersRead, closeConnection } from './stop-node.js'
+
+/**
+ * How long, in ms, the process on an older connection has to answer a ping. Without an answer, the newer connection
+ * replaces the older one.
+ */
+const INCUMBENT_ANSWER_MS = 1500
+/** How long, in ms, a refused process has to read the reason before its connection is closed. */
+const REFUSAL_READ_MS = 500
+
+/**
+ * Whether a peer's second connection leads to the same process as the first. `same`: it does. `successor`: it leads to
+ * a later process, because the first process is dead. `rival`: it leads to another process, and both are alive.
+ * `silent`: unknown, because one of the two processes does not identify itself.
+ */
+export type Relation = 'same' | 'successor' | 'rival' | 'silent'
+
+/**
+ * The process at the other end of a connection, as reported by libp2p's identify protocol, which runs on every
+ * connection anyway.
+ */
+interface Identity {
+  readonly agent: string
+  readonly listening: Multiaddr | undefined
+}
+
+/**
+ * Tells apart processes with the same libp2p private key, by the random number at the end of each process's user agent.
+ * The key alone is not enough, because a process that is started from a copy of a node's disk has the same key as that
+ * node.
+ */
+export class Processes {
+  readonly #limits: TransportLimits
+  readonly #identities = new WeakMap<Connection, Identity>()
+  /**
+   * One callback for each pending call of `#agentOf`. Whenever a process identifies itself, every callback is called
+   * with that process's connection.
+   */
+  readonly #waiting = new Set<(connection: Connection) => void>()
+
+  constructor(node: Node, limits: TransportLimits) {
+    this.#limits = limits
+    node.addEventListener('peer:identify', ({ detail: { connection, agentVersion, listenAddrs } }) => {
+      const [listening] = listenAddrs
+      this.#identities.set(connection, {
+        agent: agentVersion ?? '',
+        listening: listening === undefined ? undefined : toMultiaddr(listening)
+      })
+      for (const identified of this.#waiting) identified(connection)
+    })
+  }
+
+  /** Compares the processes on the connection in use and on a new one. */
+  async compare(incumbent: Connection, newcomer: Connection): Promise<Relation> {
+    const agent = await this.#agentOf(newcomer)
+    if (agent === undefined) return 'silent'
+    if (agent === this.#identities.get(incumbent)?.agent) return 'same'
+    const isAlive = await this.answers(incumbent)
+    if (!isAlive) return 'successor'
+    // Identify runs only once per connection, so wait for it: a busy process can answer late.
+    const known = await this.#agentOf(incumbent)
+    return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
+  }
+
+  /** Whether the process at the other end of a connection still answers. */
+  async answers(connection: Connection): Promise<boolean> {
+    return await answersWithin(connection, INCUMBENT_ANSWER_MS)
+  }
+
+  /** The address on which a process listens or, if that is unknown, the address from which it connected. */
+  addressOf(connection: Connection): Multiaddr {
+    return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
+  }
+
+  /**
+   * Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
+   * connection without further use.
+   */
+  async refuse(connection: Connection, frame: Uint8Array): Promise<void> {
+    const { protocol } = channelTable.cluster
+    try {
+      const stream = await connection.newStream(protocol, {
+        signal: AbortSignal.timeout(this.#limits.streamOpenTimeoutMs)
+      })
+      const piece = Buffer.alloc(FRAME_LENGTH_BYTES + frame.length)
+      piece.writeUInt32BE(frame.length)
+      piece.set(frame, FRAME_LENGTH_BYTES)
+      stream.send(piece)
+      await awaitPeersRead([connection], REFUSAL_READ_MS)
+    } catch {
+      // the process has exited, or will connect again and be refused then
+    }
+    await closeConnection(connection)
+  }
+
+  /** The user agent of the process on a connection, or undefined if it does not identify itself in time. */
+  async #agentOf(connection: Connection): Promise<string | undefined> {
+    if (!this.#identities.has(connection) && connection.status === 'open') {
+      await new Promise<void>((resolve) => {
+        const over = (other: Connection): void => {
+          if (other !== connection) return
+          clearTimeout(timer)
+          this.#waiting.delete(over)
+          resolve()
+        }
+        const timer = setTimeout(over, this.#limits.streamOpenTimeoutMs, connection)
+        this.#waiting.add(over)
+        connection.addEventListener('close', () => {
+          over(connection)
+        })
+      })
+    }
+    return this.#identities.get(connection)?.agent
+  }
+}

@@ -1,0 +1,60 @@
+import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
+import { peerIdFromString } from '@libp2p/peer-id'
+import type { PrivateKey } from '@libp2p/interface'
+import { assert } from '../../base/index.js'
+import type { PeerId, Signatures } from '../../base/index.js'
+
+/**
+ * The DER prefixes of a raw 32-byte Ed25519 key: PKCS #8 for a private key, SPKI for a public one (RFC 8410 sections 4
+ * and 7).
+ */
+const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
+const SPKI_HEAD = Buffer.from('302a300506032b6570032100', 'hex')
+const SEED_SIZE_BYTES = 32
+/**
+ * Maximum number of cached keys: one for each member of the largest possible cluster. A higher value needs more memory;
+ * with a lower one, keys are parsed again more often (some 20 µs each).
+ */
+const KEY_COUNT_MAX = 1024
+
+/**
+ * Ed25519 (RFC 8032) through node:crypto, because libp2p's own implementation is asynchronous. A peer's id contains its
+ * public key, so signatures of unknown peers can be verified too. If a peer's id contains only a hash of its key,
+ * verification always fails.
+ */
+export function createSignatures(privateKey: PrivateKey): Signatures {
+  assert(privateKey.type === 'Ed25519', "a node's identity is an Ed25519 key")
+  const own = createPrivateKey({
+    key: Buffer.concat([PKCS8_HEAD, privateKey.raw.subarray(0, SEED_SIZE_BYTES)]),
+    format: 'der',
+    type: 'pkcs8'
+  })
+  const keys = new Map<PeerId, KeyObject | undefined>()
+  const keyOf = (peer: PeerId): KeyObject | undefined => {
+    if (keys.has(peer)) return keys.get(peer)
+    const [oldest] = keys.keys()
+    if (keys.size >= KEY_COUNT_MAX && oldest !== undefined) keys.delete(oldest)
+    const key = publicKeyOf(peer)
+    keys.set(peer, key)
+    return key
+  }
+  return {
+    sign: (statement) => new Uint8Array(sign(null, statement, own)),
+    verify: (peer, statement, signature) => {
+      const key = keyOf(peer)
+      return key !== undefined && verify(null, statement, key, signature)
+    }
+  }
+}
+
+/** The Ed25519 key in a peer id, or undefined if the id has none. */
+function publicKeyOf(peer: PeerId): KeyObject | undefined {
+  try {
+    const id = peerIdFromString(peer)
+    if (id.type !== 'Ed25519') return undefined
+    return createPublicKey({ key: Buffer.concat([SPKI_HEAD, id.publicKey.raw]), format: 'der', type: 'spki' })
+  } catch {
+    return undefined // valid base58, but without a key
+  }
+}

@@ -1,0 +1,69 @@
+import { assert } from '../../base/index.js'
+import { inMicrotask } from './microtask.js'
+
+/** A source of bytes for one peer. */
+export interface Writer {
+  /**
+   * Passes one piece of data to the writer's stream and returns true. Returns false if the writer has no data or the
+   * stream is full; the writer then calls `WriteScheduler.request` when it can write again. Never throws.
+   */
+  write(): boolean
+}
+
+/**
+ * The priorities, highest first. Writers of one priority write everything they can before those of the next priority
+ * write anything.
+ */
+export const PRIORITIES = ['probes', 'control', 'bulk'] as const
+export type Priority = (typeof PRIORITIES)[number]
+
+/**
+ * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams.
+ * The stream that was opened first then fills the connection, and later streams may never be able to write. (Measured
+ * here without this class: of 585 SWIM probes that shared a connection with a busy replication stream, only one was
+ * answered.) So this class decides when each stream of a peer may write, by priority. Writers of the same priority take
+ * turns, one piece each, until the connection accepts no more.
+ */
+export class WriteScheduler {
+  /** The writers of each priority, in the order of their turns. */
+  readonly #writers: Readonly<Record<Priority, Writer[]>> = { probes: [], control: [], bulk: [] }
+  /** Whether `run` will be called at the end of this tick. */
+  #requested = false
+
+  add(writer: Writer, priority: Priority): void {
+    this.#writers[priority].push(writer)
+  }
+
+  remove(writer: Writer): void {
+    for (const priority of PRIORITIES) {
+      const index = this.#writers[priority].indexOf(writer)
+      if (index !== -1) this.#writers[priority].splice(index, 1)
+    }
+  }
+
+  /**
+   * To be called when a writer has data. Writing starts at the end of this tick, so that everything from this tick is
+   * sent together.
+   */
+  request(): void {
+    if (this.#requested) return
+    this.#requested = true
+    inMicrotask(() => {
+      this.run()
+    })
+  }
+
+  /** Writes now, until the streams accept no more. */
+  run(): void {
+    this.#requested = false
+    for (const priority of PRIORITIES) {
+      const writers = this.#writers[priority]
+      for (let idle = 0; idle < writers.length;) {
+        const writer = writers.shift()
+        assert(writer !== undefined, 'the list of writers is not empty')
+        writers.push(writer)
+        idle = writer.write() ? 0 : idle + 1
+      }
+    }
+  }
+}

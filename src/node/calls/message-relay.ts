@@ -1,0 +1,110 @@
+import type { MemberId, PeerId, Prng } from '../../base/index.js'
+import { FORWARD_MEMBER_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { ClusterMessage, ForwardableMessage } from '../../../protocols/cluster/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { MemberHealth } from '../peers/member-health.js'
+
+/** The parts of the node that the relay works with. */
+export interface MessageRelayParts {
+  readonly cluster: Pick<ClusterView, 'map' | 'memberOf' | 'peerOf' | 'isAccepted'>
+  readonly health: Pick<MemberHealth, 'isPresent' | 'isConnected'>
+  readonly outbox: Pick<Outbox, 'cluster'>
+}
+
+type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
+
+/**
+ * Sends messages to other nodes. If this node cannot connect to a running member, for instance because of a firewall, a
+ * third member passes the message on. This helper might be unable to reach the receiver too, so a sender that needs an
+ * answer has to retry. The helper is chosen at random each time, so that a retry can take another route.
+ *
+ * In a large cluster, connections are opened on demand, by sending the first message. The receiver ignores a message
+ * that arrives before the handshake, so the sender has to retry in this case too.
+ */
+export class MessageRelay {
+  readonly #parts: MessageRelayParts
+  readonly #self: PeerId
+  readonly #random: Prng
+
+  constructor(parts: MessageRelayParts, self: PeerId, random: Prng) {
+    this.#parts = parts
+    this.#self = self
+    this.#random = random
+  }
+
+  /**
+   * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's
+   * master is the coordinator, which decides on changes to the cluster.
+   * @returns whether the message was sent to at least one of them, or to a helper
+   */
+  sendToVoters(message: ForwardableMessage): boolean {
+    const { cluster } = this.#parts
+    return this.send(
+      (cluster.map?.systemVoters ?? []).flatMap((voter) => cluster.peerOf(voter) ?? []),
+      message
+    )
+  }
+
+  /**
+   * Sends a message to all running nodes among `peers` except this one.
+   * @returns whether it was sent to at least one of them, or to a helper
+   */
+  send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
+    const { outbox, cluster, health } = this.#parts
+    const unreached: MemberId[] = []
+    let isSent = false
+    for (const peer of peers) {
+      if (peer === this.#self) continue
+      const member = cluster.memberOf(peer)
+      if (
+        cluster.isAccepted(peer) ||
+        (member !== undefined && health.isPresent(member) && health.isConnected(member) === undefined)
+      ) {
+        outbox.cluster(peer, message)
+        isSent = true
+      } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX)
+        unreached.push(member)
+    }
+    const from = cluster.memberOf(this.#self)
+    const helper = unreached.length === 0 || from === undefined ? undefined : this.#helper()
+    if (helper === undefined || from === undefined) return isSent
+    outbox.cluster(helper, { kind: 'forward', to: unreached, from, message })
+    return true
+  }
+
+  /**
+   * Handles a message that was sent through a helper. If this node is the helper, it passes the message on to its
+   * receivers. A message that comes from a helper is not passed on again.
+   * @returns the message and its original sender, if the message is for this node
+   */
+  step(
+    sender: PeerId,
+    { to, from, message }: Forward
+  ): { readonly from: PeerId; readonly message: ForwardableMessage } | undefined {
+    const { outbox, cluster } = this.#parts
+    const origin = cluster.peerOf(from)
+    if (origin === undefined) return undefined
+    if (origin === sender) {
+      for (const member of to) {
+        const peer = cluster.peerOf(member)
+        if (peer !== undefined && this.#isReached(peer))
+          outbox.cluster(peer, { kind: 'forward', to: [member], from, message })
+      }
+    }
+    const own = cluster.memberOf(this.#self)
+    return own !== undefined && to.includes(own) ? { from: origin, message } : undefined
+  }
+
+  /** A random connected member that can pass messages on. */
+  #helper(): PeerId | undefined {
+    const helpers = (this.#parts.cluster.map?.members ?? [])
+      .flatMap(({ peer }) => peer ?? [])
+      .filter((peer) => this.#isReached(peer))
+    return helpers.length === 0 ? undefined : helpers[this.#random.below(helpers.length)]
+  }
+
+  #isReached(peer: PeerId): boolean {
+    return peer !== this.#self && this.#parts.cluster.isAccepted(peer)
+  }
+}

@@ -1,0 +1,135 @@
+import { Histogram } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
+import type { ActivityReport, Latency, PlacedKey, Rates } from '../../ports/index.js'
+import { keyId, largest, WINDOW_MS } from '../requests/recent-keys.js'
+
+/** More keys than a client is shown, because those that it may not read are left out afterwards. */
+const KEY_COUNT_MAX = 128
+const PARTITION_COUNT_MAX = 20
+
+interface Told {
+  readonly name: string
+  readonly activity: NodeActivity
+}
+
+/** Three digits are all that these estimates are good for. */
+const rounded = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)))
+/** A node that has just started would otherwise report a high rate for a single request. */
+const perSecond = (count: number, ms: number): number => (1000 * count) / Math.max(1000, ms)
+
+/** Adds up what the nodes have told. `activity` is undefined for a member that has not answered. */
+export function activityReport(
+  map: ClusterMap,
+  nodes: ReadonlyArray<{ readonly name: string; readonly activity: NodeActivity | undefined }>
+): ActivityReport {
+  const told = nodes.filter((node): node is Told => node.activity !== undefined)
+  return {
+    total: ratesOf(told.map(({ activity }) => activity)),
+    nodes: nodes.map(({ name, activity }) => ({ name, rates: activity && ratesOf([activity]) })),
+    windowSeconds: WINDOW_MS / 1000,
+    hotKeys: hotKeysOf(map, told),
+    slowKeys: slowKeysOf(map, told),
+    ...partitionsOf(map, told)
+  }
+}
+
+/** Quantiles cannot be averaged, so the histograms are added. */
+export function ratesOf(
+  activities: ReadonlyArray<Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'>>
+): Rates {
+  const [reads, writes] = [new Histogram(LATENCY_BOUNDS_MS), new Histogram(LATENCY_BOUNDS_MS)]
+  let failures = 0
+  for (const activity of activities) {
+    reads.addCounts(activity.reads.map((count) => perSecond(count, activity.ratesMs)))
+    writes.addCounts(activity.writes.map((count) => perSecond(count, activity.ratesMs)))
+    failures += perSecond(activity.failures, activity.ratesMs)
+  }
+  return {
+    readsPerSecond: rounded(reads.count),
+    writesPerSecond: rounded(writes.count),
+    failuresPerSecond: rounded(failures),
+    readMs: latencyOf(reads),
+    writeMs: latencyOf(writes)
+  }
+}
+
+function latencyOf(histogram: Histogram): Latency | undefined {
+  const [p50, p99] = [histogram.quantile(0.5), histogram.quantile(0.99)]
+  return p50 === undefined || p99 === undefined ? undefined : { p50: rounded(p50), p99: rounded(p99) }
+}
+
+const placed = (map: ClusterMap, { database, key }: Omit<PlacedKey, 'partition'>): PlacedKey => ({
+  database,
+  key,
+  partition: partitionAt(map, bucketOf(key, database)).position
+})
+
+function hotKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['hotKeys'] {
+  const keys = new Map<string, { readonly database: number; readonly key: Uint8Array; readonly rate: number }>()
+  for (const { activity } of told) {
+    for (const { database, key, count } of activity.hotKeys) {
+      const id = keyId(database, key)
+      keys.set(id, { database, key, rate: (keys.get(id)?.rate ?? 0) + perSecond(count, activity.windowMs) })
+    }
+  }
+  return largest(keys.values(), KEY_COUNT_MAX, ({ rate }) => rate).map((each) => ({
+    ...placed(map, each),
+    perSecond: rounded(each.rate)
+  }))
+}
+
+/** A key is listed once, with its slowest request. */
+function slowKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['slowKeys'] {
+  const keys = new Map<string, { readonly node: string; readonly slow: NodeActivity['slowKeys'][number] }>()
+  for (const { name: node, activity } of told) {
+    for (const slow of activity.slowKeys) {
+      const id = keyId(slow.database, slow.key)
+      if (slow.micros > (keys.get(id)?.slow.micros ?? -1)) keys.set(id, { node, slow })
+    }
+  }
+  return largest(keys.values(), KEY_COUNT_MAX, ({ slow }) => slow.micros).map(({ node, slow }) => ({
+    ...placed(map, slow),
+    kind: slow.isWrite ? 'write' : 'read',
+    ms: rounded(slow.micros / 1000),
+    node,
+    agoSeconds: Math.round(slow.agoMs / 1000)
+  }))
+}
+
+function partitionsOf(
+  map: ClusterMap,
+  told: readonly Told[]
+): Pick<ActivityReport, 'hotPartitions' | 'slowPartitions'> {
+  const sums = new Map<
+    number,
+    { readonly partition: number; rate: number; count: number; micros: number; maxMicros: number }
+  >()
+  for (const { activity } of told) {
+    for (const { bucket, count, meanMicros, maxMicros } of activity.loads) {
+      if (count === 0) continue
+      const partition = partitionAt(map, bucket).position
+      const sum = sums.get(partition) ?? { partition, rate: 0, count: 0, micros: 0, maxMicros: 0 }
+      sum.rate += perSecond(count, activity.windowMs)
+      sum.count += count
+      sum.micros += count * meanMicros
+      sum.maxMicros = Math.max(sum.maxMicros, maxMicros)
+      sums.set(partition, sum)
+    }
+  }
+  return {
+    hotPartitions: largest(sums.values(), PARTITION_COUNT_MAX, ({ rate }) => rate).map(({ partition, rate }) => ({
+      partition,
+      perSecond: rounded(rate)
+    })),
+    slowPartitions: largest(sums.values(), PARTITION_COUNT_MAX, ({ micros, count }) => micros / count).map(
+      ({ partition, micros, count, maxMicros }) => ({
+        partition,
+        meanMs: rounded(micros / count / 1000),
+        maxMs: rounded(maxMicros / 1000)
+      })
+    )
+  }
+}

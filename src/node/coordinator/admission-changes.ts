@@ -1,0 +1,76 @@
+import { isPeerId, toPeerId } from '../../base/index.js'
+import type { KvErrorDetail, PeerId } from '../../base/index.js'
+import { applyMapCommand, isRevoked, memberByPeer } from '../../core/cluster-map/index.js'
+import type { MemberView } from '../../core/membership/index.js'
+import type { AdmissionCommand, ClusterMap } from '../../../protocols/cluster/index.js'
+import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/index.js'
+import { changeAndSee } from './seen-changes.js'
+import type { SeenChangeParts } from './seen-changes.js'
+
+/** This node, and the nodes that gossip lists, also the dead ones. */
+interface Peers {
+  readonly self: PeerId
+  readonly known: { members(): readonly MemberView[] }
+}
+
+/** How many peer ids an error lists. */
+const NAMED_MAX = 8
+
+/** Adds or cancels invites, or revokes a node (`NodeApi.changeAdmission`). */
+export function changeAdmission(
+  parts: SeenChangeParts,
+  peers: Peers,
+  change: AdmissionChange,
+  options: CallOptions,
+  answer: ChangeCallback
+): void {
+  changeAndSee(
+    parts,
+    {
+      needsConfirmation: change.kind === 'revoke-node' && !change.force,
+      commandFor: (map) =>
+        change.kind === 'revoke-node'
+          ? revocation(map, peers, change)
+          : change.kind === 'cancel-invites'
+            ? { ...change, epoch: map.epoch }
+            : change,
+      isSeen: (map, command) => applyMapCommand(map, command).outcome !== 'changed'
+    },
+    options,
+    answer
+  )
+}
+
+/**
+ * A stolen machine is often noticed only after the cluster has replaced it. So a name that no member has is looked up
+ * among the former members.
+ */
+function revocation(
+  map: ClusterMap,
+  { self, known }: Peers,
+  { node, force }: AdmissionChange & { readonly kind: 'revoke-node' }
+): AdmissionCommand | KvErrorDetail {
+  const member = map.members.find(({ name }) => name === node)
+  const named = known
+    .members()
+    .flatMap(({ record }) => (record.name === node && memberByPeer(map, record.peer) === undefined ? record.peer : []))
+  const unrevoked = named.filter((each) => !isRevoked(map, each))
+  const isId = member === undefined && isPeerId(node) && node.startsWith(NODE_ID_START)
+  if (!isId && member?.peer === undefined && unrevoked.length > 1)
+    return {
+      code: 'change_refused',
+      reason: `several nodes have had the name ${node}; revoke one by its peer id: ${unrevoked.slice(0, NAMED_MAX).join(', ')}`
+    }
+  const peer = isId ? toPeerId(node) : (member?.peer ?? unrevoked[0] ?? named[0])
+  if (peer === self) return { code: 'change_refused', reason: 'a node cannot revoke itself: ask another member' }
+  if (peer !== undefined) return { kind: 'revoke-node', peer, force }
+  return {
+    code: 'change_refused',
+    reason: `no known node has the name ${node}. A forgotten node can be revoked by its peer id, which the logs have. It is also kept out once the cluster admits only invited nodes: run "gokeydb invite", then "gokeydb invite cancel"`
+  }
+}
+
+/**
+ * The peer id of every Ed25519 key begins like this. Without the test, a long mistyped name could pass for a peer id.
+ */
+const NODE_ID_START = '12D3KooW'

@@ -1,0 +1,322 @@
+import type { KvErrorDetail, NodeName, PeerId, Prng } from '../../base/index.js'
+import { applyMapCommand, memberByPeer, recordScale } from '../../core/cluster-map/index.js'
+import type {
+  ChangeOutcome,
+  ClusterMap,
+  ClusterMessage,
+  MapCommand,
+  SettingRequest
+} from '../../../protocols/cluster/index.js'
+import type { CallOptions, Requester } from '../../ports/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
+import type { MessageRelay } from '../calls/message-relay.js'
+import { OpenQuestions, WAITING_MAX } from '../calls/open-questions.js'
+
+/**
+ * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
+ * repeats it.
+ */
+const FORGET_MS = 10_000
+/**
+ * Milliseconds after which a change fails if too few voters of the map's Raft group can be reached. A voter that is
+ * only restarting, or has lost its connections for a moment, is back by then.
+ */
+const UNDECIDABLE_MS = 3000
+
+/**
+ * Changes that clients may request. Members may also request that a node is admitted. All other changes are made by the
+ * coordinator itself.
+ */
+const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
+  'leave',
+  'stay',
+  'scale',
+  'cancel',
+  'recover',
+  'add-token',
+  'revoke-token',
+  'add-invite',
+  'cancel-invites',
+  'revoke-node'
+]
+
+export type Refused = Extract<ChangeOutcome, { readonly kind: 'refused' }>
+
+/** The outcome of a change that a client asked for. */
+export type ChangeAnswer =
+  | Exclude<ChangeOutcome, { kind: 'not-coordinator' }>
+  | {
+      readonly kind: 'timeout'
+      /** Whether the change was certainly not made, because the request was sent to no node that could decide it. */
+      readonly unchanged: boolean
+    }
+  | {
+      /** The client's rights have ended while it waited. */
+      readonly kind: 'lapsed'
+      readonly detail: KvErrorDetail
+    }
+
+/** Decides about requested changes, in addition to the rules of the map. `CoordinatorService` implements it. */
+export interface ChangeReview {
+  /**
+   * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
+   * answer yet, and the node that sent the request repeats it.
+   */
+  isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean
+  /**
+   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
+   * their quorum continue from the remaining copies.) This node may have to begin the recovery itself, because there
+   * may be no coordinator.
+   * @returns why the recovery is impossible, or undefined if this node knows of no reason
+   */
+  recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
+  /** Why the coordinator refuses a change that the map would allow, or undefined if there is no objection. */
+  objection(map: ClusterMap, command: MapCommand): string | undefined
+  /**
+   * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
+   * coordinator refuses it.
+   */
+  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
+  /**
+   * Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of
+   * partitions, placement).
+   */
+  recorded(map: ClusterMap, requests: readonly SettingRequest[]): void
+}
+
+/** The parts of the node that changes pass through. */
+export interface ChangesParts {
+  readonly cluster: Pick<ClusterView, 'map'>
+  readonly system: SystemPartition
+  readonly relay: Pick<MessageRelay, 'send' | 'sendToVoters'>
+  readonly health: Pick<MemberHealth, 'absentMapVoters'>
+  readonly review: ChangeReview
+  /** This node's name. */
+  readonly self: NodeName
+}
+
+interface Asked {
+  readonly command: MapCommand
+  readonly requester: Requester | undefined
+  readonly sinceMs: number
+  /** Whether a coordinator may have received the request, or may still receive it. */
+  isSent: boolean
+}
+
+interface Proposed {
+  /** The node that passed the request on, or undefined if a client of this node made it. */
+  readonly peer: PeerId | undefined
+  readonly id: number
+  readonly command: MapCommand
+  /**
+   * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing
+   * else. The map's epoch (version) then does not reveal whether the command is committed.
+   */
+  readonly isOnlyRecorded: boolean
+  readonly forgetAtMs: number
+}
+
+/**
+ * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the
+ * coordinator, which answers once the change is committed. Changes are idempotent, so a request is repeated until there
+ * is an answer.
+ */
+export class Changes {
+  readonly #parts: ChangesParts
+  readonly #asked: OpenQuestions<Asked, ChangeAnswer>
+  /**
+   * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
+   * each round of `#asked`.
+   */
+  #proposed: Proposed[] = []
+
+  constructor(parts: ChangesParts, random: Prng) {
+    this.#parts = parts
+    this.#asked = new OpenQuestions(random, this.#attempt.bind(this), this.#settle.bind(this))
+  }
+
+  /**
+   * Number of unanswered changes: those that clients of this node have asked for, plus those that this node has
+   * proposed as the coordinator.
+   */
+  get count(): number {
+    return this.#asked.count + this.#proposed.length
+  }
+
+  get nextDeadlineMs(): number {
+    return this.count > 0 ? this.#asked.nextRoundMs : Infinity
+  }
+
+  /** A client of this node asks for a change. @param answer called once */
+  ask(
+    command: MapCommand,
+    { timeoutMs, requester }: CallOptions,
+    nowMs: number,
+    answer: (answer: ChangeAnswer) => void
+  ): void {
+    this.#asked.ask({ command, requester, sinceMs: nowMs, isSent: false }, timeoutMs, nowMs, (found) => {
+      // `#attempt` gives overdue changes an answer of their own, so undefined means that too many are waiting.
+      answer(
+        found ?? {
+          kind: 'refused',
+          code: 'outdated',
+          reason: `${WAITING_MAX} changes of the cluster are waiting already`
+        }
+      )
+    })
+  }
+
+  /** Another node has sent a change that one of its clients requests. */
+  request(
+    from: PeerId,
+    { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
+    nowMs: number
+  ): void {
+    // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it
+    // repeats the request.
+    if ((revokedEpoch ?? 0) < (this.#parts.cluster.map?.revokedEpoch ?? 0)) return
+    const outcome = this.#consider(from, id, command, nowMs)
+    if (outcome !== undefined) this.#reply(from, id, outcome)
+  }
+
+  reply(message: ClusterMessage & { readonly kind: 'change-reply' }): void {
+    const { id, outcome } = message
+    if (outcome.kind !== 'not-coordinator') this.#asked.settle(id, outcome)
+  }
+
+  tick(nowMs: number): void {
+    this.#asked.tick(nowMs)
+  }
+
+  #attempt(id: number, asked: Asked, isOverdue: boolean, nowMs: number): void {
+    const lapse = asked.requester?.lapse?.()
+    if (lapse !== undefined) return this.#asked.settle(id, this.#afterLapse(asked, lapse))
+    if (
+      isOverdue ||
+      (nowMs >= asked.sinceMs + UNDECIDABLE_MS &&
+        asked.command.kind !== 'recover' &&
+        this.#parts.health.absentMapVoters.length > 0)
+    ) {
+      // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
+      this.#asked.settle(id, { kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
+      return
+    }
+    const outcome = this.#consider(undefined, id, asked.command, nowMs)
+    if (outcome?.kind === 'not-coordinator') this.#askVoters(id, asked)
+    else if (outcome !== undefined) this.#reply(undefined, id, outcome)
+    else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) asked.isSent = true
+  }
+
+  /** An administrator may revoke its own token. The new map then arrives before the coordinator's answer. */
+  #afterLapse({ command, isSent }: Asked, detail: KvErrorDetail): ChangeAnswer {
+    const { map } = this.#parts.cluster
+    if (!isSent || map === undefined) return { kind: 'lapsed', detail }
+    const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
+    if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
+    return {
+      kind: 'lapsed',
+      detail: { code: 'change_unknown', reason: "the client's rights ended while the change was under way" }
+    }
+  }
+
+  #askVoters(id: number, asked: Asked): void {
+    const { cluster, relay } = this.#parts
+    const revokedEpoch = cluster.map?.revokedEpoch
+    const message = {
+      kind: 'change-request' as const,
+      id,
+      command: asked.command,
+      ...(revokedEpoch === undefined ? {} : { revokedEpoch })
+    }
+    // A recovery is sent to all members, because the map's Raft group may have no voter left.
+    const isSent =
+      asked.command.kind === 'recover'
+        ? relay.send(
+            (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
+            message
+          )
+        : relay.sendToVoters(message)
+    if (isSent) asked.isSent = true
+  }
+
+  /**
+   * If this node is the coordinator, proposes or refuses a requested change. Returns the outcome, or undefined if it is
+   * not known yet.
+   */
+  #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
+    const map = this.#parts.system.coordinatorMap
+    if (map === undefined) {
+      const problem = command.kind === 'recover' ? this.#parts.review.recoverMap(command, nowMs) : undefined
+      return peer === undefined && problem !== undefined
+        ? { kind: 'refused', code: 'placement_impossible', reason: problem }
+        : { kind: 'not-coordinator' }
+    }
+    if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
+    const isAdmissionByMember =
+      command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
+    if (!isAdmissionByMember && !ASKABLE.includes(command.kind))
+      return { kind: 'refused', code: 'outdated', reason: `clients may not ask for "${command.kind}"` }
+    // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
+    // that the requested change is already made, or is impossible.
+    if (command.kind === 'recover' ? this.#parts.system.isMapChanging : this.#parts.system.isMapOutdated)
+      return undefined
+    if (this.#parts.review.isOpen(map, command, nowMs)) return undefined
+    const complete = this.#parts.review.complete(map, command, nowMs)
+    if (complete.kind === 'refused') return complete
+    const { outcome } = applyMapCommand(map, complete)
+    if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
+    const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
+    if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
+    // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
+    // may earlier have asked for another number by editing a node's configuration file. If that edit has not taken
+    // effect yet, the recorded command overrules it.
+    const requests =
+      command.kind === 'scale'
+        ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete)
+        : undefined
+    if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
+    if (requests !== undefined && this.#parts.system.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !this.#parts.system.proposeMap(complete, requests))
+      return { kind: 'not-coordinator' }
+    if (requests !== undefined) this.#parts.review.recorded(map, requests)
+    this.#proposed.push({
+      peer,
+      id,
+      command: complete,
+      isOnlyRecorded: outcome === 'unchanged',
+      forgetAtMs: nowMs + FORGET_MS
+    })
+    this.#asked.hurry(nowMs)
+    return undefined
+  }
+
+  /**
+   * Answers the requests that are decided. The coordinator's map contains committed changes only, and so shows whether
+   * a proposed change was made.
+   */
+  #settle(nowMs: number): void {
+    const map = this.#parts.system.coordinatorMap
+    this.#proposed = this.#proposed.filter((proposed) => {
+      if (map === undefined || nowMs >= proposed.forgetAtMs) return false
+      if (proposed.isOnlyRecorded && this.#parts.system.isMapChanging) return true
+      const { outcome } = applyMapCommand(map, proposed.command)
+      if (outcome === 'changed') return true
+      this.#reply(
+        proposed.peer,
+        proposed.id,
+        typeof outcome === 'object'
+          ? { kind: 'refused', code: outcome.refused, reason: outcome.reason }
+          : { kind: 'done' }
+      )
+      return false
+    })
+  }
+
+  #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
+    const message = { kind: 'change-reply' as const, id, outcome }
+    if (peer === undefined) this.reply(message)
+    else this.#parts.relay.send([peer], message)
+  }
+}

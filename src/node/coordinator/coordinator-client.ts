@@ -1,0 +1,249 @@
+import { memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
+import type { Generation, KvErrorDetail } from '../../base/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
+import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
+import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
+import type { Joining } from '../cluster/admission.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { ChangeAnswer, Changes } from './changes.js'
+import { planReport } from './plan-report.js'
+import type { PlanAnswer, PlanQuestions } from './plan-questions.js'
+
+/**
+ * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The
+ * new node repeats its request every second.
+ */
+const ADMIT_MS = 900
+/**
+ * While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that
+ * clients request.
+ */
+const ADMISSIONS_MAX = 32
+
+/** Otherwise a revoked administrator could undo its revocation, at a node that was cut off when that was made. */
+const NOT_BY_TOKEN: KvErrorDetail = {
+  code: 'change_refused',
+  reason:
+    "without those members no node can tell whether a token was revoked; run the command on a member's machine, without a token or with --data DIR"
+}
+
+const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport(plan, map))
+
+/** The parts of the node that `CoordinatorClient` works with. */
+export interface CoordinatorClientParts {
+  readonly cluster: ClusterView
+  readonly health: MemberHealth
+  readonly changes: Changes
+  readonly questions: PlanQuestions
+  readonly outbox: Outbox
+  readonly replicas: Pick<ReplicaSet, 'get'>
+}
+
+/**
+ * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
+ * replicates the cluster map). A request either changes the cluster, or asks about a plan (a change of the number of
+ * partitions).
+ */
+export class CoordinatorClient {
+  readonly #parts: CoordinatorClientParts
+  readonly #generation: Generation
+
+  /** @param generation the number of times that this node has been started */
+  constructor(parts: CoordinatorClientParts, generation: Generation) {
+    this.#parts = parts
+    this.#generation = generation
+  }
+
+  /** Requests that a member leaves, or that a leaving member stays (`NodeApi.changeMember`). */
+  changeMember(
+    name: string | undefined,
+    change: 'leave' | 'stay',
+    options: ChangeMemberOptions,
+    nowMs: number,
+    answer: ChangeCallback
+  ): void {
+    const { map, selfMember: self } = this.#parts.cluster
+    if (map === undefined) {
+      answer(NO_CLUSTER)
+      return
+    }
+    const member =
+      name !== undefined
+        ? map.members.find((each) => each.name === name)
+        : self === undefined
+          ? undefined
+          : memberById(map, self)
+    if (member === undefined) {
+      answer(
+        name === undefined
+          ? { code: 'not_ready', reason: 'it is no member of the cluster' }
+          : { code: 'member_unknown', name }
+      )
+      return
+    }
+    const command: MapCommand =
+      change === 'leave' && options.whileRunning === true
+        ? { kind: change, member: member.id, generation: this.#generation }
+        : { kind: change, member: member.id }
+    this.#parts.changes.ask(command, options, nowMs, (given) => {
+      answer(this.#failureOf(given, member))
+    })
+  }
+
+  /**
+   * Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies
+   * (`NodeApi.recover`).
+   */
+  recover(names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+    const { map } = this.#parts.cluster
+    const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
+    const unknown = names.find((_name, index) => lost[index] === undefined)
+    if (map === undefined) answer(NO_CLUSTER)
+    else if (unknown !== undefined) answer({ code: 'member_unknown', name: unknown })
+    else if (names.length === 0) answer({ code: 'bad_request', field: 'lost', reason: 'must name at least one member' })
+    else if (
+      options.requester?.hasToken === true &&
+      2 * map.systemVoters.filter((id) => lost.includes(id)).length >= map.systemVoters.length
+    )
+      answer(NOT_BY_TOKEN)
+    else {
+      this.#parts.changes.ask(
+        { kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] },
+        options,
+        nowMs,
+        (given) => {
+          // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer
+          // maps only from the peers listed in that old map. It accepts them from any peer only after its own map has
+          // had no quorum for a minute.
+          answer(
+            given.kind === 'timeout' && !this.#isWithoutMembers
+              ? { code: 'change_unknown', reason: RECOVERY_OPEN }
+              : this.#failureOf(given)
+          )
+        }
+      )
+    }
+  }
+
+  /** Requests another number of partitions. */
+  scale(partitionCount: number, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+    const problem = partitionCountProblem(partitionCount)
+    if (problem !== undefined) answer({ code: 'bad_request', field: 'partitions', reason: problem })
+    else
+      this.change(
+        { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 },
+        options,
+        nowMs,
+        answer
+      )
+  }
+
+  /** Requests that the running plan is cancelled. */
+  cancelPlan(options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+    this.change(
+      { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true },
+      options,
+      nowMs,
+      answer
+    )
+  }
+
+  /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
+  passAdmission(joining: Joining, nowMs: number): void {
+    const { changes, cluster, outbox } = this.#parts
+    if (changes.count >= ADMISSIONS_MAX) return
+    changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
+      if (answer.kind === 'refused')
+        outbox.cluster(joining.peer, {
+          kind: 'refuse',
+          code: answer.code,
+          reason: answer.reason,
+          clusterId: cluster.map?.clusterId
+        })
+    })
+  }
+
+  /** Requests any change that clients may ask for. */
+  change(command: MapCommand, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+    if (this.#parts.cluster.map === undefined) answer(NO_CLUSTER)
+    else
+      this.#parts.changes.ask(command, options, nowMs, (given) => {
+        answer(this.#failureOf(given))
+      })
+  }
+
+  /**
+   * Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
+   * number.
+   */
+  plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, answer: PlanCallback): void {
+    const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
+    if (problem !== undefined)
+      answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })
+    else if (this.#parts.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
+    else {
+      this.#parts.questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
+        if (found === undefined)
+          answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
+        else answer({ kind: 'plan', plan: reportOf(found) })
+      })
+    }
+  }
+
+  /**
+   * The error for the client, or undefined if the change was made.
+   * @param member the member that the change is about
+   */
+  #failureOf(answer: ChangeAnswer, member?: MapMember): KvErrorDetail | undefined {
+    switch (answer.kind) {
+      case 'done':
+        return undefined
+      case 'lapsed':
+        return answer.detail
+      case 'timeout':
+        return { code: answer.unchanged ? 'change_refused' : 'change_unknown', reason: this.#noAnswerReason(member) }
+      case 'refused':
+        return answer.code === 'unknown_member'
+          ? { code: 'member_unknown', name: member?.name ?? '' }
+          : { code: 'change_refused', reason: answer.reason }
+    }
+  }
+
+  /**
+   * Whether this node is not a member yet, and all members are gone. A recovery is impossible then, because this node
+   * has no copies.
+   */
+  get #isWithoutMembers(): boolean {
+    const {
+      cluster: { map, selfMember },
+      health
+    } = this.#parts
+    return selfMember === undefined && map?.members.every(({ id }) => !health.isPresent(id)) === true
+  }
+
+  /** Why the coordinator has not answered, as text for operators. */
+  #noAnswerReason(member: MapMember | undefined): string {
+    const { health } = this.#parts
+    const absent = health.absentMapVoters
+    if (absent.length > 0) {
+      const isOne = absent.length === 1
+      const start = `${absent.join(', ')} cannot be reached, and without ${isOne ? 'it' : 'one of them'} the cluster map has no quorum; start ${isOne ? 'it' : 'one'} again, with the disk it had`
+      return this.#isWithoutMembers
+        ? `${start}. This node was not admitted yet and has no copies, so it cannot go on without ${isOne ? 'that member' : 'those members'}: if ${isOne ? 'that disk' : 'none of those disks'} can${isOne ? 'not' : ''} be read any more, the data is lost; start this node as a new cluster, with an empty data directory`
+        : `${start}, or if ${isOne ? 'its disk' : 'none of their disks'} can${isOne ? 'not' : ''} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
+    }
+    if (member !== undefined && !health.isRunning(member.id) && health.isPresent(member.id))
+      return `${member.name} does not answer, but other nodes have not confirmed yet that it is gone: try again in a few seconds`
+    const replica = this.#parts.replicas.get(SYSTEM_PARTITION)
+    return replica !== undefined && replica.master === undefined
+      ? 'no coordinator is elected, although enough members run: some of them may not reach each other ("gokeydb members" on each shows which)'
+      : 'the coordinator did not answer in time'
+  }
+}
+
+const RECOVERY_OPEN =
+  'the nodes that are left have not agreed yet which copies to continue from: run the same command again in a minute'
+const NO_CLUSTER = { code: 'not_ready', reason: 'it belongs to no cluster yet' } as const

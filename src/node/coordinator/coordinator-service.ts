@@ -1,0 +1,193 @@
+import type { Logger, MemberId } from '../../base/index.js'
+import { isRevoked } from '../../core/cluster-map/index.js'
+import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import { admissionOf } from '../cluster/admission.js'
+import type { Admission, Joining, Presence } from '../cluster/admission.js'
+import type { ChangeReview, Refused } from './changes.js'
+import type { PlanAnswer, PlanSource } from './plan-questions.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { Coordinator } from './coordinator.js'
+import type { PlacementReports } from './placement-reports.js'
+import type { Recovery } from './recovery.js'
+import { logReplaced } from './settings-service.js'
+import { failureTolerance } from './tolerance.js'
+
+/** The parts of the node that the coordinator's answers come from. */
+export interface CoordinatorServiceParts {
+  readonly coordinator: Coordinator
+  readonly recovery: Recovery
+  readonly reports: PlacementReports
+  readonly health: MemberHealth
+  readonly replicas: ReplicaSet
+  readonly log: Logger
+}
+
+/**
+ * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is
+ * allowed, which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator
+ * is the leader of the Raft group that replicates the cluster map.
+ */
+export class CoordinatorService implements ChangeReview, PlanSource {
+  readonly #parts: CoordinatorServiceParts
+  readonly #replaceAfterMs: number
+  #answered = {
+    atMs: -Infinity,
+    map: undefined as ClusterMap | undefined,
+    byCount: new Map<number | undefined, PlanAnswer>()
+  }
+
+  /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
+  constructor(parts: CoordinatorServiceParts, replaceAfterMs: number) {
+    this.#parts = parts
+    this.#replaceAfterMs = replaceAfterMs
+  }
+
+  /** Whether the decision about a change has to wait for facts that will be known in a moment. */
+  isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
+    const { recovery, health } = this.#parts
+    if (command.kind === 'recover') return recovery.isOpen(map, command, nowMs)
+    if (command.kind !== 'leave') return false
+    if (!health.isPresent(command.member))
+      return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
+    // The member may have been killed a moment ago, or its machine may have lost power. Within seconds, the failure
+    // detector will know whether the member is lost, or is still running and can hand over its replicas.
+    return !health.isRunning(command.member) || health.isSilent(command.member, nowMs)
+  }
+
+  /**
+   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just
+   * returned. Or another voter in one of its groups may have just failed, so that the group needs this member for a
+   * quorum. In both cases, the failure detector will know within seconds.
+   */
+  #isLossUncertain(map: ClusterMap, member: MemberId, nowMs: number): boolean {
+    const { coordinator, health } = this.#parts
+    const hasReturned =
+      health.isConnected(member) === true && !health.isHanging(member) && !health.isSilent(member, nowMs)
+    return hasReturned || coordinator.problems.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
+  }
+
+  recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
+    return this.#parts.recovery.recoverMap(command, nowMs)
+  }
+
+  objection(map: ClusterMap, command: MapCommand): string | undefined {
+    const { coordinator, recovery } = this.#parts
+    if (command.kind === 'scale') return coordinator.problems.ofScale(map)
+    if (command.kind === 'recover') return recovery.problem(map, command)
+    return command.kind === 'leave' || command.kind === 'lose'
+      ? coordinator.problems.ofLeave(map, command.member)
+      : undefined
+  }
+
+  /** Completes a command with details that only the coordinator knows, or refuses the command. */
+  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused {
+    const { coordinator, recovery, health } = this.#parts
+    switch (command.kind) {
+      case 'admit': {
+        const admission = this.admissionOf(map, command, nowMs)
+        return admission.kind === 'refuse'
+          ? { ...admission, kind: 'refused' }
+          : admission.kind === 'propose'
+            ? admission.command
+            : command
+      }
+      case 'scale':
+        return { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
+      case 'recover':
+        return recovery.complete(map, command)
+      case 'revoke-token': {
+        const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true
+        return isOther
+          ? {
+              kind: 'refused',
+              code: 'outdated',
+              reason: `the token ${command.name} is newer than the map of the node that was asked; try again`
+            }
+          : command
+      }
+      case 'revoke-node': {
+        const problem = isRevoked(map, command.peer)
+          ? undefined
+          : coordinator.problems.ofRevocation(
+              map,
+              command.peer,
+              (voter) => health.isRunning(voter) && !health.isHanging(voter)
+            )
+        return problem === undefined || command.force
+          ? { ...command, force: problem !== undefined }
+          : { kind: 'refused', code: 'placement_impossible', reason: problem }
+      }
+      case 'leave':
+        if (health.isPresent(command.member)) return command
+        // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a
+        // member lost: it may have the newest copies, and a disk that hangs may work again later.
+        if (command.generation !== undefined)
+          return {
+            kind: 'refused',
+            code: 'placement_impossible',
+            reason: 'its disk hangs, or it cannot be reached, so its copies cannot be moved'
+          }
+        return { kind: 'lose', member: command.member }
+      default:
+        return command
+    }
+  }
+
+  recorded(map: ClusterMap, requests: readonly SettingRequest[]): void {
+    logReplaced(this.#parts.log, map, requests)
+  }
+
+  /** How to answer a peer that asks to be admitted. */
+  admissionOf(map: ClusterMap, joining: Joining, nowMs: number): Admission {
+    return admissionOf(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
+  }
+
+  /**
+   * Whether a member is running, is expected back, or is gone. For a member that is gone, the result includes any
+   * reason why it cannot be declared lost.
+   */
+  #presenceOf(map: ClusterMap, member: MemberId, nowMs: number): Presence {
+    const { coordinator, health } = this.#parts
+    if (health.isRunning(member)) return { kind: 'running' }
+    if (coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
+      return { kind: 'awaited' }
+    return { kind: 'gone', needed: coordinator.problems.ofLeave(map, member) }
+  }
+
+  /** All who ask in one turn get the same answer. */
+  planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
+    const map = this.#parts.replicas.coordinatorMap
+    if (nowMs !== this.#answered.atMs || map !== this.#answered.map)
+      this.#answered = { atMs: nowMs, map, byCount: new Map() }
+    const { byCount } = this.#answered
+    if (!byCount.has(partitionCount)) byCount.set(partitionCount, this.#newPlanAnswer(partitionCount, nowMs))
+    return byCount.get(partitionCount)
+  }
+
+  #newPlanAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
+    const { coordinator, replicas } = this.#parts
+    const map = replicas.coordinatorMap
+    const plan = coordinator.plan(partitionCount, nowMs)
+    return map === undefined || plan === undefined
+      ? undefined
+      : { plan, map, missing: coordinator.missingCopies(map, nowMs), tolerance: this.#toleranceOf(map, nowMs) ?? 0 }
+  }
+
+  /**
+   * How many nodes may fail while all data stays available, according to the reports that the partitions' leaders send
+   * to the coordinator.
+   */
+  #toleranceOf(map: ClusterMap, nowMs: number): number | undefined {
+    const { replicas, reports, health } = this.#parts
+    return failureTolerance({
+      nowMs,
+      map,
+      replicas: replicas.all,
+      reportOf: (partition) => reports.of(partition),
+      isRunning: (member: MemberId) => health.isRunning(member) && !health.isHanging(member),
+      isPresent: (member: MemberId) => health.isPresent(member),
+      reported: () => 0
+    })
+  }
+}

@@ -1,0 +1,510 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
+import {
+  hasSameReplicas,
+  isInConfiguredGroup,
+  isSystemVoter,
+  memberById,
+  runningPlan,
+  SAFE_VOTER_COUNT,
+  stayingMembers
+} from '../../core/cluster-map/index.js'
+import { chooseVoters } from '../../core/placement/index.js'
+import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
+import type { NodeTuning } from '../../ports/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import { Attendance } from '../peers/attendance.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
+import { BrokenLinks } from './broken-links.js'
+import { ChangeProblems } from './change-problems.js'
+import { CopyPlacer } from './copy-placer.js'
+import type { UnusableCopy } from './copy-placer.js'
+import { FullDisks } from './full-disks.js'
+import { missingCopies } from './missing-copies.js'
+import { MasterReports } from './master-reports.js'
+import type { ReportedPlacement } from './master-reports.js'
+import { Scaling } from './scaling.js'
+import { Setbacks } from './setbacks.js'
+
+/** Milliseconds between two checks of the placement. */
+const CHECK_EVERY_MS = 500
+/**
+ * Milliseconds between two checks while there is nothing to do and no partition's master (Raft leader) sends reports.
+ * These checks find members that have been gone for too long.
+ */
+const CHECK_AT_REST_EVERY_MS = 2000
+/** Milliseconds until the next check if this node's log has a change of the cluster map that is not applied yet. */
+const RECHECK_MS = 20
+
+/**
+ * If the map has more members than this, those that have been gone for too long and hold no replicas are removed.
+ * Without this cleanup, a cluster whose machines always get new names would eventually fill its map and admit no more
+ * nodes. A higher value leaves less room for many nodes that join at once; with a lower value, a node that returns
+ * after weeks is more likely to have been removed.
+ */
+const CLEANUP_MEMBER_COUNT = (MAP_MEMBER_COUNT_MAX * 3) / 4
+/** The most members that are removed in one check because the map has too many. */
+const REMOVALS_MAX = 16
+
+/**
+ * No replicas move for this many ms after a member was asked to leave. Otherwise its replicas could move to another
+ * member that is asked to leave right afterwards.
+ */
+const LEAVING_PAUSE_MS = 1000
+/**
+ * A running member needs at most this many ms to become the master of a partition that has a quorum, and to send a
+ * report on it.
+ */
+const REPORT_WAIT_MS = 5000
+
+/** The parts of the node that the coordinator works with. */
+export interface CoordinatorParts {
+  readonly system: SystemPartition
+  readonly cluster: Pick<ClusterView, 'map'>
+  readonly health: Pick<
+    MemberHealth,
+    | 'goneSinceMs'
+    | 'generationOf'
+    | 'hasEnded'
+    | 'isSuspect'
+    | 'isRunning'
+    | 'isConnected'
+    | 'reachesMost'
+    | 'isOwnDiskHanging'
+  >
+}
+
+/**
+ * Decides which members should hold each partition's replicas: the desired placement in the cluster map
+ * (`../DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
+ * members that leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It
+ * moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The
+ * failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only
+ * the one on the system partition's master proposes changes.
+ *
+ * Vocabulary of this folder:
+ * - A member is *awaited* if it is present or expected back (`Attendance`).
+ * - A *bucket* is one of 1,024 parts of the key space.
+ * - A partition is *settled* if, according to its master's report, the partition has its desired replicas and buckets.
+ * - A partition's *weight* is the cost of copying it, or 0 if it is too small for clients to notice a move.
+ * - A *plan* is a change of the number of partitions.
+ */
+export class Coordinator {
+  /** Tells which changes of the cluster are impossible now. */
+  readonly problems: ChangeProblems
+  readonly #parts: CoordinatorParts
+  readonly #replaceAfterMs: number
+  readonly #reports: MasterReports
+  readonly #placer: CopyPlacer
+  readonly #scaling: Scaling
+  readonly #attendance: Attendance
+  /**
+   * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was
+   * first seen. Empty while another node coordinates, because that node may place copies on them again.
+   */
+  readonly #undesiredSince = new Map<MemberId, Epoch>()
+  /**
+   * How many members are leaving, and when that number last grew. `sinceMs` is -Infinity if it has never grown, or has
+   * shrunk since.
+   */
+  #leaving: { readonly count: number; readonly sinceMs: number } = { count: 0, sinceMs: -Infinity }
+  #isCoordinating = false
+  /** The time at which this node, while not the coordinator, last recorded which members are absent. */
+  #trackedMs = -Infinity
+  #nowMs = -Infinity
+  #checkAtMs = 0
+  #checkedMs = 0
+  readonly #fullDisks: FullDisks
+  readonly #links: BrokenLinks
+  readonly #unusable: Setbacks<UnusableCopy>
+  /** The last result of `missingCopies`, when it was computed, and for which map. */
+  #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
+  /**
+   * When this node began to see each member as present. Masters may not have heard yet from a member that has just
+   * appeared.
+   */
+  readonly #presentSinceMs = new Map<MemberId, number>()
+
+  constructor(
+    parts: CoordinatorParts,
+    {
+      replaceAfterMs,
+      planStallMsMax,
+      smallPartitionBytes
+    }: Pick<NodeTuning, 'replaceAfterMs' | 'planStallMsMax' | 'smallPartitionBytes'>
+  ) {
+    this.#parts = parts
+    this.#reports = new MasterReports(smallPartitionBytes)
+    this.#replaceAfterMs = replaceAfterMs
+    this.#links = new BrokenLinks(replaceAfterMs)
+    this.#unusable = new Setbacks(
+      (one, other) => one.partition === other.partition && one.member === other.member,
+      replaceAfterMs
+    )
+    this.#attendance = new Attendance(parts.health, replaceAfterMs)
+    this.#fullDisks = new FullDisks(replaceAfterMs)
+    this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable, this.#fullDisks)
+    this.#placer = new CopyPlacer({
+      reports: this.#reports,
+      attendance: this.#attendance,
+      problems: this.problems,
+      links: this.#links,
+      unusable: this.#unusable,
+      fullDisks: this.#fullDisks,
+      isUseless: (placement, member) => this.#isUseless(placement, member)
+    })
+    this.#scaling = new Scaling(
+      { placement: this.#placer, reports: this.#reports, attendance: this.#attendance, problems: this.problems },
+      planStallMsMax
+    )
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#isCoordinating ? this.#checkAtMs : Infinity
+  }
+
+  /**
+   * Takes a master's report on where its groups' replicas are. All voters of the system partition get it, since each
+   * may be the next coordinator.
+   */
+  report(placements: readonly GroupPlacement[], master: MemberId): void {
+    for (const placement of placements) {
+      // The report of a deposed master may arrive after its successor's first report, and is then stale.
+      if (!this.#reports.take(placement, master, this.#nowMs)) continue
+      // A partition sealed for a merge serves no requests until the merge is decided.
+      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
+      this.#fullDisks.report(placement, this.#nowMs)
+      if (this.#isCoordinating) {
+        for (const member of placement.silent ?? []) {
+          if (this.#isOutOfReach(placement, member)) this.#links.report(master, member, this.#checkedMs)
+        }
+        for (const member of placement.unusable ?? [])
+          this.#unusable.report({ partition: placement.partition, member }, this.#checkedMs)
+      }
+    }
+    this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
+  }
+
+  /**
+   * Another member has connected to this node. If the link between the two was reported as broken, it now counts as
+   * working again.
+   */
+  memberConnected(member: MemberId, self: MemberId): void {
+    this.#links.connected(self, member)
+  }
+
+  /** Drops the reports of partitions that were merged into others. */
+  forgetMerged(map: ClusterMap): void {
+    this.#reports.forgetMerged(map)
+  }
+
+  /** The last report of a partition's master, or undefined if none has arrived since this node started. */
+  reportOf(partition: PartitionId): ReportedPlacement | undefined {
+    return this.#reports.of(partition)
+  }
+
+  #checkBy(atMs: number): void {
+    if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
+  }
+
+  /**
+   * Brings the next check forward because the map or a partition has changed: it is due now if a plan is running, else
+   * `CHECK_EVERY_MS` after the last check.
+   */
+  checkSoon(): void {
+    const map = this.#parts.system.coordinatorMap
+    this.#checkBy(map !== undefined && runningPlan(map) !== undefined ? 0 : this.#checkedMs + CHECK_EVERY_MS)
+  }
+
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs
+    if (nowMs < this.#checkAtMs) return
+    const map = this.#parts.system.coordinatorMap
+    this.#isCoordinating = map !== undefined
+    if (map === undefined) {
+      // `clear` allocates a table each time, and this runs in every main-loop pass.
+      if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
+      this.#trackAbsences(nowMs)
+      return
+    }
+    if (this.#parts.health.isOwnDiskHanging) this.#attendance.pause()
+    else this.#attendance.watch(this.#members, nowMs)
+    if (this.#parts.system.isMapChanging) {
+      this.#checkAtMs = nowMs + RECHECK_MS
+      return
+    }
+    const commands = this.#nextCommands(map, nowMs)
+    this.#checkedMs = nowMs
+    this.#checkAtMs =
+      nowMs +
+      (commands.length > 0 || runningPlan(map) !== undefined || this.#leaving.count > 0
+        ? CHECK_EVERY_MS
+        : CHECK_AT_REST_EVERY_MS)
+    for (const command of commands)
+      if (command.kind !== 'remove' || this.#mayRemove(map, command.member)) this.#parts.system.proposeMap(command)
+  }
+
+  /**
+   * Whether a leaving member may be removed from the map now. A member that asked to leave while shutting down may only
+   * be removed while the process that asked is still running. Once that process has exited, the request is void, and
+   * the member stays (`Departures`).
+   */
+  #mayRemove(map: ClusterMap, member: MemberId): boolean {
+    const { health } = this.#parts
+    const generation = memberById(map, member)?.leavingProcess
+    return generation === undefined || (health.isRunning(member) && !health.hasEnded(member, generation))
+  }
+
+  /** All members in this node's map, which may be older than the coordinator's map. */
+  get #members(): readonly MemberId[] {
+    return (this.#parts.cluster.map?.members ?? []).map(({ id }) => id)
+  }
+
+  /**
+   * Records absences and full disks while another node coordinates, so that this node knows how long members have been
+   * gone or present when it takes over. If each new coordinator started counting from 0, frequent changes of the
+   * coordinator could keep a lost member from ever being replaced.
+   */
+  #trackAbsences(nowMs: number): void {
+    if (nowMs < this.#trackedMs + CHECK_EVERY_MS) return
+    this.#trackedMs = nowMs
+    this.#fullDisks.tick(nowMs)
+    this.#trackPresence(nowMs)
+    if (this.#parts.health.reachesMost && !this.#parts.health.isOwnDiskHanging)
+      this.#attendance.watch(this.#members, nowMs)
+    else this.#attendance.pause()
+  }
+
+  /** The changes of the map that are needed now. */
+  #nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
+    this.#fullDisks.tick(nowMs)
+    this.#fullDisks.plan(
+      (member) =>
+        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.#reports.hasCopy(id, member))
+          .length
+    )
+    this.#links.tick(nowMs)
+    this.#unusable.tick(nowMs)
+    this.#trackPresence(nowMs)
+    const candidates = this.#placer.candidates(map, nowMs)
+    const plan = runningPlan(map)
+    const commands: MapCommand[] = []
+    const leavingCount = map.members.filter(({ leaving }) => leaving).length
+    if (leavingCount !== this.#leaving.count)
+      this.#leaving = { count: leavingCount, sinceMs: leavingCount > this.#leaving.count ? nowMs : -Infinity }
+    if (plan === undefined && nowMs < this.#leaving.sinceMs + LEAVING_PAUSE_MS) return commands
+    if (plan !== undefined) commands.push(...this.#scaling.nextCommands(map, plan, nowMs))
+    else
+      commands.push(
+        ...(map.replicaCount !== PLACED_BY_FILE
+          ? this.#placer.placeCopies(map, candidates, 'balance', nowMs)
+          : this.#placer.completeGroups(map))
+      )
+    const voters = this.#systemVoters(map, nowMs)
+    if (voters !== undefined)
+      commands.push({ kind: 'place', partition: SYSTEM_PARTITION, from: map.systemVoters, to: voters })
+    commands.push(...this.#removeLongGone(map, nowMs))
+    for (const member of this.#undesiredSince.keys())
+      if (memberById(map, member) === undefined) this.#undesiredSince.delete(member)
+    for (const member of map.members) {
+      if (!member.leaving || this.#isDesired(map, member.id)) this.#undesiredSince.delete(member.id)
+      else if (this.#isEmpty(map, member.id, nowMs)) commands.push({ kind: 'remove', member: member.id })
+    }
+    return commands
+  }
+
+  /**
+   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest
+   * time. Only members without replicas are chosen, so they can be removed right afterwards.
+   */
+  #removeLongGone(map: ClusterMap, nowMs: number): MapCommand[] {
+    const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
+    if (surplus <= 0) return []
+    const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+    const gone = this.#attendance
+      .missing(map, nowMs)
+      .filter(
+        (member) =>
+          !holders.has(member) &&
+          memberById(map, member)?.peer !== undefined &&
+          !this.#attendance.isAwaited(map, member, nowMs)
+      )
+    return gone.slice(-surplus).map((member) => ({ kind: 'lose', member }))
+  }
+
+  /** Keeps `#presentSinceMs` up to date. */
+  #trackPresence(nowMs: number): void {
+    const present = new Set(this.#members.filter(this.#attendance.isPresent))
+    for (const member of this.#presentSinceMs.keys()) if (!present.has(member)) this.#presentSinceMs.delete(member)
+    for (const member of present) if (!this.#presentSinceMs.has(member)) this.#presentSinceMs.set(member, nowMs)
+  }
+
+  /**
+   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member
+   * as present for at least that long. A firewall may separate the master and the member.
+   */
+  #isOutOfReach({ silent = [] }: GroupPlacement, member: MemberId): boolean {
+    return (
+      silent.includes(member) &&
+      this.#checkedMs - (this.#presentSinceMs.get(member) ?? Infinity) >= this.#replaceAfterMs
+    )
+  }
+
+  /**
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no
+   * use.
+   */
+  #isUseless(placement: GroupPlacement, member: MemberId): boolean {
+    return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
+  }
+
+  /** Whether a member is present or expected back. */
+  isAwaited(map: ClusterMap, member: MemberId, nowMs: number): boolean {
+    return this.#attendance.isAwaited(map, member, nowMs)
+  }
+
+  /**
+   * The new desired voters of the system partition, or undefined if they stay as they are or its master has not
+   * reported yet. The choice starts from the current voters, not from the desired ones, so that another member is
+   * chosen if a desired voter cannot join the group.
+   *
+   * A new voter has to be connected to this node. Otherwise a member behind a firewall would gain and lose its vote
+   * over and over. A large cluster opens connections on demand, so there it is enough that the link to the member has
+   * not recently been reported as broken.
+   */
+  #systemVoters(map: ClusterMap, nowMs: number): MemberId[] | undefined {
+    const placement = this.#reports.of(SYSTEM_PARTITION)
+    if (placement === undefined) return undefined
+    const seated = placement.voters
+    const desired = map.systemVoters
+    const unreachable = this.#links.unreachableFrom(placement.master)
+    const isReached = (member: MemberId): boolean =>
+      !this.#isUseless(placement, member) &&
+      (seated.includes(member) || (this.#parts.health.isConnected(member) ?? !unreachable.includes(member)))
+    const voters = chooseVoters({
+      seated,
+      desired,
+      // A configured node that has not joined yet may remain a desired voter, but it does not become a new one.
+      members: map.members
+        .filter(({ id, peer, leaving }) => !leaving && (peer !== undefined || desired.includes(id)))
+        .map(({ id }) => id),
+      countMax: SYSTEM_VOTER_COUNT_MAX,
+      isPresent: (member) =>
+        this.#attendance.isPresent(member) && this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
+      isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
+      isCutOff: (member) =>
+        this.#attendance.isPresent(member) &&
+        this.#attendance.isAwaited(map, member, nowMs) &&
+        this.#isOutOfReach(placement, member)
+    })
+    const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, seated)
+    return voters.length === 0 || isPremature || hasSameReplicas(voters, desired) ? undefined : voters
+  }
+
+  /**
+   * Whether a voter of the system partition is leaving, while a member that would take over from it does not answer.
+   * Either that member returns, or the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the
+   * system partition with three voters, so it must not be reduced to one voter in the meantime.
+   */
+  #isLeaveUncertain(map: ClusterMap, seated: readonly MemberId[]): boolean {
+    const { isPresent } = this.#attendance
+    const staying = stayingMembers(map)
+    return (
+      Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT &&
+      staying.some(({ id }) => !isPresent(id) || this.#parts.health.isSuspect(id)) &&
+      seated.some((member) => isPresent(member) && memberById(map, member)?.leaving === true)
+    )
+  }
+
+  /** Whether any desired placement contains the member, or will contain it at the end of a plan. */
+  #isDesired(map: ClusterMap, member: MemberId): boolean {
+    return (
+      isSystemVoter(map, member) ||
+      isInConfiguredGroup(map, member) ||
+      map.partitions.some(({ replicas }) => replicas.includes(member))
+    )
+  }
+
+  /**
+   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts
+   * only if the master sent it after learning of a map that places no replica on the member. An older report may be
+   * from before the member got its replica.
+   *
+   * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts,
+   * however old it is. If there is no report from such a partition, an absent member may hold the vote that the
+   * partition needs. That member stays in the map until the partition has a master again, which happens when members
+   * return or an operator runs `gokeydb recover`.
+   */
+  #isEmpty(map: ClusterMap, member: MemberId, nowMs: number): boolean {
+    const since = this.#undesiredSince.get(member) ?? map.epoch
+    this.#undesiredSince.set(member, since)
+    // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
+    // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
+    const wouldHaveReported =
+      this.#parts.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
+    const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
+      const placement = this.#reports.of(partition)
+      if (placement === undefined) return !mustReport && wouldHaveReported
+      return (
+        (!mustReport || placement.mapEpoch >= since) &&
+        !placement.voters.includes(member) &&
+        !placement.learners.includes(member)
+      )
+    }
+    return (
+      isFree(SYSTEM_PARTITION, true) &&
+      map.partitions.every((partition) => isFree(partition.id, !this.problems.isBeyondRepair(map, partition, nowMs)))
+    )
+  }
+
+  /**
+   * The progress of the plan that runs or ran last, or a preview of a new one. Returns undefined if this node is not
+   * the coordinator.
+   * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
+   */
+  plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
+    const map = this.#parts.system.coordinatorMap
+    if (map === undefined) return undefined
+    return partitionCount === undefined
+      ? this.#scaling.view(map, nowMs)
+      : this.#scaling.preview(map, partitionCount, nowMs)
+  }
+
+  /**
+   * How many partitions lack copies (`missing-copies.ts`). The result is cached, because every new node asks several
+   * times a second, and counting takes as long as a check of the placement.
+   */
+  missingCopies(map: ClusterMap, nowMs: number): number {
+    if (this.#missing?.map !== map || nowMs >= this.#missing.atMs + CHECK_EVERY_MS)
+      this.#missing = { map, atMs: nowMs, count: this.#countMissing(map, nowMs) }
+    return this.#missing.count
+  }
+
+  #countMissing(map: ClusterMap, nowMs: number): number {
+    const repairs =
+      map.replicaCount !== PLACED_BY_FILE
+        ? this.#placer.placeCopies(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
+        : this.#placer.completeGroups(map)
+    const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
+    if (this.#systemVoters(map, nowMs) !== undefined) toRepair.add(SYSTEM_PARTITION)
+    // A partition whose quorum is permanently lost cannot be copied.
+    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs))
+    return missingCopies({
+      map: { ...map, partitions },
+      toRepair,
+      reportOf: (partition) => this.reportOf(partition),
+      isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs)
+    })
+  }
+
+  /** Approximate number of steps, and of bytes to move, of a plan for this many partitions. */
+  estimate(
+    map: ClusterMap,
+    partitionCount: number,
+    nowMs: number
+  ): { readonly stepCount: number; readonly sizeBytes: number } {
+    return this.#scaling.estimate(map, partitionCount, nowMs)
+  }
+}

@@ -1,0 +1,205 @@
+import type { Logger, NodeName } from '../../base/index.js'
+import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
+import type { SettingValues } from '../../core/cluster-map/index.js'
+import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
+import type { NodeRecord } from '../../core/disk-format/index.js'
+import type { NodeOptions } from '../../ports/index.js'
+import type { Cluster } from '../cluster/cluster.js'
+import { configuredSettings } from '../cluster/founding-setup.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import { editOutcome } from './edit-outcome.js'
+import type { EditOutcome } from './edit-outcome.js'
+import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
+
+/** Milliseconds to wait for the coordinator's answer. */
+const PATIENCE_MS = 10_000
+/**
+ * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
+ * in ms.
+ */
+const CHECK_EVERY_MS = 1000
+/** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
+const RETRY_MS = 10_000
+/**
+ * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the
+ * series of steps that carries out a change. Only one plan can run at a time, so the pause gives operators a chance to
+ * start another.
+ */
+const RETRY_GIVEN_UP_MS = 60_000
+
+const MESSAGES = {
+  accepted: 'the cluster follows an edit of the configuration file',
+  waiting:
+    'an edit of the configuration file has to wait, and is proposed again until it is followed or a newer request replaces it',
+  dropped: 'the cluster does not follow an edit of the configuration file'
+} as const satisfies Record<EditOutcome['outcome'], string>
+
+const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
+
+/** The parts of the node that a proposal needs. */
+export interface FileProposalParts {
+  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'storeEdits'>
+  readonly health: Pick<MemberHealth, 'isPresent'>
+  readonly questions: Pick<SettingsQuestions, 'ask'>
+  readonly log: Logger
+}
+
+/**
+ * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
+ * the cluster map), and logs the outcome of each (`src/core/cluster-map/DESIGN.md`, "Files and commands"). An edit
+ * stays open, even across restarts, until its plan is completed or the edit is dropped.
+ */
+export class FileProposal {
+  readonly #parts: FileProposalParts
+  readonly #self: NodeName
+  /** Undefined if this node was started without a file. */
+  readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
+  #edits: readonly SettingEdit[]
+  /** The last outcome that was logged for each setting. */
+  readonly #outcomes = new Map<SettingName, EditOutcome>()
+  /**
+   * The map epoch (version) in the coordinator's last answer. Until this node's map is that new, no edit is marked
+   * completed or proposed again.
+   */
+  #answeredEpoch = 0
+  #askedMs = -Infinity
+  /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
+  #givenUp: { readonly epoch: number; readonly sinceMs: number } | undefined
+  #isSilenceLogged = false
+  #checkAtMs: number
+
+  /** @param record this node's record on disk, which has the open edits */
+  constructor(
+    parts: FileProposalParts,
+    { name, origin, clusterName }: Pick<NodeOptions, 'name' | 'origin' | 'clusterName'>,
+    record: Pick<NodeRecord, 'edits'>,
+    nowMs: number
+  ) {
+    const file = configuredSettings(origin)
+    this.#parts = parts
+    this.#self = name
+    this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
+    this.#edits = file === undefined ? [] : (record.edits ?? [])
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs
+    if (file !== undefined) this.#reportName(clusterName)
+  }
+
+  /**
+   * A cluster's name cannot change. If the file has a different name, every start logs a warning, because new nodes
+   * cannot join with that file.
+   */
+  #reportName(value: string): void {
+    const kept = this.#parts.cluster.map?.clusterName
+    if (kept === undefined || kept === value) return
+    const detail = `a cluster keeps the name with which it was founded; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
+    this.#parts.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  /**
+   * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
+   * cluster applies the edits, or if the coordinator has not answered yet.
+   */
+  get refusal(): string | undefined {
+    const { map } = this.#parts.cluster
+    const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))
+    return [...this.#outcomes].find(
+      ([setting, { outcome }]) => outcome !== 'accepted' && present?.[setting] !== this.#file?.values[setting]
+    )?.[1].detail
+  }
+
+  tick(nowMs: number): void {
+    const file = this.#file
+    if (nowMs < this.#checkAtMs || file === undefined) return
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    const { map, selfMember } = this.#parts.cluster
+    if (selfMember === undefined || map === undefined || map.epoch < this.#answeredEpoch) return
+    if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
+    this.#checkAtMs = Infinity
+    this.#askedMs = nowMs
+    this.#parts.questions.ask(
+      { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits },
+      PATIENCE_MS,
+      nowMs,
+      (answer) => {
+        this.#checkAtMs = nowMs + CHECK_EVERY_MS
+        if (answer !== undefined) this.#answered(answer, file.values)
+        else if (!this.#isSilenceLogged)
+          this.#parts.log.warn('an edit of the configuration file is not answered yet, and is proposed again', {
+            reason: NO_ANSWER
+          })
+        this.#isSilenceLogged = answer === undefined
+      }
+    )
+  }
+
+  /**
+   * Checks the answered edits against this node's map and closes the completed ones. Returns whether to propose the
+   * others again now.
+   */
+  #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {
+    const { health, log } = this.#parts
+    if (runningPlan(map) !== undefined) return false
+    const present = valuesOf(namedShapeOf(map))
+    const completed = this.#edits.filter(
+      ({ setting }) => this.#outcomes.get(setting)?.outcome === 'accepted' && present[setting] === values[setting]
+    )
+    for (const { setting } of completed)
+      log.info('an edit of the configuration file is carried out completely', { setting, value: values[setting] })
+    if (completed.length > 0) this.#keep(this.#edits.filter((edit) => !completed.includes(edit)))
+    if (this.#edits.length === 0) return false
+    const { plan } = map
+    const abandoned =
+      plan?.state === 'cancelled' && plan.cancelledByOperator !== true
+        ? valuesOf(namedShapeOf(map, plan.to))
+        : undefined
+    const givenUp = this.#edits.filter(
+      ({ setting }) => abandoned?.[setting] === values[setting] && present[setting] !== values[setting]
+    )
+    if (plan === undefined || givenUp.length === 0)
+      return map.epoch > this.#answeredEpoch || nowMs >= this.#askedMs + RETRY_MS
+    if (this.#givenUp?.epoch !== plan.epoch) {
+      this.#givenUp = { epoch: plan.epoch, sinceMs: nowMs }
+      for (const { setting } of givenUp)
+        this.#report(setting, values, {
+          outcome: 'waiting',
+          detail: `${plan.reason}; it is proposed again once no member is missing`,
+          isWarning: true
+        })
+    }
+    return (
+      nowMs >= Math.max(this.#givenUp.sinceMs + RETRY_GIVEN_UP_MS, this.#askedMs + RETRY_MS) &&
+      map.members.every(({ id }) => health.isPresent(id))
+    )
+  }
+
+  #answered(answer: SettingsAnswer, values: SettingValues): void {
+    this.#answeredEpoch = answer.epoch
+    for (const { setting } of this.#edits)
+      this.#report(setting, values, editOutcome(answer, setting, values[setting], this.#self))
+    const open = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome !== 'dropped')
+    if (open.length < this.#edits.length || open.some(({ before }) => before.length > 0))
+      this.#keep(open.map(({ setting }) => ({ setting, before: [] })))
+  }
+
+  /** Logs an outcome, unless it is the same as the last one. */
+  #report(setting: SettingName, values: SettingValues, found: EditOutcome): void {
+    const { outcome, detail, isWarning } = found
+    if (this.#outcomes.get(setting)?.detail === detail) return
+    this.#outcomes.set(setting, found)
+    this.#parts.log[isWarning ? 'warn' : 'info'](MESSAGES[outcome], {
+      setting,
+      value: values[setting],
+      outcome,
+      detail
+    })
+  }
+
+  #keep(edits: readonly SettingEdit[]): void {
+    this.#edits = edits
+    this.#parts.cluster.storeEdits(edits)
+  }
+}

@@ -1,0 +1,56 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
+import { memberById, rolesOf } from '../../core/cluster-map/index.js'
+import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
+
+export interface MissingCopiesView {
+  readonly map: ClusterMap
+  /**
+   * Partitions that lack copies. The coordinator (the node that decides on placement) is about to choose new members
+   * for them.
+   */
+  readonly toRepair: ReadonlySet<PartitionId>
+  /** The last report from a partition's master (Raft leader), or undefined if none has arrived yet. */
+  reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
+  /** Whether a member is present or expected back. */
+  isAwaited(member: MemberId): boolean
+}
+
+/**
+ * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than
+ * they could have. Until the missing copies are complete, the loss of another member may destroy data. The following do
+ * not count as missing:
+ * - A copy that is only moving to another member. The old copy stays until the new one is complete.
+ * - A copy on an absent member that is expected back, unless the copy was incomplete when the member went away.
+ * - A copy for a node that is listed in the configuration file but has never joined. That node may be started later.
+ */
+export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
+  const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]
+  const hasJoined = (member: MemberId): boolean => memberById(map, member)?.peer !== undefined
+  return groups.filter(({ id, replicas }) => {
+    if (toRepair.has(id)) return true
+    const report = reportOf(id)
+    if (report === undefined) return true
+    const desired = replicas.filter(isAwaited)
+    const voters = report.voters.filter(isAwaited)
+    // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new
+    // copy is complete.
+    const learners = report.learners.filter(
+      (member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true)
+    )
+    // `voterCount` is how many voters the group can have, counting only members that are present or expected back. With
+    // an even number of replicas, one is a learner (`rolesOf`). Two examples:
+    // - Five members are desired and one is gone. The other four make three voters and a learner, so three voters are
+    //   enough.
+    // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the
+    //   configuration file, the learner is not promoted to replace that voter. So two voters are enough.
+    const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
+    // A single learner is not promoted if that would make the number of voters even, and no voter leaves (`nextStep`).
+    // It would wait for ever.
+    const isLearnerEnough =
+      report.voters.length % 2 === 1 &&
+      report.voters.every((member) => rolesOf(replicas).voters.includes(member)) &&
+      rolesOf(replicas).voters.filter((member) => isAwaited(member) && !report.voters.includes(member)).length === 1
+    return (voters.length < voterCount && !isLearnerEnough) || voters.length + learners.length < desired.length
+  }).length
+}

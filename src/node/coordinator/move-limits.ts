@@ -1,0 +1,38 @@
+import type { MoveLimits } from '../../core/placement/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+
+/**
+ * The most partitions that may move at once: in the whole cluster, and to one member. Each move costs one entry in the
+ * cluster map's log, one new version (epoch) of the map, and some entries in the partition's own log. A higher value
+ * makes more clients wait at once; with a lower value, moving a thousand nearly empty partitions takes minutes.
+ */
+export const MOVES_MAX = 64
+const MOVES_PER_MEMBER_MAX = 16
+/**
+ * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. That
+ * is enough data to keep the receiving member occupied until the coordinator (the node that starts moves) next checks
+ * the placement and can start more moves. The limit does not set the speed of moves: the transport throttles snapshots
+ * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A
+ * partition that is larger than the limit may still move to a member if only small partitions are moving there.
+ */
+const BYTES_PER_MEMBER_FACTOR = 512
+/**
+ * The whole cluster's byte limit is the per-member byte limit times a factor: the number of members divided by 8,
+ * rounded up, but at most 8. This way, most members are not slowed down by moves.
+ */
+const MEMBERS_PER_RECEIVER = 8
+const RECEIVERS_MAX = 8
+
+/** Used to find all missing replicas, including those that the limits would not allow to be created yet. */
+export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
+
+/** The limits on moves in progress, for a cluster of this size. */
+export const limitsOf = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
+  movesMax: MOVES_MAX,
+  perMemberMax: MOVES_PER_MEMBER_MAX,
+  bytesMax:
+    BYTES_PER_MEMBER_FACTOR *
+    smallPartitionBytes *
+    Math.min(RECEIVERS_MAX, Math.ceil(members.length / MEMBERS_PER_RECEIVER)),
+  bytesPerMemberMax: BYTES_PER_MEMBER_FACTOR * smallPartitionBytes
+})

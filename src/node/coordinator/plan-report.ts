@@ -1,0 +1,21 @@
+import type { MemberId } from '../../base/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
+import type { ClusterMap, PlanView } from '../../../protocols/cluster/index.js'
+import type { PlanReport } from '../../ports/index.js'
+
+/** A plan (a change of the number of partitions) as operators see it, with members identified by name. */
+export function planReport(view: PlanView, map: ClusterMap): PlanReport {
+  const namesOf = (members: readonly MemberId[]): string[] =>
+    members.map((member) => memberById(map, member)?.name ?? `member ${member}`)
+  const { state, from, to, now, stages, waitingFor, reason, left } = view
+  return {
+    state,
+    partitions: { from, to, now },
+    stages,
+    steps: { done: view.stepsDone, total: view.stepsTotal },
+    bytes: { done: view.bytesDone, total: view.bytesTotal },
+    waitingFor,
+    reason,
+    left: left.map((step) => ({ ...step, from: namesOf(step.from), to: namesOf(step.to) }))
+  }
+}

@@ -1,0 +1,581 @@
+import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
+import type { Epoch, Logger, MemberId, PartitionId } from '../../base/index.js'
+import {
+  hasSameRoles,
+  isMergedAway,
+  isMerging,
+  isSameList,
+  memberById,
+  partitionById,
+  rolesOf,
+  runningPlan
+} from '../../core/cluster-map/index.js'
+import type { GroupRoles } from '../../core/cluster-map/index.js'
+import type { ClusterMap, GroupPlacement, SealReport, SliceReport } from '../../../protocols/cluster/index.js'
+import { encodeSliceCommand } from '../../../protocols/kv/index.js'
+import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
+import type { NodeTuning } from '../../ports/index.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { RecoveredGroups } from '../replicas/recovered-groups.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { AppliedPosition } from '../replicas/machine.js'
+import { nextStep } from './replica-steps.js'
+import { listenersOf } from './placement-reports.js'
+import type { PlacementReports } from './placement-reports.js'
+import type { Replica } from '../replicas/replica.js'
+import { nextSliceCommand } from './range-steps.js'
+import { spareCopiesOf, withoutSpares } from './spare-copies.js'
+import { addUseless } from './useless-copies.js'
+import type { UselessCopies } from './useless-copies.js'
+
+/**
+ * Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key
+ * space).
+ */
+const STEP_EVERY_MS = 100
+/**
+ * Milliseconds between the splits of two neighbouring partitions, when all partitions have to split. The partitions are
+ * divided into blocks of `SPLITS_IN_TURN` neighbours. Within a block, they split one after another. All blocks start at
+ * the same time.
+ */
+const SPLIT_EVERY_MS = 100
+const SPLITS_IN_TURN = 8
+/**
+ * Milliseconds between two checks while a partition is sealed for a merge (it serves no requests) or has an even number
+ * of voters (it tolerates fewer failures).
+ */
+const SHORT_STEP_EVERY_MS = 10
+/**
+ * Milliseconds between two checks while any replica on this node is active. These checks notice when this node has
+ * become the master (Raft leader) of another partition. A change of the cluster map causes a check at once.
+ */
+const CHECK_EVERY_MS = 1000
+/** Milliseconds between two checks while all replicas are idle. Regular reports still have to be sent. */
+const CHECK_AT_REST_EVERY_MS = 10_000
+/**
+ * Milliseconds between two reports from a group's master in the following cases. Reports are repeated because earlier
+ * ones may have been missed.
+ * - The group does not have its desired replicas and buckets yet.
+ * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator,
+ *   which decides on placement, has a report on every partition.
+ * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
+ */
+const REPORT_MOVING_EVERY_MS = 1000
+/** Milliseconds between two reports on any other group. */
+const REPORT_SETTLED_EVERY_MS = 30_000
+/**
+ * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a
+ * process that was restarted is running again, or the failure detector no longer counts it as live. So a restart alone
+ * is not reported.
+ */
+const UNHEARD_TIMEOUTS = 2
+
+/**
+ * A running follower answers within this fraction of an election timeout, because even an idle follower is contacted
+ * 2.5 times per timeout.
+ */
+const JUST_ANSWERED_SHARE = 0.6
+
+/** The parts of the node that the reconciler works with. */
+export interface ReconcilerParts {
+  readonly replicas: Pick<ReplicaSet, 'retire'> & { readonly recoveredGroups: Pick<RecoveredGroups, 'mayHaveLastKeys'> }
+  readonly health: Pick<MemberHealth, 'isPresent' | 'isSuspect' | 'isConnected'>
+  readonly reports: Pick<PlacementReports, 'send'>
+  readonly log: Logger
+}
+
+/** The state of one group whose master is this node, as of its last report. */
+interface Progress {
+  readonly term: number
+  readonly desired: readonly MemberId[]
+  readonly configuration: LoggedConfiguration
+  readonly sliceVersion: number
+  /** How many replicas have not stored the sealed state yet, or undefined if the partition is not sealed. */
+  readonly unconfirmedCount: number | undefined
+  readonly full: readonly MemberId[]
+  readonly silent: readonly MemberId[]
+  readonly unavailable: readonly MemberId[]
+  readonly unusable: readonly MemberId[]
+  readonly incomplete: readonly MemberId[]
+  readonly isSettled: boolean
+  reportedMs: number
+}
+
+/**
+ * Carries out the desired placement for the groups whose master is this node: changes their replicas and buckets one
+ * step at a time, and reports the groups' state to the coordinator.
+ */
+export class Reconciler {
+  readonly #parts: ReconcilerParts
+  /** Milliseconds of silence after which a member counts as absent. */
+  readonly #silenceMsMax: number
+  /** Milliseconds of silence after which a member's replica should move to another member. */
+  readonly #replaceAfterMs: number
+  readonly #progress = new Map<PartitionId, Progress>()
+  /**
+   * For each partition, the log position of the last proposed change to its buckets. The change may still be unapplied.
+   */
+  readonly #proposed = new Map<PartitionId, AppliedPosition>()
+  /** The time at which each partition that has to split will be split. */
+  readonly #splitAtMs = new Map<PartitionId, number>()
+  /**
+   * For each replica that the map no longer places on this node, when it will next ask its group whether it was
+   * removed.
+   */
+  readonly #askAgainAtMs = new Map<PartitionId, number>()
+  /** For each group whose master is this node, how long each follower's copy has been useless (see `#unusable`). */
+  readonly #useless = new Map<PartitionId, UselessCopies>()
+  /** The members that masters report to. */
+  #listeners: readonly MemberId[] = []
+  #checkAtMs = 0
+  /** The map at the last check. */
+  #map: ClusterMap | undefined
+  /** The value of `activity` at the last call of `tick`. */
+  #activity = 0
+  #checkedMs = 0
+  /** Whether a running plan or a leaving member is waiting for reports from every master. */
+  #areReportsAwaited = false
+
+  constructor(
+    parts: ReconcilerParts,
+    { electionTimeoutMsMin, replaceAfterMs }: Pick<NodeTuning, 'electionTimeoutMsMin' | 'replaceAfterMs'>
+  ) {
+    this.#parts = parts
+    this.#silenceMsMax = electionTimeoutMsMin
+    this.#replaceAfterMs = replaceAfterMs
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  /** Checks at the next tick. */
+  checkSoon(): void {
+    this.#checkBy(0)
+  }
+
+  /**
+   * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted
+   * and lost them.
+   */
+  memberConnected(member: MemberId): void {
+    if (!this.#listeners.includes(member)) return
+    for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
+    this.#checkBy(0)
+  }
+
+  /**
+   * @param replicas all replicas of this node
+   * @param activity a number that changes whenever a replica is given something to do
+   */
+  tick(replicas: readonly Replica[], activity: number, map: ClusterMap, self: MemberId, nowMs: number): void {
+    if (activity !== this.#activity) this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
+    this.#activity = activity
+    if (nowMs < this.#checkAtMs && map === this.#map) return
+    if (map !== this.#map) this.#forgetMerged(map)
+    this.#map = map
+    this.#checkedMs = nowMs
+    this.#areReportsAwaited = runningPlan(map) !== undefined || map.members.some(({ leaving }) => leaving)
+    this.#checkAtMs = nowMs + CHECK_AT_REST_EVERY_MS
+    if (this.#areReportsAwaited) this.#checkBy(nowMs + STEP_EVERY_MS)
+    const listeners = listenersOf(map)
+    if (!isSameList(this.#listeners, listeners)) {
+      // a new listener has no reports yet
+      this.#listeners = listeners
+      for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
+    }
+    const reports: GroupPlacement[] = []
+    for (const replica of [...replicas]) {
+      // copied, since retiring a replica removes it
+      const { partition } = replica
+      const isLeading = replica.isMaster && replica.group.isLeaderReady
+      if (!isLeading) {
+        // done before any `continue`, so that no old state is left if this node leads the group again much later
+        this.#progress.delete(partition)
+        this.#useless.delete(partition)
+      }
+      const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
+      if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
+      const isDesired = desired.includes(self) || replica.isMaster
+      if (!isDesired || replica.isDamaged) {
+        this.#checkBy(nowMs + STEP_EVERY_MS)
+        this.#retireIfRemoved(replica, desired, isDesired, nowMs)
+        continue
+      }
+      if (!isLeading) {
+        if (replica.isMaster) this.#checkBy(nowMs + STEP_EVERY_MS)
+        continue
+      }
+      const report = this.#reconcile(replica, map, desired, self, nowMs)
+      if (report !== undefined) reports.push(report)
+    }
+    if (reports.length > 0) this.#parts.reports.send(reports)
+  }
+
+  /** Drops the state of partitions that were merged into others: such a partition never comes back. */
+  #forgetMerged(map: ClusterMap): void {
+    for (const known of [this.#progress, this.#useless, this.#proposed, this.#splitAtMs, this.#askAgainAtMs]) {
+      for (const partition of known.keys())
+        if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) known.delete(partition)
+    }
+  }
+
+  #checkBy(atMs: number): void {
+    if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
+  }
+
+  /** Takes the next step for a group whose master is this node. Returns the group's report if one is due. */
+  #reconcile(
+    replica: Replica,
+    map: ClusterMap,
+    desired: readonly MemberId[],
+    self: MemberId,
+    nowMs: number
+  ): GroupPlacement | undefined {
+    const {
+      partition,
+      group: { configuration, term, fullMembers: full },
+      machine: { slice, sliceVersion }
+    } = replica
+    if (slice !== undefined && slice.sealed !== undefined) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
+    const seal =
+      slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
+    const known = this.#progress.get(partition)
+    // Followers in quiescent (unused) groups answer rarely.
+    const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
+    const { followers } = replica.group
+    const silent = followers
+      .filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member))
+      .map(({ member }) => member)
+    const unusable = this.#unusable(replica, nowMs)
+    const unavailable = this.#unavailable(followers, nowMs)
+    const lacking = this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
+    const isUnchanged =
+      known !== undefined &&
+      isSameList(known.desired, desired) &&
+      known.configuration === configuration &&
+      known.term === term &&
+      known.sliceVersion === sliceVersion &&
+      known.unconfirmedCount === seal?.unconfirmed.length &&
+      isSameList(known.full, full) &&
+      isSameList(known.silent, silent) &&
+      isSameList(known.unavailable, unavailable) &&
+      isSameList(known.unusable, unusable) &&
+      isSameList(known.incomplete, lacking)
+    const isDue =
+      !isUnchanged ||
+      nowMs - known.reportedMs >=
+        (known.isSettled && !this.#areReportsAwaited && unavailable.length === 0
+          ? REPORT_SETTLED_EVERY_MS
+          : REPORT_MOVING_EVERY_MS)
+    if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map))
+      return undefined
+    const isCommitted = replica.group.isConfigurationCommitted
+    if (isCommitted && known?.desired[0] !== desired[0]) replica.prefer(desired[0])
+    const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
+    // With an even number of voters the group tolerates fewer failures: the next step follows soon.
+    if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
+    if (!isCommitted || !isDue) return undefined
+    const roles = this.#currentRoles(replica, map, desired, nowMs)
+    // The step may have added a learner, which has no data yet.
+    const incomplete = [
+      ...lacking,
+      ...roles.learners.filter(
+        (member) => !configuration.learners.includes(member) && !configuration.voters.includes(member)
+      )
+    ]
+    this.#progress.set(partition, {
+      term,
+      desired,
+      configuration,
+      sliceVersion,
+      unconfirmedCount: seal?.unconfirmed.length,
+      full,
+      silent,
+      unavailable,
+      unusable,
+      incomplete,
+      isSettled,
+      reportedMs: nowMs
+    })
+    const report: SliceReport | undefined =
+      slice === undefined
+        ? undefined
+        : { range: slice.range, keyCount: replica.machine.keyCount, sizeBytes: slice.sizeBytes, seal }
+    return {
+      partition,
+      term,
+      index: configuration.index,
+      ...roles,
+      slice: report,
+      mapEpoch: map.epoch,
+      ...(full.length === 0 ? {} : { full }),
+      ...(silent.length === 0 ? {} : { silent }),
+      ...(unavailable.length === 0 ? {} : { unavailable }),
+      ...(unusable.length === 0 ? {} : { unusable }),
+      ...(incomplete.length === 0 ? {} : { incomplete })
+    }
+  }
+
+  /**
+   * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they
+   * lack the partition's data. While there are any, the next check follows soon.
+   */
+  #unavailable(followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
+    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
+    const isStateless = ({ isLearner, hasState }: (typeof followers)[number]): boolean => !isLearner && !hasState
+    const unanswered = followers.filter(
+      (follower) =>
+        isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member))
+    )
+    if (unanswered.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
+    return unanswered
+      .filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs)
+      .map(({ member }) => member)
+  }
+
+  /**
+   * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have
+   * no state. An absent learner is only listed if its node has never joined, or if it lacked data when it went away.
+   * Reporting it only once its node is up would be too late: the coordinator may hear from that node before this
+   * master's next report, and would assume that the learner has all data. While a live learner lacks data, the next
+   * check follows soon.
+   * @param known the members that this master has last reported as incomplete
+   */
+  #incomplete(
+    { group: { configuration, followers } }: Replica,
+    map: ClusterMap,
+    known: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
+    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
+    const lacking = followers.filter(
+      ({ isLearner, hasState, matchIndex }) => isLearner && (!hasState || matchIndex < configuration.index)
+    )
+    const live = lacking.filter(
+      ({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member)
+    )
+    if (live.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
+    const lackedBefore = ({ member, answeredMs }: (typeof followers)[number]): boolean =>
+      answeredMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
+    return lacking
+      .filter(
+        (follower) =>
+          live.includes(follower) || lackedBefore(follower) || memberById(map, follower.member)?.peer === undefined
+      )
+      .map(({ member }) => member)
+  }
+
+  /**
+   * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be
+   * read, contradicts this master's log, does not fit on the disk, or cannot be created because another partition's
+   * replica on that node still holds the same buckets.
+   */
+  #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
+    const useless = followers
+      .filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
+        // A new copy that got no snapshot, perhaps because it does not fit on the disk.
+        const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy)
+        const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
+        return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
+      })
+      .map(({ member }) => member)
+    const known = this.#useless.get(partition)
+    if (useless.length === 0 && known === undefined) return []
+    const copies = addUseless(known, useless, { nowMs, msMax: this.#replaceAfterMs })
+    if (copies.msOf.size === 0) this.#useless.delete(partition)
+    else this.#useless.set(partition, copies)
+    this.#checkBy(nowMs + CHECK_EVERY_MS)
+    return [...copies.msOf].filter(([, ms]) => ms >= this.#replaceAfterMs).map(([member]) => member)
+  }
+
+  /**
+   * Whether a member's process is alive and connected to this node, so that its silence in one group concerns only that
+   * group.
+   */
+  #isReached(member: MemberId): boolean {
+    return this.#parts.health.isConnected(member) === true && this.#isAlive(member)
+  }
+
+  /** Whether a member is alive, according to the failure detector. */
+  #isAlive(member: MemberId): boolean {
+    const { health } = this.#parts
+    return health.isPresent(member) && !health.isSuspect(member)
+  }
+
+  /** Whether a partition has to split or merge, because its buckets are not those that the map assigns to it. */
+  #hasOtherBuckets({ partition, machine: { slice } }: Replica, map: ClusterMap): boolean {
+    const placed = slice === undefined ? undefined : partitionById(map, partition)
+    return placed !== undefined && (placed.range.last !== slice?.range.last || isMerging(map, placed.position))
+  }
+
+  /**
+   * Deletes a replica once its group has removed it. Called for replicas that are not desired on this node or have lost
+   * their log. A replica that is not desired and has no contact with a leader asks its group whether it was removed. A
+   * desired replica need not ask: it is still a member, and the leader will contact it.
+   */
+  #retireIfRemoved(replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
+    const { retiredIndex } = replica
+    // This replica may have the last copy of acknowledged writes: the operator has to decide.
+    if (replica.group.isContradicted) return
+    const { lastLeaderContactMs, configuration, isInstalling, appliedIndex, commitIndex } = replica.group
+    if (retiredIndex !== undefined) {
+      if (replica.isReceiving) return // deleted when the stream has ended
+      // An unapplied entry may be a split, and the new partition needs its replica here.
+      if (!isInstalling && appliedIndex < commitIndex) return
+      if (this.#parts.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
+      this.#askAgainAtMs.delete(replica.partition)
+      this.#parts.replicas.retire(replica, retiredIndex)
+      return
+    }
+    if (
+      isDesired ||
+      nowMs - lastLeaderContactMs < this.#silenceMsMax ||
+      nowMs < (this.#askAgainAtMs.get(replica.partition) ?? 0)
+    )
+      return
+    this.#askAgainAtMs.set(replica.partition, nowMs + REPORT_MOVING_EVERY_MS)
+    replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
+  }
+
+  /**
+   * The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies
+   * are left out.
+   */
+  #currentRoles(
+    { partition, group: { configuration, followers } }: Replica,
+    map: ClusterMap,
+    desired: readonly MemberId[],
+    nowMs: number
+  ): GroupRoles {
+    const lostCount = followers.filter(
+      ({ member, hasState, answeredMs }) =>
+        !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)
+    ).length
+    return withoutSpares(configuration, desired, spareCopiesOf(map, partition), lostCount)
+  }
+
+  /**
+   * Takes the next step of a partition towards its desired buckets and replicas. A partition splits before its replicas
+   * move, so that new replicas get only the buckets that the map assigns to the partition. It is sealed for a merge
+   * only after its replicas have moved. From then on, the set of replicas does not change until the merge is complete,
+   * so that all of them reach the seal in the log.
+   * @returns whether there is nothing left to do
+   */
+  #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
+    const {
+      partition,
+      machine: { slice }
+    } = replica
+    const isPlaced =
+      hasSameRoles(this.#currentRoles(replica, map, desired, nowMs), rolesOf(desired)) && !replica.group.isAnyLogLost
+    if (slice === undefined) {
+      if (!isPlaced) this.#move(replica, map, desired, self, nowMs)
+      return isPlaced
+    }
+    if (this.#isSliceChanging(replica)) return false
+    const command = nextSliceCommand({ self, partition, slice, map })
+    if (command?.kind === 'split' && !this.#isSplitDue(partition, map, nowMs)) return false
+    if (command !== undefined && (isPlaced || command.kind !== 'seal')) {
+      const proposal = replica.propose('slice', encodeSliceCommand(command))
+      if (proposal.kind === 'accepted') this.#proposed.set(partition, proposal)
+    } else if (!isPlaced && slice.sealed === undefined) {
+      this.#move(replica, map, desired, self, nowMs)
+    }
+    return isPlaced && !this.#hasOtherBuckets(replica, map)
+  }
+
+  /**
+   * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes
+   * with a replica busy. So neighbours split one after another.
+   */
+  #isSplitDue(partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
+    const position = partitionById(map, partition)?.position ?? 0
+    const splitAtMs = this.#splitAtMs.get(partition) ?? nowMs + (position % SPLITS_IN_TURN) * SPLIT_EVERY_MS
+    this.#splitAtMs.set(partition, splitAtMs)
+    if (nowMs < splitAtMs) return false
+    this.#splitAtMs.delete(partition)
+    return true
+  }
+
+  /** Whether a change of the partition's buckets is proposed but not applied yet. */
+  #isSliceChanging({ partition, group: { term, appliedIndex } }: Replica): boolean {
+    const proposed = this.#proposed.get(partition)
+    if (proposed === undefined) return false
+    if (proposed.term === term && appliedIndex < proposed.index) return true
+    this.#proposed.delete(partition)
+    return false
+  }
+
+  /** Takes the next step towards the desired replicas, if one is possible now. */
+  #move(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
+    const { configuration } = replica.group
+    const followers = replica.group.followers.map(
+      ({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
+        member,
+        isUnfit,
+        hasLostLog,
+        hasState,
+        isPresent: nowMs - answeredMs <= this.#silenceMsMax,
+        isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
+        hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
+        // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that
+        // answers.
+        isCaughtUp: isCaughtUp && matchIndex >= configuration.index
+      })
+    )
+    const step = nextStep({
+      self,
+      configuration,
+      followers,
+      desired: rolesOf(desired),
+      spares: spareCopiesOf(map, replica.partition)
+    })
+    if (step === undefined) return
+    if (step.kind === 'hand-over') {
+      if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs))
+        this.#parts.log.info('handing a mastership over to a member of the desired placement', {
+          partition: replica.partition,
+          to: step.to
+        })
+      return
+    }
+    const proposal = replica.changeConfiguration(step, nowMs)
+    const reason = proposal.kind === 'refused' ? proposal.reason : undefined
+    if (reason === undefined)
+      this.#parts.log.info('a replica set changes', {
+        partition: replica.partition,
+        step: step.kind,
+        member: step.member,
+        voters: configuration.voters.length
+      })
+    else if (reason === 'invalid')
+      this.#parts.log.warn('a replica set did not change', {
+        partition: replica.partition,
+        step: step.kind,
+        member: step.member,
+        reason
+      })
+  }
+
+  /**
+   * Reports how far a group's seal (the log entry that stops the partition for a merge) is replicated. The report gives
+   * a log position at or after the seal, and lists the replicas that have not stored the log up to that position.
+   * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log
+   * that far.
+   */
+  #sealed({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
+    const { appliedIndex: index, followers, durableIndex } = group
+    const unconfirmed = followers.filter(
+      ({ matchIndex, hasState, answeredMs }) =>
+        matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax
+    )
+    const unconfirmedVoters = unconfirmed.filter(({ isLearner }) => !isLearner).length
+    if (durableIndex < index || 2 * (voterCount - unconfirmedVoters) <= voterCount) return undefined
+    return {
+      epoch,
+      at: { index, term: group.termAt(index) ?? toTerm(0) },
+      unconfirmed: unconfirmed.map(({ member }) => member)
+    }
+  }
+}

@@ -1,0 +1,255 @@
+import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../base/index.js'
+import type { Epoch, MemberId, PeerId, Prng } from '../../base/index.js'
+import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
+import type { ClusterMap, ClusterMessage, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
+import type { GroupView } from '../../core/replication/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { MessageRelay } from '../calls/message-relay.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import { RemainingCopies } from './remaining-copies.js'
+
+/**
+ * Members that have not yet reported their copies (the replicas that they hold) are asked again at this interval, in
+ * ms.
+ */
+const ASK_EVERY_MS = 300
+/**
+ * How long a member's answer (its list of copies) stays valid, in ms. Although a group without a quorum does not
+ * change, answers have to expire, because the member may restart or lose its disk.
+ */
+const ANSWER_MS = 5000
+/**
+ * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a
+ * master (Raft leader). The failure detector needs this time to tell lost members from running ones.
+ */
+const SETTLE_MS = 5000
+/**
+ * Once this many ms have passed since the operator declared a member lost, that member counts as gone, unless it is
+ * certainly running. The failure detector alone can take longer: in a large cluster, a node that has lost all other
+ * members suspects each of them for half a minute, because no other member is left to confirm the suspicions.
+ */
+const SUSPECT_MS_MAX = 10_000
+/** How long an answer stays valid, in ms, while a group without a master might be electing one. */
+const ELECTING_ANSWER_MS = 1000
+
+type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
+
+/** The parts of the node that a recovery works with. */
+export interface RecoveryParts {
+  readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'mayLackNewerMap'>
+  readonly replicas: Pick<ReplicaSet, 'all' | 'recoverMap'>
+  readonly health: Pick<MemberHealth, 'isPresent' | 'isRunning'>
+  readonly relay: Pick<MessageRelay, 'send'>
+}
+
+/** The copies that one member has. */
+interface Answer {
+  readonly heardMs: number
+  readonly epoch: Epoch
+  readonly copies: readonly GroupCopy[]
+}
+
+/**
+ * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
+ * that has no quorum without them continues from the newest remaining copy. Nothing is decided before all members that
+ * are present (not known to be down) have reported their copies. The cluster map then names the one member on which
+ * each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a `Recovery`, not only the
+ * coordinator (the node that manages the map).
+ */
+export class Recovery {
+  readonly #parts: RecoveryParts
+  readonly #answers = new Map<MemberId, Answer>()
+  /** Identifies the requests of this process. Answers to requests from before a restart are ignored. */
+  readonly #id: number
+  #askAtMs = -Infinity
+  /**
+   * For each set of members to declare lost: when its recovery was first and last requested. The request is repeated
+   * until it is decided. Two operators may name different members at the same time.
+   */
+  readonly #requested = new Map<string, { readonly sinceMs: number; readonly lastMs: number }>()
+  /**
+   * The members to ask, and the first epoch (version) of the map with exactly these members. Answers from earlier
+   * epochs are ignored: a group may have been recovered on another member in the meantime.
+   */
+  #members: ClusterMap['members'] = []
+  #sinceEpoch = toEpoch(0)
+
+  constructor(parts: RecoveryParts, random: Prng) {
+    this.#parts = parts
+    this.#id = random.uint32()
+  }
+
+  /** Tells another node which copies this node has. */
+  request(from: PeerId, id: number): void {
+    this.#parts.relay.send([from], { kind: 'copies-reply', id, ...this.#own })
+  }
+
+  reply(
+    from: MemberId,
+    { id, epoch, copies }: ClusterMessage & { readonly kind: 'copies-reply' },
+    nowMs: number
+  ): void {
+    if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(from, { heardMs: nowMs, epoch, copies })
+  }
+
+  get #own(): Omit<Answer, 'heardMs'> {
+    // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them. One that
+    // has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode
+    // the entry.
+    const counted = this.#parts.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
+    const copies = counted.map(
+      ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
+        partition,
+        term: group.term,
+        lastTerm: group.termAt(group.lastIndex) ?? toTerm(0),
+        lastIndex: group.lastIndex,
+        hasState: hasState && (group.lastIndex > 0 || keyCount > 0),
+        isMaster: isMaster && !hasStuckVoter(group),
+        isBarred: failure !== undefined || (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote,
+        voters: group.configuration.voters,
+        range: slice?.range,
+        mapEpoch: slice?.mapEpoch
+      })
+    )
+    return { epoch: this.#parts.cluster.map?.epoch ?? toEpoch(0), copies }
+  }
+
+  /**
+   * Whether the decision has to wait for facts that will be known in a moment: a member that was just killed still
+   * seems present, a member that has just joined is not known everywhere yet, or some members have not reported their
+   * copies.
+   */
+  isOpen(map: ClusterMap, command: Recover, nowMs: number): boolean {
+    const { health } = this.#parts
+    const waitedMs = nowMs - this.#requestedSince(command, nowMs)
+    const suspects = command.lost.filter((member) => health.isPresent(member) && !health.isRunning(member))
+    const areGone = waitedMs >= SUSPECT_MS_MAX
+    if (!this.#haveAllAnswered(map, areGone ? suspects : [], nowMs) || (suspects.length > 0 && !areGone)) return true
+    const copies = this.#remaining(command.lost)
+    const isElecting = [SYSTEM_PARTITION, ...map.partitions.map(({ id }) => id)].some((partition) =>
+      copies.mayBeElecting(partition)
+    )
+    const outdated = isElecting
+      ? [...this.#answers].filter(([, { heardMs }]) => nowMs - heardMs >= ELECTING_ANSWER_MS)
+      : []
+    for (const [member] of outdated) this.#answers.delete(member)
+    if (waitedMs >= SETTLE_MS) return outdated.length > 0
+    return isElecting || this.problem(map, command) !== undefined
+  }
+
+  /** The time at which this recovery was first requested. */
+  #requestedSince({ lost }: Recover, nowMs: number): number {
+    for (const [key, { lastMs }] of this.#requested) if (nowMs >= lastMs + ANSWER_MS) this.#requested.delete(key)
+    const key = [...lost].sort((a, b) => a - b).join()
+    const sinceMs = this.#requested.get(key)?.sinceMs ?? nowMs
+    this.#requested.set(key, { sinceMs, lastMs: nowMs })
+    return sinceMs
+  }
+
+  /**
+   * Asks all present members, except those in `gone`, which copies they have. Returns whether all of them have answered
+   * recently.
+   */
+  #haveAllAnswered(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
+    const { cluster, relay, health } = this.#parts
+    if (map.members !== this.#members) {
+      this.#members = map.members
+      this.#sinceEpoch = map.epoch
+      this.#answers.clear()
+    }
+    for (const [member, { heardMs }] of this.#answers)
+      if (nowMs - heardMs >= ANSWER_MS || !health.isPresent(member)) this.#answers.delete(member)
+    if (cluster.selfMember !== undefined) this.#answers.set(cluster.selfMember, { heardMs: nowMs, ...this.#own })
+    const silent = map.members.flatMap(({ id, peer }) =>
+      peer === undefined || !health.isPresent(id) || gone.includes(id) || this.#answers.has(id) ? [] : [peer]
+    )
+    if (silent.length > 0 && nowMs >= this.#askAtMs) {
+      this.#askAtMs = nowMs + ASK_EVERY_MS
+      relay.send(silent, { kind: 'copies-request', id: this.#id })
+    }
+    return silent.length === 0
+  }
+
+  /**
+   * Why the groups cannot be recovered with these members declared lost, or undefined if they can. One reason is an
+   * absent member that is not declared lost: it may have the only copy of some keys.
+   */
+  problem(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
+    const { cluster, health } = this.#parts
+    const names = (members: readonly MemberId[]): string =>
+      members.map((member) => memberById(map, member)?.name ?? `member ${member}`).join(', ')
+    const running = lost.filter((member) => health.isPresent(member) && health.isRunning(member))
+    if (running.length > 0) return `${names(running)} ${running.length > 1 ? 'are' : 'is'} not lost, but running`
+    if (cluster.mayLackNewerMap)
+      return 'a connected node that joined while this one was away has a newer map of this cluster, which this node accepts after a minute: try again then'
+    const absent = map.members
+      .filter(({ id, peer }) => peer !== undefined && !health.isPresent(id) && !lost.includes(id))
+      .map(({ id }) => id)
+    return absent.length === 0
+      ? undefined
+      : `${names(absent)} cannot be reached either, and may have the only copy of some keys: start ${absent.length > 1 ? 'them' : 'it'}, or declare ${absent.length > 1 ? 'them' : 'it'} lost as well`
+  }
+
+  /**
+   * Completes a `recover` command with facts that only the coordinator knows: which groups to recover, and on which
+   * member each continues.
+   */
+  complete(map: ClusterMap, { lost }: Recover): Recover {
+    const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
+    return { kind: 'recover', lost, groups }
+  }
+
+  /**
+   * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect
+   * its master, which is the coordinator. Called when a node other than the coordinator is asked for a recovery. The
+   * member with the newest copy of the system partition's log continues from that copy. If no copy is left, the first
+   * remaining member continues from its own cluster map, as soon as no other member has a newer map. All nodes choose
+   * the same member, so that there are never two coordinators.
+   * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not
+   * decided yet
+   */
+  recoverMap(command: Recover, nowMs: number): string | undefined {
+    const {
+      cluster: { map, selfMember },
+      replicas
+    } = this.#parts
+    if (map === undefined || selfMember === undefined || this.isOpen(map, command, nowMs)) return undefined
+    const problem = this.problem(map, command)
+    if (
+      problem !== undefined ||
+      replicas.all.some(({ partition, master }) => partition === SYSTEM_PARTITION && master !== undefined)
+    )
+      return problem
+    const copies = this.#remaining(command.lost)
+    const found = copies.newest(SYSTEM_PARTITION)
+    const isHere =
+      found === undefined
+        ? remainingMembers(map, command.lost)[0]?.id === selfMember
+        : found.member === selfMember && !copies.canContinue(SYSTEM_PARTITION)
+    if (isHere && [...this.#answers.values()].every(({ epoch }) => epoch <= map.epoch))
+      replicas.recoverMap(copies.nextSystemTerm(map), nowMs)
+    return undefined
+  }
+
+  /**
+   * The copies reported by members that are not declared lost. A lost member may have reported its copies before it was
+   * declared lost.
+   */
+  #remaining(lost: readonly MemberId[]): RemainingCopies {
+    return new RemainingCopies(
+      [...this.#answers].flatMap(([member, { copies }]) => (lost.includes(member) ? [] : [[member, copies] as const]))
+    )
+  }
+}
+
+/**
+ * Whether a master has a voter that needs a snapshot and whose disk is full. That voter still replies, so the master
+ * does not step down, but it stores no entries. If the group needs that voter for a quorum, it commits nothing, as if
+ * it had no master.
+ */
+function hasStuckVoter({ followers, fullMembers }: GroupView): boolean {
+  return followers.some(
+    ({ member, isLearner, mode }) => !isLearner && mode === 'snapshot' && fullMembers.includes(member)
+  )
+}

@@ -1,0 +1,198 @@
+import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.js'
+import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
+import { nextPartitionId } from '../../core/cluster-map/index.js'
+import { recoveryTerm } from '../../core/replication/index.js'
+import type { ClusterMap, GroupCopy, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
+import { dividedRange } from './divided-range.js'
+
+type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
+
+/** A copy (replica) of a partition, and the member that has it. */
+interface Found extends GroupCopy {
+  readonly member: MemberId
+}
+
+/**
+ * The copies that survive after some members were lost for good. Works out how each partition's Raft group can continue
+ * from these copies.
+ */
+export class RemainingCopies {
+  readonly #byPartition = new Map<PartitionId, readonly Found[]>()
+  readonly #newest = new Map<PartitionId, Found>()
+
+  /** @param reported the copies that each remaining member has */
+  constructor(reported: Iterable<readonly [MemberId, readonly GroupCopy[]]>) {
+    for (const [member, copies] of reported) {
+      for (const copy of copies)
+        this.#byPartition.set(copy.partition, [...(this.#byPartition.get(copy.partition) ?? []), { ...copy, member }])
+    }
+    for (const [partition, copies] of this.#byPartition) {
+      const [newest] = copies
+        .filter((copy) => copy.hasState && !lacksHalf(copy, copies))
+        .sort((a, b) => newestFirst(a, b) || Number(a.isBarred) - Number(b.isBarred) || a.member - b.member)
+      if (newest !== undefined) this.#newest.set(partition, newest)
+    }
+  }
+
+  /** The copy with the newest log, among those with a complete state, or undefined if there is none. */
+  newest(partition: PartitionId): Found | undefined {
+    return this.#newest.get(partition)
+  }
+
+  /** Whether a group can continue without the lost members, and needs no recovery. */
+  canContinue(partition: PartitionId): boolean {
+    const newest = this.#newest.get(partition)
+    return newest !== undefined && this.#hasQuorum(newest) && !this.#isDeadlocked(newest)
+  }
+
+  /** Whether a group has a quorum but no master, and so may be in the middle of an election. */
+  mayBeElecting(partition: PartitionId): boolean {
+    const newest = this.#newest.get(partition)
+    return newest !== undefined && this.#hasQuorum(newest) && this.#isDeadlocked(newest)
+  }
+
+  /** The term in which a group continues after a recovery. */
+  nextTerm({ id, recovery }: Pick<MapPartition, 'id' | 'recovery'>): Term {
+    return recoveryTerm(this.#byPartition.get(id) ?? [], recovery?.term ?? toTerm(0))
+  }
+
+  /**
+   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term
+   * must be higher than the terms of earlier recoveries, even if no copy is left. Otherwise the new master's reports
+   * would look outdated. The map does not record the earlier terms, so its epoch (version) is used instead. That works
+   * because each recovery raises the epoch by at least the number of terms that it skips.
+   */
+  nextSystemTerm({ epoch }: ClusterMap): Term {
+    return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
+  }
+
+  /**
+   * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with
+   * the newest copy. If no copy of a partition is left, its keys may be in copies of other partitions, from before a
+   * split or a merge. If the copies needed are spread over several members, the partition is divided: it keeps the
+   * start of its range of buckets (parts of the key space), and new partitions get the rest. The new partitions get the
+   * next free ids, and are listed in the result after the divided partition.
+   * @param remaining the members that can take over a partition that has no surviving copy
+   */
+  recoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
+    const continuing = new Set(partitions.flatMap(({ id }) => (this.canContinue(id) ? [id] : [])))
+    // Keys are not restored from the copies of a group that needs no recovery. The exception is a copy that predates a
+    // split: it still has buckets that its group no longer has.
+    const isOlder = ({ partition, range }: Found): boolean =>
+      (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
+    const sources = [...this.#byPartition.values()].flatMap((copies) =>
+      copies.filter((copy) => copy.hasState && (!continuing.has(copy.partition) || isOlder(copy)))
+    )
+    let idMax = partitionIdMax
+    const unsplit = [...continuing].flatMap((partition) => this.#newest.get(partition)?.range ?? [])
+    return partitions.flatMap((partition, index): RecoveredGroup[] => {
+      const { id, range } = partition
+      const left = partitions[index - 1]
+      const right = partitions[index + 1]
+      if (
+        continuing.has(id) ||
+        (left !== undefined &&
+          (this.#hasAbsorbed(left, partition) || (partition.merge?.sealedAt !== undefined && continuing.has(left.id))))
+      )
+        return []
+      const own = this.#newest.get(id)
+      if (own === undefined && unsplit.some((other) => sharedCount(other, range) === bucketCount(range))) return []
+      const last = right !== undefined && this.#hasAbsorbed(partition, right) ? right.range.last : range.last
+      const sourceOf = (part: BucketRange): Found | undefined =>
+        own?.range !== undefined && sharedCount(own.range, part) > 0 ? own : bestSource(sources, part)
+      return dividedRange({ first: range.first, last }, sources, sourceOf).flatMap(
+        ({ range: part, source }): RecoveredGroup[] => {
+          const member = source?.member ?? remaining[index % remaining.length]?.id
+          if (member === undefined) return []
+          if (part.first > range.first) idMax = nextPartitionId(idMax)
+          const continued = part.first > range.first ? { id: idMax } : partition
+          return [
+            {
+              partition: continued.id,
+              recovery: { member, term: this.nextTerm(continued), isEmpty: source === undefined, lastBucket: part.last }
+            }
+          ]
+        }
+      )
+    })
+  }
+
+  /**
+   * Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists
+   * that neighbour.
+   */
+  #hasAbsorbed({ id }: MapPartition, { range, merge }: MapPartition): boolean {
+    const newest = this.#newest.get(id)
+    return (
+      merge?.sealedAt !== undefined &&
+      newest?.range !== undefined &&
+      newest.range.last >= range.last &&
+      newest.mapEpoch !== undefined &&
+      newest.mapEpoch >= merge.epoch
+    )
+  }
+
+  /**
+   * Whether a group has no master, and needs every remaining voter for a quorum. If this state lasts, the voters cannot
+   * reach each other. It is then safe to continue from the newest of their logs: that log has all committed entries,
+   * and the other voters are too few to commit more.
+   */
+  #isDeadlocked({ partition, voters }: GroupCopy): boolean {
+    const remaining = this.#votersOf(partition, voters)
+    return 2 * (remaining.length - 1) <= voters.length && !remaining.some(({ isMaster }) => isMaster)
+  }
+
+  /**
+   * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not
+   * count: it has lost its log, or it was removed from the group by a log entry that only the lost members have. A
+   * voter that was removed and added again cannot vote yet (`isBarred`).
+   *
+   * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log
+   * (`SplitAndMerge.keepSplitOff`). Such a voter still votes for a candidate whose log is at least as new as the
+   * voter's.
+   */
+  #hasQuorum({ partition, voters }: GroupCopy): boolean {
+    const remaining = this.#votersOf(partition, voters)
+    const isQuorum = (copies: readonly Found[]): boolean => 2 * copies.length > voters.length
+    if (remaining.some(({ isMaster }) => isMaster)) return isQuorum(remaining)
+    const able = remaining.filter(({ isBarred }) => !isBarred)
+    return able.some(
+      (each) => each.hasState && each.lastIndex > 0 && isQuorum(able.filter((other) => newestFirst(each, other) <= 0))
+    )
+  }
+
+  #votersOf(partition: PartitionId, voters: readonly MemberId[]): readonly Found[] {
+    return (this.#byPartition.get(partition) ?? []).filter(({ member }) => voters.includes(member))
+  }
+}
+
+/**
+ * The copy that covers the most buckets of `range`. A tie goes to the copy with the fewest buckets in total. Splits
+ * make partitions smaller, so the smallest copy is the newest unless there has been a merge.
+ */
+function bestSource(copies: readonly Found[], range: BucketRange): Found | undefined {
+  const sharedWith = (copy: Found): number => (copy.range === undefined ? 0 : sharedCount(copy.range, range))
+  const sizeOf = (copy: Found): number => (copy.range === undefined ? 0 : bucketCount(copy.range))
+  return copies
+    .filter((copy) => sharedWith(copy) > 0)
+    .sort(
+      (a, b) => sharedWith(b) - sharedWith(a) || sizeOf(a) - sizeOf(b) || newestFirst(a, b) || a.member - b.member
+    )[0]
+}
+
+const bucketCount = ({ first, last }: BucketRange): number => last - first + 1
+const sharedCount = (a: BucketRange, b: BucketRange): number =>
+  Math.max(0, Math.min(a.last, b.last) - Math.max(a.first, b.first) + 1)
+
+/**
+ * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks
+ * half of the merged partition's keys, even if its log is the newest.
+ */
+const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean =>
+  isBarred &&
+  others.some(
+    (other) => other.hasState && other.mapEpoch !== undefined && (mapEpoch === undefined || other.mapEpoch > mapEpoch)
+  )
+
+/** Sorts the copy with the newer log first. */
+const newestFirst = (a: GroupCopy, b: GroupCopy): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex

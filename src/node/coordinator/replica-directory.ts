@@ -1,0 +1,51 @@
+import type { MemberId, PartitionId, PeerId } from '../../base/index.js'
+import { partitionById } from '../../core/cluster-map/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import { absentNames } from '../peers/member-health.js'
+import type { PeerHealth } from '../peers/peer-health.js'
+import type { ReplicaLocations } from '../requests/gateway-parts.js'
+import type { PlacementReports } from './placement-reports.js'
+
+/**
+ * Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's
+ * master (Raft leader).
+ */
+export class ReplicaDirectory implements ReplicaLocations {
+  readonly #self: PeerId
+  readonly #cluster: ClusterView
+  readonly #reports: PlacementReports
+  readonly #peers: PeerHealth
+
+  constructor(self: PeerId, cluster: ClusterView, reports: PlacementReports, peers: PeerHealth) {
+    this.#self = self
+    this.#cluster = cluster
+    this.#reports = reports
+    this.#peers = peers
+  }
+
+  /**
+   * The other nodes that should have a replica of the partition according to the map, or that are its current voters.
+   * The voters are included because the master might be a voter that is about to be replaced.
+   */
+  peersOf(partition: PartitionId): readonly PeerId[] {
+    const members = new Set([...this.#desired(partition), ...(this.#reports.of(partition)?.voters ?? [])])
+    return [...members].flatMap((member) => this.#cluster.peerOf(member) ?? []).filter((peer) => peer !== this.#self)
+  }
+
+  absentNamesOf(partition: PartitionId): readonly string[] {
+    const { map } = this.#cluster
+    return map === undefined
+      ? []
+      : absentNames(map, this.#desired(partition), (member) => this.#peers.isPresent(member))
+  }
+
+  positionOf(partition: PartitionId): number {
+    const { map } = this.#cluster
+    return (map && partitionById(map, partition)?.position) ?? partition
+  }
+
+  #desired(partition: PartitionId): readonly MemberId[] {
+    const { map } = this.#cluster
+    return map === undefined ? [] : (partitionById(map, partition)?.replicas ?? [])
+  }
+}

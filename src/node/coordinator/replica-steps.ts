@@ -1,0 +1,158 @@
+import type { MemberId } from '../../base/index.js'
+import type { GroupRoles } from '../../core/cluster-map/index.js'
+import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { Configuration } from '../../../protocols/replication/index.js'
+import type { SpareCopies } from './spare-copies.js'
+
+/** What a master (the Raft leader of a partition) knows about another member of its group. */
+export interface StepFollower {
+  readonly member: MemberId
+  /** The member has the entries that were committed a moment ago. */
+  readonly isCaughtUp: boolean
+  /** The member answered within the last election timeout. */
+  readonly isPresent: boolean
+  /**
+   * The member has not answered for two election timeouts. A new master measures the silence from when it became
+   * master.
+   */
+  readonly isSilent: boolean
+  /** The member answered a moment ago, so that it can be counted on for the quorum when another member is removed. */
+  readonly hasJustAnswered: boolean
+  /** The member's node is too slow, its disk is nearly full, or its process is stopping. */
+  readonly isUnfit: boolean
+  /** The member's log or its stored votes are damaged. */
+  readonly hasLostLog: boolean
+  /**
+   * The member has a copy of the partition, maybe an outdated one. Assumed to be true until the member first answers
+   * this master.
+   */
+  readonly hasState: boolean
+}
+
+/** A group's replicas, and where they should be according to the cluster map. */
+export interface StepView {
+  readonly self: MemberId
+  /** The group's current Raft configuration, which is committed. */
+  readonly configuration: Configuration
+  readonly followers: readonly StepFollower[]
+  /** The desired voters and learners, the preferred master first. */
+  readonly desired: GroupRoles
+  readonly spares: SpareCopies
+}
+
+/** A master's next step towards the desired placement. */
+export type Step =
+  | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove'; readonly member: MemberId }
+  /** This master is not in the desired placement. A desired member becomes master, and then removes the old master. */
+  | { readonly kind: 'hand-over'; readonly to: MemberId }
+
+/**
+ * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first
+ * become learners, then voters. Members that are not desired are removed once all desired ones have their roles (as
+ * voter or learner) and a quorum of the remaining voters answers. Returns undefined if there is nothing to do, or if
+ * the group has to wait for a member.
+ *
+ * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers.
+ *   It can then return as a new member.
+ * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but
+ *   stays as a learner, so no write waits for it. Even if it does not answer now, it might come back, and its copy is
+ *   needed if the other copies are lost. A member that is leaving the cluster keeps its copy only until it falls
+ *   silent, or until the desired copies are complete.
+ * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not
+ *   caught up. If the group has reached its limit of learners and a new member has to be added, a learner that is not
+ *   desired is removed in any case.
+ * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a
+ *   group of three would have four voters, one of them unreachable, and could not tolerate another failure. If removing
+ *   the unreachable voter lets the group tolerate more failures, that voter is removed without waiting for the new
+ *   member, which may never catch up.
+ * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only
+ *   this master's own log. If this master then restarted, the group could never elect a master: the restarted member
+ *   would no longer count the removed voter's vote, and would refuse to vote for the removed voter, whose log is
+ *   shorter.
+ * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that
+ *   does not fit on that disk. The group could then commit nothing more, not even the removal.
+ * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two
+ *   steps the group might tolerate one failure fewer, and with two voters it tolerates none. So if the group has a
+ *   single voter, its replacement is not made a voter until all desired copies are complete.
+ */
+export function nextStep(view: StepView): Step | undefined {
+  const {
+    self,
+    configuration: { voters, learners },
+    followers,
+    desired,
+    spares: { copyCount, mayKeep }
+  } = view
+  const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
+  const isPresent = (member: MemberId): boolean => member === self || followerOf(member)?.isPresent === true
+  const hasJustAnswered = (member: MemberId): boolean => member === self || followerOf(member)?.hasJustAnswered === true
+  const hasState = (member: MemberId): boolean => member === self || followerOf(member)?.hasState === true
+  const isReady = (member: MemberId): boolean => followerOf(member)?.isCaughtUp === true && isPresent(member)
+  const isDesired = (member: MemberId): boolean => desired.voters.includes(member) || desired.learners.includes(member)
+  const lost = followers.find((each) => each.hasLostLog)?.member
+  if (lost !== undefined) {
+    const others = voters.filter((member) => member !== lost)
+    return 2 * others.filter(hasJustAnswered).length > others.length ? { kind: 'remove', member: lost } : undefined
+  }
+  /** Whether a member that is not desired has to keep its copy, as a learner. */
+  const isSpare = (member: MemberId): boolean => {
+    const desiredCount = desired.voters.length + desired.learners.length
+    if (mayKeep(member) && desiredCount < copyCount) return true
+    const neededCount =
+      mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(copyCount, desiredCount) : 0
+    const others = [...voters, ...learners.filter(isReady)].filter((other) => other !== member && hasState(other))
+    return others.length < neededCount && hasState(member)
+  }
+  const removeVote = (member: MemberId): Step => ({
+    kind: desired.learners.includes(member) || isSpare(member) ? 'demote' : 'remove',
+    member
+  })
+  const undesired = learners
+    .filter((member) => !isDesired(member))
+    .sort((a, b) => Number(isReady(a)) - Number(isReady(b)))
+  const newcomer = [...desired.voters, ...desired.learners].find(
+    (member) => !voters.includes(member) && !learners.includes(member)
+  )
+  const needsRoom = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
+  const removable = undesired.find((member) => needsRoom || (!isReady(member) && !isSpare(member)))
+  if (removable !== undefined) return { kind: 'remove', member: removable }
+  const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
+  /** Voters that should not vote any more: unreachable ones first, then those that are behind, this master last. */
+  const leavers = voters
+    .filter((member) => !desired.voters.includes(member))
+    .sort(
+      (a, b) =>
+        Number(isPresent(a)) - Number(isPresent(b)) ||
+        Number(isCurrent(a)) - Number(isCurrent(b)) ||
+        Number(a === self) - Number(b === self)
+    )
+  const leaver = leavers[0]
+  const unreachableCount = leavers.filter((member) => !isPresent(member)).length
+  const staying = voters.filter((member) => member !== leaver)
+  const mayLeave = leaver !== undefined && staying.filter(hasJustAnswered).filter(isCurrent).length > staying.length / 2
+  const ready = learners.filter((member) => desired.voters.includes(member) && isReady(member))
+  if (ready[0] !== undefined) {
+    if (mayLeave && !isPresent(leaver)) return removeVote(leaver)
+    const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
+    if (voters.length % 2 === 0 || ready.length > 1 || (leaver !== undefined && (voters.length > 1 || isLast)))
+      return { kind: 'promote', member: ready[0] }
+  }
+  if (newcomer !== undefined) return { kind: 'add-learner', member: newcomer }
+  if (
+    learners.some((member) => isDesired(member) && !isReady(member)) ||
+    desired.voters.some((member) => !voters.includes(member))
+  ) {
+    return mayLeave && (unreachableCount > 1 || (unreachableCount === 1 && voters.length % 2 === 0))
+      ? removeVote(leaver)
+      : undefined
+  }
+  if (leaver === undefined) {
+    const surplus = undesired.find((member) => !isSpare(member))
+    return surplus === undefined ? undefined : { kind: 'remove', member: surplus }
+  }
+  if (!mayLeave) return undefined
+  if (leaver !== self) return removeVote(leaver)
+  const successors = desired.voters.filter(isReady)
+  const successor = successors.find((member) => followerOf(member)?.isUnfit === false) ?? successors[0]
+  return successor === undefined ? undefined : { kind: 'hand-over', to: successor }
+}

@@ -1,0 +1,763 @@
+import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
+import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
+import {
+  bucketCountOf,
+  desiredShapeOf,
+  goalOf,
+  hasDesiredRole,
+  hasSameReplicas,
+  hasSameRoles,
+  isMerging,
+  memberById,
+  mergeTarget,
+  partitionById,
+  rolesOf,
+  runningPlan,
+  SAFE_VOTER_COUNT
+} from '../../core/cluster-map/index.js'
+import type { PlacedPartition } from '../../core/cluster-map/index.js'
+import { PLACED_BY_FILE, PLAN_STEP_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterShape,
+  MapCommand,
+  MapPartition,
+  PlanStage,
+  PlanStep,
+  PlanStepKind,
+  PlanView,
+  ScalePlan
+} from '../../../protocols/cluster/index.js'
+import type { Attendance } from '../peers/attendance.js'
+import type { ChangeProblems } from './change-problems.js'
+import { Laggards } from './laggards.js'
+import type { MasterReports } from './master-reports.js'
+import { groupAt, planSteps } from './plan-steps.js'
+import type { PlannedPartition } from './plan-steps.js'
+
+/**
+ * Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt
+ * to merge it is abandoned.
+ */
+const SEALED_MS_MAX = 2000
+/**
+ * The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every
+ * attempt blocks clients.
+ */
+const MERGE_RETRY_MS = 3000
+const MERGE_RETRY_MS_MAX = 300_000
+/** The most partitions that may be sealed at once. */
+const SEALS_MAX = 4
+
+/**
+ * If a plan (a change of the number of partitions) stalls for this many ms, operators are shown what it waits for.
+ * Shorter stalls are normal.
+ */
+const REPORT_AFTER_MS = 3000
+/** How often the plan's remaining steps are counted, in ms. */
+const COUNT_EVERY_MS = 500
+
+/**
+ * How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `CopyPlacer`
+ * implements this interface.
+ */
+export interface CopyPlacement {
+  /** Members that may be given replicas. */
+  candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
+  /**
+   * Returns commands that assign replicas to some of `members`. `repair` only replaces missing copies; `balance` also
+   * evens out their spread.
+   */
+  placeCopies(
+    map: ClusterMap,
+    members: readonly MemberId[],
+    how: 'repair' | 'balance',
+    nowMs: number
+  ): readonly MapCommand[]
+  /**
+   * Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's
+   * current voters.
+   */
+  keepingVotes(
+    map: ClusterMap,
+    partition: MapPartition,
+    chosen: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[]
+  /**
+   * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be
+   * complete. The coordinator would withdraw such a copy immediately.
+   */
+  takeBackCheck(
+    map: ClusterMap,
+    nowMs: number
+  ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
+  /**
+   * Returns a function that says whether all of the given partitions may begin to move to the given members now. The
+   * function counts the moves under way, and those that it has allowed in earlier calls.
+   */
+  throttle(
+    map: ClusterMap,
+    underWay: readonly MapPartition[]
+  ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean
+}
+
+/** The parts of the coordinator that scaling works with. */
+export interface ScalingParts {
+  readonly placement: CopyPlacement
+  readonly reports: Pick<MasterReports, 'of' | 'isSettled'>
+  readonly attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
+  readonly problems: Pick<ChangeProblems, 'isWithoutQuorum' | 'ofQuorum'>
+}
+
+/** An attempt to merge two adjacent partitions. */
+interface Merging {
+  readonly right: PlacedPartition
+  readonly left: MapPartition
+  readonly progress: PlanProgress
+  readonly nowMs: number
+}
+
+/** The coordinator's state for the plan in progress; reset for another plan, or when the plan is cancelled. */
+interface PlanProgress {
+  readonly epoch: Epoch
+  readonly state: ScalePlan['state']
+  /** Number of remaining steps, and the time at which they are counted again. */
+  stepsLeft: number
+  countAtMs: number
+  /** The time at which the plan last made progress. */
+  advancedMs: number
+  /** What the plan waits for, as text for operators. Empty if this has not been determined yet. */
+  waitingFor: string
+  readonly retries: Map<PlanStepKind, number>
+}
+
+/**
+ * The coordinator's part in a plan. It splits partitions that have too many buckets (fixed parts of the key space). If
+ * adjacent partitions have too few, it moves both to the same members and merges them. Finally it moves replicas to
+ * where they belong. Every decision is recorded in the cluster map, so that the next coordinator can resume the plan.
+ * Cancelling a plan takes steps too: they restore the old number of partitions.
+ */
+export class Scaling {
+  readonly #parts: ScalingParts
+  readonly #stallMsMax: number
+  #progress: PlanProgress | undefined
+  /**
+   * The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch
+   * (map version) of the merge.
+   */
+  readonly #sealedMs = new Map<Epoch, number>()
+  /**
+   * For each partition whose merge was abandoned, the earliest time at which it may be sealed again, and the current
+   * backoff in ms.
+   */
+  readonly #retries = new Map<PartitionId, { readonly atMs: number; readonly afterMs: number }>()
+  readonly #laggards: Laggards
+
+  /** @param stallMsMax how long a plan may go without progress before it is cancelled, in ms */
+  constructor(parts: ScalingParts, stallMsMax: number) {
+    this.#parts = parts
+    this.#laggards = new Laggards(parts.reports)
+    this.#stallMsMax = stallMsMax
+  }
+
+  /** The next changes of the map for the running plan. */
+  nextCommands(map: ClusterMap, plan: ScalePlan, nowMs: number): readonly MapCommand[] {
+    const progress = this.#updateProgress(map, plan, nowMs)
+    progress.waitingFor = ''
+    const goal = goalOf(plan)
+    const sizeGoal = BUCKET_COUNT / goal.partitionCount
+    const hasMerge = map.partitions.some(({ merge }) => merge !== undefined)
+    let commands: readonly MapCommand[]
+    if (!hasMerge && map.partitions.some((partition) => bucketCountOf(partition) > sizeGoal))
+      commands = this.#split(map, plan, goal, { progress, nowMs })
+    else if (hasMerge || map.partitions.some((partition) => bucketCountOf(partition) < sizeGoal))
+      commands = this.#merge(map, plan, goal, progress, nowMs)
+    else commands = this.#move(map, plan, goal, progress, nowMs)
+    if (progress.waitingFor === '') progress.waitingFor = this.#nextStep(map)
+    if (plan.state === 'running' && nowMs - progress.advancedMs >= this.#stallMsMax) {
+      return [
+        ...commands.filter(({ kind }) => kind === 'commit-merge' || kind === 'merged'),
+        { kind: 'cancel', epoch: plan.epoch, reason: `it waited too long: ${progress.waitingFor}` }
+      ]
+    }
+    return commands
+  }
+
+  /** The state kept for this plan, with its progress brought up to date. */
+  #updateProgress(map: ClusterMap, plan: ScalePlan, nowMs: number): PlanProgress {
+    if (this.#progress?.epoch !== plan.epoch) this.#laggards.reset()
+    if (this.#progress?.epoch !== plan.epoch || this.#progress.state !== plan.state) {
+      this.#progress = {
+        epoch: plan.epoch,
+        state: plan.state,
+        stepsLeft: Infinity,
+        countAtMs: nowMs,
+        advancedMs: nowMs,
+        waitingFor: '',
+        retries: new Map()
+      }
+      this.#retries.clear()
+    }
+    const progress = this.#progress
+    if (nowMs < progress.countAtMs) return progress
+    progress.countAtMs = nowMs + COUNT_EVERY_MS
+    this.#laggards.update(map, nowMs)
+    const stepsLeft = this.#steps(map, goalOf(plan), nowMs).length
+    const isCopying = map.partitions.some((partition) => this.#isBeingCopied(map, partition))
+    if (stepsLeft !== progress.stepsLeft || isCopying) progress.advancedMs = nowMs
+    progress.stepsLeft = stepsLeft
+    return progress
+  }
+
+  /**
+   * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give
+   * up on a member (see `#isAwaited`). Changes that need such a member are left out, because the plan would undo them
+   * immediately. So are those of partitions that are being merged: the map refuses them, and they could crowd the
+   * command that ends the merge out of its log.
+   */
+  #placeCopies(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
+    const { placement } = this.#parts
+    const commands = placement.placeCopies(map, placement.candidates(map, nowMs), how, nowMs)
+    return commands.filter((command) => {
+      const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
+      if (command.kind !== 'place' || partition === undefined) return true
+      if (isMerging(map, partition.position)) return false
+      return (
+        plan.state === 'running' ||
+        hasSameReplicas(this.#reachable(map, plan, command.to, [partition], nowMs), command.to)
+      )
+    })
+  }
+
+  /**
+   * Whether a partition is being copied: one of its desired members is a learner that lacks data, is present, and
+   * stores what it is sent. This counts as progress, because a large copy takes longer than any other step. Even a
+   * settled partition (one with its desired roles and buckets) may be in this state, because a learner gets its role
+   * before it has all data. Returns false if this copy alone cannot complete the step: the partition has lost its
+   * quorum, or another desired member is absent and not a voter yet.
+   */
+  #isBeingCopied(map: ClusterMap, partition: MapPartition): boolean {
+    const { id, replicas } = partition
+    const report = this.#parts.reports.of(id)
+    const { isPresent } = this.#parts.attendance
+    if (report === undefined || this.#parts.problems.isWithoutQuorum(partition)) return false
+    const isBeingFilled = (member: MemberId): boolean =>
+      report.incomplete?.includes(member) === true &&
+      isPresent(member) &&
+      this.#laggards.problemOf(map, partition, member) === undefined
+    return (
+      replicas.some(isBeingFilled) && replicas.every((member) => isPresent(member) || report.voters.includes(member))
+    )
+  }
+
+  /** Splits all partitions with one command. This moves no data: every master splits its own partition. */
+  #split(
+    map: ClusterMap,
+    plan: ScalePlan,
+    goal: ClusterShape,
+    { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
+  ): readonly MapCommand[] {
+    const unsettled = this.#unsettled(map)
+    // Each command halves the largest partitions once. The next command waits until all partitions are settled, that
+    // is, until their masters have reported the desired replicas and buckets.
+    const largest = Math.max(...map.partitions.map(bucketCountOf))
+    if (unsettled.length === 0)
+      return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, (2 * BUCKET_COUNT) / largest) }]
+    progress.waitingFor = this.#whyUnsettled(map, unsettled)
+    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'repair', nowMs) : undefined
+    if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
+    const { placement } = this.#parts
+    const candidates = placement.candidates(map, nowMs)
+    const findRefusing = placement.takeBackCheck(map, nowMs)
+    return unsettled.flatMap((partition): MapCommand[] => {
+      const reachableOf = (members: readonly MemberId[]): readonly MemberId[] =>
+        this.#reachable(map, plan, members, [partition], nowMs)
+      const refusedBy = (members: readonly MemberId[]): MemberId | undefined =>
+        findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
+      const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
+      // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped,
+      // `kept` falls back on the old voter, unless that voter is leaving or already removed. In that case the move is
+      // redirected to another member. The move is already under way, so it is not throttled again.
+      const to =
+        repairs === undefined || kept.length === partition.replicas.length
+          ? kept
+          : placement.keepingVotes(
+              map,
+              partition,
+              reachableOf(this.#common([partition, partition], candidates, refusedBy)),
+              nowMs
+            )
+      return hasSameReplicas(to, partition.replicas)
+        ? []
+        : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
+    })
+  }
+
+  #merge(
+    map: ClusterMap,
+    plan: ScalePlan,
+    goal: ClusterShape,
+    progress: PlanProgress,
+    nowMs: number
+  ): readonly MapCommand[] {
+    const commands: MapCommand[] =
+      map.replicaCount !== PLACED_BY_FILE ? [...this.#placeCopies(map, plan, 'repair', nowMs)] : []
+    const repaired = new Set(
+      commands.map((command) => (command.kind === 'place' ? command.partition : SYSTEM_PARTITION))
+    )
+    const smallest = Math.min(...map.partitions.map(bucketCountOf))
+    const unsettled = this.#unsettled(map)
+    const mayMove = this.#parts.placement.throttle(map, unsettled)
+    const candidates = this.#parts.placement.candidates(map, nowMs)
+    const findRefusing = this.#parts.placement.takeBackCheck(map, nowMs)
+    let sealedCount = map.partitions.filter(({ merge }) => merge !== undefined).length
+    for (const { id } of map.partitions) {
+      const right = partitionById(map, id)
+      const left = right === undefined ? undefined : mergeTarget(map, right)
+      if (right === undefined || left === undefined) continue
+      if (right.merge !== undefined) {
+        const decision = this.#decide(map, plan, { right, left, progress, nowMs })
+        if (decision !== undefined) commands.push(decision)
+        continue
+      }
+      if (
+        bucketCountOf(right) !== smallest ||
+        bucketCountOf(right) >= BUCKET_COUNT / goal.partitionCount ||
+        repaired.has(left.id) ||
+        repaired.has(id)
+      )
+        continue
+      const stuck = [left, right].find((partition) => this.#parts.problems.isWithoutQuorum(partition))
+      if (stuck !== undefined) {
+        // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a copy
+        progress.waitingFor = this.#parts.problems.ofQuorum(map, stuck)
+        continue
+      }
+      const refusedBy = (to: readonly MemberId[]): MemberId | undefined =>
+        findRefusing(left, to) ?? findRefusing(right, to)
+      const leftOutOf = (to: readonly MemberId[]): MemberId | undefined =>
+        to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
+      const placed =
+        goal.replicaCount !== PLACED_BY_FILE
+          ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to))
+          : (groupAt(goal, left.range.first) ?? left.replicas)
+      const target = this.#reachable(map, plan, placed, [left, right], nowMs)
+      // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected
+      // back. A plan that is being cancelled never waits here: it has to finish, even if that leaves one voter.
+      const isThirdAwaited = candidates.some(
+        (member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs)
+      )
+      if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
+        progress.waitingFor = `${placed
+          .filter((member) => !target.includes(member))
+          .map((member) => nameOf(map, member))
+          .join(', ')} cannot be reached, and no other member can take over`
+        continue
+      }
+      const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
+      // Do not place a copy that the repair at the top of this method would withdraw again. Otherwise the map would
+      // change hundreds of times a second (simulator, --scaling 4).
+      const refusing = refusedBy(target)
+      if (refusing !== undefined) {
+        progress.waitingFor = `${nameOf(map, refusing)} can take no copy: its disk is nearly full or cannot be read, or a master does not hear from it`
+        continue
+      }
+      if (misplaced.length > 0) {
+        const moves = this.#placeOn(map, misplaced, target, progress)
+        if (moves.length > 0 && mayMove(misplaced, target)) commands.push(...moves)
+        continue
+      }
+      if (sealedCount >= SEALS_MAX) continue
+      const obstacle = this.#findObstacle(map, plan, right, target, nowMs)
+      if (obstacle !== undefined)
+        progress.waitingFor = `${obstacle}, and partitions merge only while all their replicas follow`
+      else if (nowMs < (this.#retries.get(id)?.atMs ?? 0))
+        progress.waitingFor = `partition ${map.partitions.findIndex((partition) => partition.id === id)} could not be merged in time, and is tried again later`
+      else if (this.#parts.reports.isSettled(left) && this.#parts.reports.isSettled(right)) {
+        commands.push({ kind: 'seal', partition: id })
+        sealedCount++
+      } else progress.waitingFor = this.#whyUnsettled(map, unsettled)
+    }
+    return commands
+  }
+
+  /**
+   * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer
+   * copies, those of the right one. A member is replaced if its new copy would be withdrawn immediately, or if the plan
+   * does not wait for it. The replacement is preferably a member that already holds one of the two partitions. Dropping
+   * the member without a replacement would cost both partitions a copy. A partition with three copies would then go
+   * from three voters to one, because only one of two copies votes.
+   */
+  #common(
+    [left, right]: readonly [MapPartition, MapPartition],
+    candidates: readonly MemberId[],
+    refusedBy: (to: readonly MemberId[]) => MemberId | undefined
+  ): readonly MemberId[] {
+    const [{ replicas: first }, { replicas: second }] =
+      right.replicas.length > left.replicas.length ? [right, left] : [left, right]
+    const { length: count } = first
+    let able = [...new Set([...first, ...[...second, ...candidates].filter(this.#parts.attendance.isPresent)])]
+    for (;;) {
+      const members = able.slice(0, count)
+      const refusing = refusedBy(members)
+      if (refusing === undefined) return members
+      able = able.filter((member) => member !== refusing)
+      if (able.length < count) return first
+    }
+  }
+
+  /**
+   * The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to
+   * act first.
+   */
+  #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: Merging): MapCommand | undefined {
+    const { id: partition, merge, range } = right
+    if (merge === undefined) return undefined
+    const { epoch } = merge
+    if (merge.sealedAt !== undefined) {
+      // The report must be based on a map that contains this merge. An older report might date from before the two
+      // partitions were split apart. The left one had the buckets of both then, so the merge would wrongly seem
+      // complete.
+      const report = this.#parts.reports.of(left.id)
+      const taken = report !== undefined && report.mapEpoch > epoch ? report.slice?.range.last : undefined
+      return taken !== undefined && taken >= range.last ? { kind: 'merged', partition, epoch } : undefined
+    }
+    const sinceMs = this.#sealedMs.get(epoch) ?? nowMs
+    if (this.#sealedMs.size > 2 * SEALS_MAX) this.#sealedMs.clear()
+    this.#sealedMs.set(epoch, sinceMs)
+    const reported = this.#parts.reports.of(partition)?.slice?.seal
+    const seal = reported?.epoch === epoch ? reported : undefined
+    // A member that the plan has given up on might have recovered. So if it is present, it also gets some time to store
+    // the seal (the log entry that seals the partition), unless it is known to still have a problem.
+    const mayConfirm = (member: MemberId): boolean =>
+      right.replicas.includes(member) &&
+      this.#parts.attendance.isPresent(member) &&
+      this.#laggards.sealProblemOf(map, right, member) === undefined &&
+      nowMs - sinceMs < SEALED_MS_MAX / 2
+    if (
+      seal?.unconfirmed.every((member) => !this.#isAwaited(map, plan, member, nowMs) && !mayConfirm(member)) === true
+    ) {
+      this.#laggards.storedSeal(right.replicas, seal.unconfirmed)
+      return { kind: 'commit-merge', partition, epoch, sealedAt: seal.at }
+    }
+    if (nowMs - sinceMs < SEALED_MS_MAX) return undefined
+    this.#laggards.missedSeal(seal?.unconfirmed.filter(this.#parts.attendance.isPresent) ?? [])
+    const afterMs = Math.min(MERGE_RETRY_MS_MAX, 2 * (this.#retries.get(partition)?.afterMs ?? MERGE_RETRY_MS / 2))
+    this.#retries.set(partition, { atMs: nowMs + afterMs, afterMs })
+    progress.retries.set('merge', (progress.retries.get('merge') ?? 0) + 1)
+    return { kind: 'unseal', partition, epoch }
+  }
+
+  /**
+   * Whether a plan waits for a member, because the member is present or expected back. A plan that is being cancelled
+   * waits at most `stallMsMax` for a member that is absent or does not store what it is sent, because no other plan can
+   * begin before the cancellation is complete.
+   */
+  #isAwaited(map: ClusterMap, plan: ScalePlan, member: MemberId, nowMs: number): boolean {
+    const waitMsMax = plan.state === 'cancelling' ? this.#stallMsMax : undefined
+    return (
+      this.#parts.attendance.isAwaited(map, member, nowMs, waitMsMax) &&
+      (waitMsMax === undefined || this.#laggards.laggingMs(member, nowMs) < waitMsMax)
+    )
+  }
+
+  /**
+   * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal.
+   * Returns undefined if so, and otherwise the obstacle, as text for operators.
+   */
+  #findObstacle(
+    map: ClusterMap,
+    plan: ScalePlan,
+    partition: MapPartition,
+    members: readonly MemberId[],
+    nowMs: number
+  ): string | undefined {
+    for (const member of members) {
+      if (!this.#isAwaited(map, plan, member, nowMs)) continue
+      if (!this.#parts.attendance.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
+      // A plan that is being cancelled does not wait for an incomplete copy, which may never be completed.
+      if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true)
+        return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
+      const problem = this.#laggards.sealProblemOf(map, partition, member)
+      if (problem !== undefined) return problem
+    }
+    return undefined
+  }
+
+  /**
+   * Filters `target`: keeps members that are present or expected back, and members whose part in moving these
+   * partitions is already done. If none are left, returns the current members of the first partition. If the
+   * configuration file dictates the placement, a running plan leaves no member out: it waits for all of them until it
+   * is cancelled.
+   */
+  #reachable(
+    map: ClusterMap,
+    plan: ScalePlan,
+    target: readonly MemberId[],
+    partitions: readonly MapPartition[],
+    nowMs: number
+  ): readonly MemberId[] {
+    if (plan.state === 'running' && goalOf(plan).replicaCount === PLACED_BY_FILE) return target
+    const isDone = (member: MemberId): boolean =>
+      partitions.every(({ id, replicas }) => {
+        const desired = rolesOf(replicas)
+        const roles = this.#parts.reports.of(id) ?? desired
+        // A learner is done only when the whole move is: the master removes old members only once the desired learners
+        // have all data.
+        return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
+      })
+    const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))
+    if (reachable.length > 0) return reachable
+    const [first] = partitions
+    return first === undefined ? target : (this.#parts.reports.of(first.id)?.voters ?? first.replicas)
+  }
+
+  #move(
+    map: ClusterMap,
+    plan: ScalePlan,
+    goal: ClusterShape,
+    progress: PlanProgress,
+    nowMs: number
+  ): readonly MapCommand[] {
+    const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(map, plan, partition, nowMs))
+    const commands =
+      goal.replicaCount !== PLACED_BY_FILE
+        ? this.#placeCopies(map, plan, 'balance', nowMs)
+        : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
+    if (commands.length > 0) return commands
+    if (unsettled.length > 0) progress.waitingFor = this.#whyUnsettled(map, unsettled)
+    return unsettled.length === 0 && progress.waitingFor === '' ? [{ kind: 'finish', epoch: plan.epoch }] : []
+  }
+
+  /**
+   * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the
+   * right buckets, and the plan has given up on one of the partition's desired members. The coordinator then continues
+   * the move after the plan has ended. If the configuration file dictates the placement, the coordinator would not do
+   * that, so the result is false.
+   */
+  #mayStayUnsettled(map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
+    const slice = this.#parts.reports.of(id)?.slice
+    const hasBuckets = slice?.range.last === range.last && slice.seal === undefined
+    return (
+      plan.state === 'cancelling' &&
+      map.replicaCount !== PLACED_BY_FILE &&
+      hasBuckets &&
+      replicas.some((member) => !this.#isAwaited(map, plan, member, nowMs))
+    )
+  }
+
+  #placeGroups(
+    map: ClusterMap,
+    plan: ScalePlan,
+    underWay: readonly MapPartition[],
+    { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
+  ): MapCommand[] {
+    const commands: MapCommand[] = []
+    const mayMove = this.#parts.placement.throttle(map, underWay)
+    for (const partition of map.partitions) {
+      const target = this.#reachable(
+        map,
+        plan,
+        groupAt(goalOf(plan), partition.range.first) ?? partition.replicas,
+        [partition],
+        nowMs
+      )
+      if (
+        partition.replicas.every((member, index) => member === target[index]) &&
+        partition.replicas.length === target.length
+      )
+        continue
+      const moves = this.#placeOn(map, [partition], target, progress)
+      if (moves.length > 0 && mayMove([partition], target)) commands.push(...moves)
+    }
+    return commands
+  }
+
+  /** Changes the desired placement of partitions to these members, once all members that get a new copy are present. */
+  #placeOn(
+    map: ClusterMap,
+    partitions: readonly MapPartition[],
+    target: readonly MemberId[],
+    progress: PlanProgress
+  ): MapCommand[] {
+    const absent = target.find(
+      (member) =>
+        !this.#parts.attendance.isPresent(member) && partitions.some(({ replicas }) => !replicas.includes(member))
+    )
+    if (absent !== undefined) {
+      progress.waitingFor =
+        memberById(map, absent)?.peer === undefined
+          ? `${nameOf(map, absent)} has not joined yet: start it with the same configuration`
+          : `${nameOf(map, absent)} cannot be reached`
+      return []
+    }
+    return partitions.map(({ id, replicas }) => ({ kind: 'place', partition: id, from: replicas, to: target }))
+  }
+
+  #unsettled(map: ClusterMap): MapPartition[] {
+    return map.partitions.filter((partition) => !this.#parts.reports.isSettled(partition))
+  }
+
+  /** What is done next, as text for operators, if no problem is known. */
+  #nextStep(map: ClusterMap): string {
+    for (const [position, { id, range, replicas, merge }] of map.partitions.entries()) {
+      const report = this.#parts.reports.of(id)
+      if (merge !== undefined) return `partition ${position} is being merged into its left neighbour`
+      if (report === undefined) return `the master of partition ${position} has not reported yet`
+      if (report.slice?.range.last !== range.last) return `partition ${position} has to split first`
+      const newcomer = replicas.find((member) => !hasDesiredRole(report, rolesOf(replicas), member))
+      if (newcomer !== undefined) return `partition ${position} is being copied to ${nameOf(map, newcomer)}`
+      if (!hasSameRoles(report, rolesOf(replicas)))
+        return `partition ${position} still has a copy that it should not have`
+    }
+    return 'the next change of the cluster map'
+  }
+
+  /** The reason why partitions are unsettled, as text for operators. Empty if no problem is known. */
+  #whyUnsettled(map: ClusterMap, unsettled: readonly MapPartition[]): string {
+    const stuck = unsettled.find((partition) => this.#parts.problems.isWithoutQuorum(partition))
+    if (stuck !== undefined) return this.#parts.problems.ofQuorum(map, stuck)
+    const absent = unsettled
+      .flatMap(({ replicas }) => replicas)
+      .find((member) => !this.#parts.attendance.isPresent(member))
+    if (absent !== undefined) return `${nameOf(map, absent)} cannot be reached`
+    const unreported = unsettled.find(({ id }) => this.#parts.reports.of(id) === undefined)
+    if (unreported === undefined)
+      return (
+        unsettled
+          .flatMap((partition) => partition.replicas.map((member) => this.#laggards.problemOf(map, partition, member)))
+          .find((problem) => problem !== undefined) ?? ''
+      )
+    return `the master of partition ${map.partitions.indexOf(unreported)} has not reported yet`
+  }
+
+  /** The remaining steps, computed from the masters' last reports on where the replicas are. */
+  #steps(map: ClusterMap, goal: ClusterShape, nowMs: number): PlanStep[] {
+    const current = map.partitions.map(({ id, range, replicas }): PlannedPartition => {
+      const report = this.#parts.reports.of(id)
+      const isPlaced = report === undefined || hasSameRoles(report, rolesOf(replicas))
+      return {
+        firstBucket: range.first,
+        bucketCount: range.last - range.first + 1,
+        sizeBytes: report?.slice?.sizeBytes ?? 0,
+        replicas: isPlaced ? replicas : report.voters
+      }
+    })
+    return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs))
+  }
+
+  /**
+   * Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's
+   * `scale` command.
+   */
+  estimate(
+    map: ClusterMap,
+    partitionCount: number,
+    nowMs: number
+  ): { readonly stepCount: number; readonly sizeBytes: number } {
+    const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
+    return { stepCount: steps.length, sizeBytes: bytesOf(steps) }
+  }
+
+  /** A dry run for operators: the plan that would reach `partitionCount` if it were started now. */
+  preview(map: ClusterMap, partitionCount: number, nowMs: number): PlanView {
+    const now = map.partitions.length
+    const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
+    return {
+      ...NO_PROGRESS,
+      state: 'proposed',
+      from: now,
+      to: partitionCount,
+      now,
+      stepsTotal: steps.length,
+      bytesTotal: bytesOf(steps),
+      left: steps.slice(0, PLAN_STEP_COUNT_MAX),
+      stages: stagesOf(now, partitionCount, steps, undefined)
+    }
+  }
+
+  /** The plan that runs or ran last, and its progress, for operators. */
+  view(map: ClusterMap, nowMs: number): PlanView {
+    const now = map.partitions.length
+    const { plan } = map
+    if (plan === undefined)
+      return {
+        ...NO_PROGRESS,
+        state: 'none',
+        from: now,
+        to: now,
+        now,
+        stepsTotal: 0,
+        bytesTotal: 0,
+        left: [],
+        stages: []
+      }
+    const isRunning = runningPlan(map) !== undefined
+    const remaining = isRunning ? this.#steps(map, goalOf(plan), nowMs) : []
+    const progress =
+      isRunning && this.#progress?.epoch === plan.epoch && this.#progress.state === plan.state
+        ? this.#progress
+        : undefined
+    const [begin, end] = plan.state === 'running' || plan.state === 'done' ? [plan.from, plan.to] : [plan.to, plan.from]
+    const stepsTotal = Math.max(plan.stepCount, remaining.length)
+    const bytesTotal = Math.max(plan.sizeBytes, bytesOf(remaining))
+    return {
+      state: plan.state,
+      from: plan.from.partitionCount,
+      to: plan.to.partitionCount,
+      now,
+      stepsTotal,
+      bytesTotal,
+      stepsDone: stepsTotal - remaining.length,
+      bytesDone: bytesTotal - bytesOf(remaining),
+      waitingFor: progress !== undefined && nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : '',
+      reason: plan.reason,
+      stages: stagesOf(
+        begin.partitionCount,
+        end.partitionCount,
+        remaining,
+        progress === undefined
+          ? undefined
+          : {
+              deadlineMs:
+                plan.state === 'running'
+                  ? Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs))
+                  : undefined,
+              retries: progress.retries
+            }
+      ),
+      left: remaining.slice(0, PLAN_STEP_COUNT_MAX)
+    }
+  }
+}
+
+/** The stages of a plan in order: partitions are split or merged until their number is right, then replicas move. */
+function stagesOf(
+  from: number,
+  to: number,
+  remaining: readonly PlanStep[],
+  running: { readonly deadlineMs: number | undefined; readonly retries: ReadonlyMap<PlanStepKind, number> } | undefined
+): PlanStage[] {
+  const kinds: readonly PlanStepKind[] = from === to ? ['move'] : [from < to ? 'split' : 'merge', 'move']
+  const current = kinds.find((kind) => remaining.some((step) => step.kind === kind))
+  return kinds.map((kind) => ({
+    kind,
+    state: !remaining.some((step) => step.kind === kind)
+      ? 'done'
+      : kind === current && running !== undefined
+        ? 'running'
+        : 'waiting',
+    deadlineMs: kind === current ? running?.deadlineMs : undefined,
+    retries: running?.retries.get(kind) ?? 0
+  }))
+}
+
+const NO_PROGRESS = { stepsDone: 0, bytesDone: 0, waitingFor: '', reason: '' }
+/** The sum is limited to a safe integer, because the sizes come from the reports of other nodes. */
+const bytesOf = (steps: readonly PlanStep[]): number =>
+  Math.min(
+    Number.MAX_SAFE_INTEGER,
+    steps.reduce((sum, { bytes }) => sum + bytes, 0)
+  )
+const nameOf = (map: ClusterMap, member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`

@@ -1,0 +1,111 @@
+import { causeOf } from '../../base/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import type { CallOptions, ChangeCallback, Turn } from '../../ports/index.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { MapWatches } from '../cluster/map-watches.js'
+import type { Gateway } from '../requests/gateway.js'
+import { inParallel } from '../operations/bucket-requests.js'
+import type { CoordinatorClient } from './coordinator-client.js'
+
+/** How many partitions are asked at a time to confirm a revocation. */
+const CONFIRMING_COUNT_MAX = 64
+
+export interface SeenChangeParts {
+  readonly cluster: Pick<Cluster, 'map'>
+  readonly client: CoordinatorClient
+  readonly watches: MapWatches
+  readonly gateway: Pick<Gateway, 'command'>
+  readonly turn: Pick<Turn, 'nowMs'>
+}
+
+/** A change of who may use the cluster. */
+interface SeenChange<Command> {
+  /** Whether the answer waits until every partition has confirmed the change. */
+  readonly needsConfirmation: boolean
+  commandFor(map: ClusterMap): Command | KvErrorDetail
+  /** Whether a map has the command's effect. */
+  isSeen(map: ClusterMap, command: Command): boolean
+}
+
+/**
+ * Asks the coordinator for a change. The answer waits until this node's own map shows the change, but not beyond the
+ * timeout. So the client's next request to this node already meets it.
+ */
+export function changeAndSee<Command extends MapCommand>(
+  parts: SeenChangeParts,
+  change: SeenChange<Command>,
+  options: CallOptions,
+  answer: ChangeCallback
+): void {
+  const { cluster, client, watches, turn } = parts
+  const { map } = cluster
+  if (map === undefined) return answer({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
+  const deadlineMs = turn.nowMs + options.timeoutMs
+  const command = change.commandFor(map)
+  if ('code' in command) return answer(command)
+  const answerWhenSeen = (): void => {
+    const own = cluster.map ?? map
+    if (change.isSeen(own, command))
+      return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, answer) : answer(undefined)
+    watches.watch(own.epoch, deadlineMs - turn.nowMs, turn.nowMs, () => {
+      if (cluster.map?.epoch !== own.epoch) answerWhenSeen()
+      else
+        answer(
+          change.needsConfirmation
+            ? { code: 'revocation_unconfirmed', reason: 'this node has not got the new map in time' }
+            : undefined
+        )
+    })
+  }
+  client.change(command, options, turn.nowMs, (failure) => {
+    if (failure === undefined) answerWhenSeen()
+    else answer(failure)
+  })
+}
+
+/**
+ * Commits an entry in each partition. No node takes that without this node's revocations, so afterwards they are on the
+ * disks of a majority, and every later master knows them (`../DESIGN.md`, "When rights end"). A partition that is split
+ * off later gets them with the entry that splits it.
+ */
+function confirmRevocations(
+  { gateway, turn }: SeenChangeParts,
+  map: ClusterMap,
+  deadlineMs: number,
+  answer: ChangeCallback
+): void {
+  inParallel(
+    [...map.partitions.entries()],
+    CONFIRMING_COUNT_MAX,
+    (
+      [
+        position,
+        {
+          range: { first: bucket }
+        }
+      ],
+      done
+    ) => {
+      gateway.command(
+        bucket,
+        { op: 'time', bucket },
+        { timeoutMs: Math.max(1, Math.ceil(deadlineMs - turn.nowMs)) },
+        (logged) => {
+          done(
+            logged.kind === 'failed'
+              ? {
+                  code: 'revocation_unconfirmed',
+                  reason: `partition ${position} has not confirmed it (${causeOf(logged.detail)})`
+                }
+              : undefined
+          )
+        },
+        turn.nowMs
+      )
+    },
+    ([failure]) => {
+      answer(failure)
+    }
+  )
+}

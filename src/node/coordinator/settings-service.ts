@@ -1,0 +1,106 @@
+import { toEpoch } from '../../base/index.js'
+import type { Logger, NodeName } from '../../base/index.js'
+import {
+  decideOnFile,
+  describeRequest,
+  followedRequest,
+  requestsOf,
+  SETTING_NAMES
+} from '../../core/cluster-map/index.js'
+import type { ClusterMap, FileSettings, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { SettingsAnswer, SettingsSource } from './settings-questions.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
+import type { Coordinator } from './coordinator.js'
+
+/** How often to check whether a proposed decision is committed, in ms. */
+const RECHECK_MS = 20
+
+/**
+ * A no-op command, for a log entry that only records requests to change settings. It asks to finish a plan (resharding)
+ * begun in epoch 1 of the cluster map. No plan begins in that epoch, so the command has no effect in any version of
+ * this software.
+ */
+const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
+
+/** The parts of the node that decisions about settings need. */
+export interface SettingsServiceParts {
+  readonly system: SystemPartition
+  readonly coordinator: Pick<Coordinator, 'problems' | 'estimate'>
+  readonly log: Logger
+}
+
+/**
+ * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
+ * node's configuration file changes the cluster's settings (`src/core/cluster-map/DESIGN.md`, "Files and commands").
+ * The map records these edits in a list of requests. Each decision overwrites the whole list, so it must start from the
+ * latest one. The service therefore decides on one file at a time, and only while the group's log has no unapplied
+ * entry.
+ */
+export class SettingsService implements SettingsSource {
+  readonly #parts: SettingsServiceParts
+  /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
+  #proposed: { readonly refusal: string; readonly answer: (answer: SettingsAnswer) => void } | undefined
+  #nowMs = 0
+
+  constructor(parts: SettingsServiceParts) {
+    this.#parts = parts
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#proposed === undefined ? Infinity : this.#nowMs + RECHECK_MS
+  }
+
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs
+    const proposed = this.#proposed
+    if (proposed === undefined) return
+    const { coordinatorMap: map, isMapChanging } = this.#parts.system
+    if (map !== undefined && isMapChanging) return
+    this.#proposed = undefined
+    if (map !== undefined) proposed.answer(answerOf(map, proposed.refusal))
+  }
+
+  consider(
+    node: NodeName | undefined,
+    file: FileSettings | undefined,
+    nowMs: number,
+    answer: (answer: SettingsAnswer) => void
+  ): void {
+    const { system, coordinator } = this.#parts
+    const map = system.coordinatorMap
+    if (map === undefined || system.isMapOutdated) return
+    if (file === undefined) return answer(answerOf(map, ''))
+    if (node === undefined || system.isMapChanging || this.#proposed !== undefined) return
+    const { requests, command, refusal } = decideOnFile(map, node, file, coordinator.problems.ofScale(map))
+    if (requests === undefined) return answer(answerOf(map, refusal))
+    const complete =
+      command === undefined ? NO_CHANGE : { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
+    if (!system.proposeMap(complete, requests)) return
+    logReplaced(this.#parts.log, map, requests)
+    this.#proposed = { refusal, answer }
+  }
+}
+
+const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({
+  epoch: map.epoch,
+  requests: requestsOf(map),
+  refusal
+})
+
+/**
+ * Compares `requests` with the requests in `map`. For each setting that gets a new value, logs the new request and the
+ * one that it replaces.
+ */
+export function logReplaced(log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
+  const before = requestsOf(map)
+  for (const setting of SETTING_NAMES) {
+    const [older, newer] = [followedRequest(before, setting), followedRequest(requests, setting)]
+    if (older === undefined || newer === undefined || older.value === newer.value || newer.source === 'founding')
+      continue
+    log.info('a newer request replaces a setting of the cluster', {
+      setting,
+      newer: describeRequest(newer),
+      older: describeRequest(older)
+    })
+  }
+}

@@ -1,0 +1,54 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
+import { goalOf, memberById, partitionById } from '../../core/cluster-map/index.js'
+import type { GroupRoles } from '../../core/cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import { groupAt } from './plan-steps.js'
+
+/**
+ * A partition's desired placement lists the members that should hold its copies (replicas). If it lists too few, the
+ * partition's master (Raft leader) keeps existing copies on other members as spares. This interface says how many
+ * copies are needed, and which members can keep a spare.
+ */
+export interface SpareCopies {
+  /**
+   * How many copies the partition should have. The desired placement may list fewer members than this, if too few
+   * members of the cluster are present or expected to return.
+   */
+  readonly copyCount: number
+  /** Whether a member is allowed to keep a copy: the member is in the cluster map, and is not leaving. */
+  mayKeep(member: MemberId): boolean
+}
+
+/**
+ * The rules for a partition's spare copies, according to the cluster map. The system partition needs no spares: it
+ * holds only the map, which can be recovered from any member.
+ */
+export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCopies {
+  const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
+  const group =
+    placed === undefined || map.plan === undefined ? undefined : groupAt(goalOf(map.plan), placed.range.first)
+  return {
+    copyCount: placed === undefined ? 0 : map.replicaCount === PLACED_BY_FILE ? (group?.length ?? 0) : map.replicaCount,
+    mayKeep: (member) => memberById(map, member)?.leaving === false
+  }
+}
+
+/**
+ * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare copies are
+ * left out: they stay for as long as the desired placement has too few copies, and the group must still count as
+ * matching that placement.
+ * @param lostCount how many members of `desired` do not count as copies: they have stopped answering the master, and
+ * had no copy before they stopped
+ */
+export function withoutSpares(
+  { voters, learners }: GroupRoles,
+  desired: readonly MemberId[],
+  { copyCount, mayKeep }: SpareCopies,
+  lostCount: number
+): GroupRoles {
+  return desired.length - lostCount >= copyCount
+    ? { voters, learners }
+    : { voters, learners: learners.filter((member) => desired.includes(member) || !mayKeep(member)) }
+}

@@ -1,0 +1,154 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
+import { rolesOf } from '../../core/cluster-map/index.js'
+import { quorumOf } from '../../core/replication/index.js'
+import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
+import type { Replica } from '../replicas/replica.js'
+import type { ReportedPlacement } from './master-reports.js'
+
+/**
+ * After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and
+ * hand-overs take less time.
+ */
+const ELECTION_MS_MAX = 5000
+/**
+ * For this many ms after a master's report on its partition arrives, the sender is assumed to still be the master.
+ * While a master cannot reach all members of its group, it sends a new report every second.
+ */
+const REPORT_PROVES_MS = 4000
+
+export interface ToleranceView {
+  readonly nowMs: number
+  readonly map: ClusterMap | undefined
+  readonly replicas: readonly Replica[]
+  /** The last report of a partition's master, or undefined if none has arrived yet. */
+  reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
+  /** Whether a member's process is certainly running, and its disk does not hang. */
+  isRunning(member: MemberId): boolean
+  /**
+   * Whether the failure detector considers a member present. The detector notices a lost member seconds later than
+   * `isRunning` does, but also covers members that this node is not connected to.
+   */
+  isPresent(member: MemberId): boolean
+  /**
+   * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters
+   * report only to some nodes. If masters report to this node, the result is 0. Otherwise it is the tolerance that the
+   * coordinator (the master of the system partition) has computed from all reports, or undefined until the coordinator
+   * has sent that number.
+   */
+  reported(): number | undefined
+}
+
+/**
+ * The failure tolerance: the largest N such that all data stays readable and writable if any N nodes fail. This is the
+ * minimum over all partitions, including the system partition, which holds the cluster map. Returns undefined if it is
+ * not known yet.
+ *
+ * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest
+ *   Raft configuration, and the lower number is used. So an uncommitted change cannot raise the tolerance. Without such
+ *   a replica, the voters come from the master's last report.
+ * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
+ * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
+ * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
+ */
+export function failureTolerance({
+  nowMs,
+  map,
+  replicas,
+  reportOf,
+  isRunning,
+  isPresent,
+  reported
+}: ToleranceView): number | undefined {
+  if (map === undefined) return 0
+  const spare = (partition: PartitionId, voters: readonly MemberId[]): number => {
+    const { full = [], silent = [], unavailable = [] } = reportOf(partition) ?? {}
+    const unusable = [...silent, ...unavailable, ...(partition === SYSTEM_PARTITION ? [] : full)]
+    return spareOf(voters, (member) => isRunning(member) && !unusable.includes(member))
+  }
+  const local = new Set<PartitionId>()
+  const lostHere = new Set<PartitionId>()
+  let lowest = Infinity
+  for (const { group, partition, failure, master } of replicas) {
+    if (failure !== undefined) lostHere.add(partition)
+    // contradicted: its log conflicts with the master's log.
+    if (failure !== undefined || !group.isMember || group.isContradicted) continue
+    local.add(partition)
+    if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
+    lowest = Math.min(
+      lowest,
+      spare(partition, group.configuration.voters),
+      spare(partition, group.configurationAt(group.commitIndex).voters)
+    )
+  }
+  for (const { id, replicas: desired } of [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]) {
+    if (local.has(id)) continue
+    const voters = reportOf(id)?.voters
+    if (voters !== undefined) lowest = Math.min(lowest, spare(id, voters) - Number(lostHere.has(id)))
+    else {
+      const reportedCount = reported()
+      if (reportedCount === undefined) return undefined
+      // This node notices a lost member before the coordinator reports it.
+      lowest = Math.min(lowest, reportedCount, spareOf(rolesOf(desired).voters, isPresent))
+    }
+  }
+  return Math.max(0, lowest)
+}
+
+/** How many more voters may fail before the quorum is lost. Negative if it is lost already. */
+const spareOf = (voters: readonly MemberId[], isPresent: (member: MemberId) => boolean): number =>
+  voters.filter(isPresent).length - quorumOf(voters.length)
+
+export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'replicas' | 'isRunning' | 'isPresent'> {
+  readonly self: MemberId | undefined
+  /** The last report of a partition's master, or undefined if none has arrived yet. */
+  reportOf(
+    partition: PartitionId
+  ): Pick<ReportedPlacement, 'voters' | 'learners' | 'unavailable' | 'master' | 'receivedMs'> | undefined
+}
+
+/**
+ * How many partitions have no master. A partition is counted as having none in two cases:
+ *
+ * - This node has a replica of it, the replica knows no master, and no other node seems to be the master
+ *   (`isLedElsewhere`).
+ * - This node has no replica of it, and too few of its voters are present for a quorum. The voters are taken from the
+ *   master's last report or, if there is no report, from the cluster map.
+ */
+export function masterlessCount(view: MastersView): number {
+  const { map, replicas, reportOf, isPresent } = view
+  // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the
+  // replica is still here, its partition probably has no master.
+  const local = new Map(
+    replicas
+      .filter(({ failure, isDamaged }) => failure === undefined || isDamaged)
+      .map((replica) => [replica.partition, replica])
+  )
+  return map === undefined
+    ? 0
+    : map.partitions.filter(({ id, replicas: desired }) => {
+        const replica = local.get(id)
+        return replica !== undefined
+          ? replica.master === undefined && !isLedElsewhere(view, replica)
+          : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
+      }).length
+}
+
+/**
+ * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may
+ * separate the two nodes, or the group may have removed this replica.
+ */
+function isLedElsewhere(
+  { nowMs, self, reportOf, isRunning }: MastersView,
+  { partition, group: { lastLeaderContactMs } }: Replica
+): boolean {
+  const report = reportOf(partition)
+  if (self === undefined || report === undefined || report.master === self || !isRunning(report.master)) return false
+  const { voters, learners, unavailable = [], receivedMs } = report
+  if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
+  if (!voters.includes(self) && !learners.includes(self)) return true
+  // A recent report proves that its sender is still the master. But a master starts to report every second only some
+  // seconds after it loses contact with a member. So if this replica has only just lost contact, no recent report can
+  // be expected yet, and an old one is enough.
+  return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
+}

@@ -1,0 +1,144 @@
+/**
+ * What scans, counts and clears have in common: they concern a range of buckets, which several partitions may share.
+ */
+import { toBucket } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
+import { databaseBucket, tagBucket } from '../../core/placement/index.js'
+import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
+import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
+import type { StoreParts } from './store-parts.js'
+
+export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
+
+/** Checks a prefix or a bound, which unlike a key may be empty. */
+export function boundProblem(field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {
+  if (key === undefined || key.length <= KEY_SIZE_BYTES_MAX) return undefined
+  return {
+    code: 'bad_request',
+    field,
+    reason: `it has ${key.length} bytes, and no key has more than ${KEY_SIZE_BYTES_MAX}`
+  }
+}
+
+/** The buckets in which a database can have keys with this prefix. */
+export function bucketsOf(database: number | 'all', prefix?: Uint8Array): BucketRange {
+  if (database === 'all') return ALL_BUCKETS
+  const bucket = database !== 0 ? databaseBucket(database) : prefix === undefined ? undefined : tagBucket(prefix)
+  return bucket === undefined ? ALL_BUCKETS : { first: bucket, last: bucket }
+}
+
+/**
+ * Divides buckets as this node's map does. If the map is outdated, a partition answers for the beginning of a piece
+ * only (`restOf`).
+ */
+export function piecesOf({ cluster: { map } }: StoreParts, buckets: BucketRange): BucketRange[] {
+  const pieces: Array<{ readonly first: Bucket; last: Bucket }> = []
+  for (let at: number = buckets.first; at <= buckets.last; at++) {
+    const [bucket, piece] = [toBucket(at), pieces.at(-1)]
+    if (piece !== undefined && (map === undefined || partitionAt(map, bucket) === partitionAt(map, piece.first)))
+      piece.last = bucket
+    else pieces.push({ first: bucket, last: bucket })
+  }
+  return pieces
+}
+
+/** The buckets that are left when a partition has answered for those up to `last`. */
+export const restOf = (buckets: BucketRange, last: Bucket): BucketRange | undefined =>
+  last < buckets.last ? { first: toBucket(last + 1), last: buckets.last } : undefined
+
+/** No correct peer answers for buckets that it was not asked about. */
+export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDetail | undefined {
+  if (last >= buckets.first && last <= buckets.last) return undefined
+  return {
+    code: 'internal',
+    reason: `a replica was asked about the buckets ${buckets.first} to ${buckets.last}, and answered for those up to ${last}`
+  }
+}
+
+/** The time by which all requests of one call have to be answered. */
+export class Deadline {
+  readonly #parts: StoreParts
+  readonly #options: StoreOptions
+  readonly atMs: number
+
+  constructor(parts: StoreParts, options: StoreOptions) {
+    this.#parts = parts
+    this.#options = options
+    this.atMs = parts.turn.nowMs + options.timeoutMs
+  }
+
+  /** The options for a request that is made now, or undefined if no time is left. */
+  get options(): StoreOptions | undefined {
+    const timeoutMs = Math.round(this.atMs - this.#parts.turn.nowMs)
+    return timeoutMs > 0 ? { ...this.#options, timeoutMs } : undefined
+  }
+
+  get requester(): Requester | undefined {
+    return this.#options.requester
+  }
+
+  get isHalfOver(): boolean {
+    return this.#parts.turn.nowMs >= this.atMs - this.#options.timeoutMs / 2
+  }
+
+  /** Asks the partition that has the first of the query's buckets. `done` may be called before this returns. */
+  query<Asked extends ScanQuery | CountQuery>(
+    query: Asked,
+    done: (result: (QueryResult & { readonly kind: Asked['kind'] }) | Failed) => void
+  ): void {
+    const { options } = this
+    if (options === undefined) {
+      done(failure({ code: 'read_timeout', reason: 'the deadline passed' }))
+      return
+    }
+    this.#parts.gateway.query(
+      query.buckets.first,
+      query,
+      options,
+      (answer) => {
+        if (answer.kind === 'failed') {
+          done(answer)
+          return
+        }
+        const problem = coverageProblem(query.buckets, (answer.result as { readonly last: Bucket }).last)
+        done(problem === undefined ? answer.result : failure(problem))
+      },
+      this.#parts.turn.nowMs
+    )
+  }
+}
+
+/** Ends a step of `inParallel`, with its failure if it has one. */
+export type StepDone = (problem: KvErrorDetail | undefined) => void
+
+/**
+ * Runs `step` for each item, `countMax` at a time. A step may add items. After a failure no further step begins.
+ * @param done called once no step is running any more, with all failures in the order in which they happened
+ */
+export function inParallel<Item>(
+  items: Item[],
+  countMax: number,
+  step: (item: Item, done: StepDone) => void,
+  done: (problems: readonly KvErrorDetail[]) => void
+): void {
+  const problems: KvErrorDetail[] = []
+  let [begunCount, runningCount, isBeginning] = [0, 0, false]
+  const ended: StepDone = (problem) => {
+    runningCount--
+    if (problem !== undefined) problems.push(problem)
+    if (!isBeginning) begin()
+  }
+  const begin = (): void => {
+    isBeginning = true
+    while (problems.length === 0 && runningCount < countMax && begunCount < items.length) {
+      runningCount++
+      step(items[begunCount++] as Item, ended)
+    }
+    isBeginning = false
+    if (runningCount === 0) done(problems)
+  }
+  begin()
+}

@@ -1,0 +1,277 @@
+/**
+ * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
+ * (`src/client/backup/DESIGN.md`).
+ */
+import { toBucket } from '../../base/index.js'
+import type { Bucket, BucketRange, Generation } from '../../base/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
+import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END } from '../../core/kv/index.js'
+import { encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { HeldQuery, HoldResult, SavedKey } from '../../../protocols/kv/index.js'
+import type { Turn } from '../../ports/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import { watchFilling } from '../persistence/filling-disk.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { BucketRead, BucketResult, FrozenState, RangeReader } from '../persistence/range-reader.js'
+import { failed } from '../replicas/pending-request.js'
+import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+
+/** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs one at a time. */
+const HELD_COUNT_MAX = 16
+/**
+ * A snapshot keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
+ * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its answer was lost.
+ */
+export const HELD_IDLE_MS_MAX = 60_000
+const UNREAD_MS_MAX = 15_000
+/**
+ * A page ends with the bucket's read that reaches one of these. Larger pages would block the event loop for more than a
+ * few ms.
+ */
+const PAGE_COUNT_MAX = 2000
+const PAGE_BYTES_MAX = 512 * 1024
+/** Each start of a node has numbers of its own, so that no old number names a new snapshot. */
+const NUMBERS_PER_GENERATION = 2 ** 32
+const GENERATIONS = 2 ** 20
+const CURSOR_HEAD_BYTES = 8
+const NOTHING = new Uint8Array(0)
+
+export interface HeldSnapshotsParts {
+  readonly cluster: Pick<ClusterView, 'selfMember'>
+  readonly ranges: Pick<RangeReader, 'read' | 'freeze'>
+  readonly replicas: Pick<ReplicaSet, 'queueAt'>
+  readonly commit: Pick<GroupCommit, 'freeBytes' | 'room'>
+  readonly turn: Pick<Turn, 'nowMs'>
+}
+
+interface Held {
+  readonly state: FrozenState
+  readonly buckets: BucketRange
+  /** A copy: the logged time, the generations and the numbers of keys at the snapshot's moment. */
+  readonly counts: Counts
+  readonly isDiskFilling: () => boolean
+  /**
+   * Has the replica get a new state, if it still has the damaged one. The next snapshot then comes from another
+   * replica.
+   */
+  readonly onDamage: (reason: string) => void
+  releaseAtMs: number
+}
+
+/** Where a page begins: at the record key `from`, after `passedCount` records of the bucket. */
+interface Place {
+  readonly bucket: Bucket
+  readonly passedCount: number
+  readonly from: Uint8Array
+}
+
+const gone = (reason: string): RequestResult => failed('misrouted', reason)
+
+function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResult {
+  const bytes = encodeSavedKeys(keys)
+  return {
+    kind: 'query',
+    result: { kind: 'held', keys: bytes, checksum: crc32(bytes), cursor: next && cursorOf(next) },
+    ageMsMax: 0
+  }
+}
+
+/**
+ * The snapshots that this node holds for backups. One stays valid whatever becomes of its replica, until it is released
+ * or the process ends.
+ */
+export class HeldSnapshots {
+  readonly #parts: HeldSnapshotsParts
+  readonly #held = new Map<number, Held>()
+  #lastNumber: number
+
+  constructor(parts: HeldSnapshotsParts, generation: Generation) {
+    this.#parts = parts
+    this.#lastNumber = (generation % GENERATIONS) * NUMBERS_PER_GENERATION
+  }
+
+  /** Keeps the replica's applied state, from the bucket of `work` on, and settles `work`. @throws {DiskError} */
+  hold(queue: RequestQueue, work: PendingRead): void {
+    const {
+      cluster: { selfMember },
+      ranges,
+      replicas,
+      commit,
+      turn
+    } = this.#parts
+    if (selfMember === undefined) return work.settle(failed('misrouted', 'this node is not a member'))
+    if (this.#held.size >= HELD_COUNT_MAX)
+      return work.settle(failed('overloaded', `${HELD_COUNT_MAX} snapshots are held for backups already`))
+    const {
+      machine,
+      machine: { sliceVersion },
+      replica
+    } = queue
+    const counts = new Counts(machine.slice)
+    const buckets = { first: work.bucket, last: counts.last }
+    const snapshot = ++this.#lastNumber
+    const onDamage = (reason: string): void => {
+      if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion)
+        replica.readFailed(reason)
+    }
+    this.#held.set(snapshot, {
+      state: ranges.freeze(buckets),
+      buckets,
+      counts,
+      isDiskFilling: watchFilling(commit),
+      onDamage,
+      releaseAtMs: turn.nowMs + UNREAD_MS_MAX
+    })
+    const point = {
+      partition: machine.partition,
+      index: replica.group.appliedIndex,
+      revision: machine.revision,
+      timeMs: queue.timeMs
+    }
+    work.settle({
+      kind: 'query',
+      result: { kind: 'hold', member: selfMember, snapshot, buckets, ...point, ...contentsOf(counts, buckets) },
+      ageMsMax: 0
+    })
+  }
+
+  /**
+   * Calls `settle` once, now or later. A failure other than `overloaded` means that the snapshot cannot be read any
+   * more.
+   */
+  answer({ snapshot, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
+    const { ranges, turn } = this.#parts
+    const held = this.#held.get(snapshot)
+    const end = (result: RequestResult): void => {
+      this.#release(snapshot)
+      settle(result)
+    }
+    if (isRelease) return end(pageOf([], undefined))
+    if (held === undefined)
+      return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
+    if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
+    const place = placeOf(cursor, held.buckets)
+    if (place === undefined) return settle(gone('the cursor is not one of this snapshot'))
+    held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
+    const reads = readsFrom(held, place)
+    if (reads.length === 0) return settle(pageOf([], undefined))
+    ranges.read(
+      () => (this.#held.has(snapshot) ? reads : []),
+      (outcome) => {
+        if (!this.#held.has(snapshot)) return settle(gone('it was released'))
+        if (outcome.kind === 'read') return settle(collect(held, place, reads, outcome.results))
+        if (outcome.isDamage) held.onDamage(outcome.reason)
+        end(gone(outcome.reason))
+      },
+      held.state
+    )
+  }
+
+  #release(snapshot: number): void {
+    this.#held.get(snapshot)?.state.snapshot.close()
+    this.#held.delete(snapshot)
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#held.size === 0
+      ? Infinity
+      : Math.min(...[...this.#held.values()].map(({ releaseAtMs }) => releaseAtMs))
+  }
+
+  tick(nowMs: number): void {
+    if (this.#held.size > 0)
+      for (const [snapshot, { releaseAtMs }] of this.#held) if (nowMs >= releaseAtMs) this.#release(snapshot)
+  }
+}
+
+function contentsOf(counts: Counts, buckets: BucketRange): Pick<HoldResult, 'keyCount' | 'databases'> {
+  const others = counts.entries.databases.filter(({ bucket, database }) => database > 0 && bucket >= buckets.first)
+  const used = [{ database: 0, ...counts.amountOf(0, buckets) }, ...others].filter(({ keyCount }) => keyCount > 0)
+  return {
+    keyCount: used.reduce((sum, { keyCount }) => sum + keyCount, 0),
+    databases: used.map(({ database }) => database).sort((a, b) => a - b)
+  }
+}
+
+function cursorOf({ bucket, passedCount, from }: Place): Uint8Array {
+  const cursor = Buffer.allocUnsafe(CURSOR_HEAD_BYTES + from.length)
+  cursor.writeUIntBE(passedCount, cursor.writeUInt16BE(bucket), 6)
+  cursor.set(from, CURSOR_HEAD_BYTES)
+  return cursor
+}
+
+function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | undefined {
+  if (cursor.length === 0) return { bucket: first, passedCount: 0, from: NOTHING }
+  const bytes = Buffer.from(cursor)
+  const bucket = bytes.length < CURSOR_HEAD_BYTES ? -1 : bytes.readUInt16BE()
+  return bucket < first || bucket > last
+    ? undefined
+    : { bucket: toBucket(bucket), passedCount: bytes.readUIntBE(2, 6), from: bytes.subarray(CURSOR_HEAD_BYTES) }
+}
+
+/** One read for each of the next buckets that have keys, as many as are expected to fill a page. */
+function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
+  const reads: BucketRead[] = []
+  let roomCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
+  for (let at: number = place.bucket; at <= buckets.last && (roomCount > 0 || reads.length === 0); at++) {
+    const bucket = toBucket(at)
+    if (counts.keyCountIn(bucket) === 0) continue
+    const { from, passedCount } = bucket === place.bucket ? place : { from: NOTHING, passedCount: 0 }
+    reads.push({
+      bucket,
+      from,
+      to: VALUE_RECORDS_END,
+      reverse: false,
+      countMax: PAGE_COUNT_MAX,
+      bytesMax: PAGE_BYTES_MAX
+    })
+    roomCount -= counts.keyCountIn(bucket) - passedCount
+  }
+  return reads
+}
+
+/**
+ * Makes a page of the keys that were visible at the snapshot's moment. Each bucket must have as many records as were
+ * counted, or some are lost.
+ */
+function collect(
+  { counts, buckets }: Held,
+  place: Place,
+  reads: readonly BucketRead[],
+  results: readonly BucketResult[]
+): RequestResult {
+  const keys: SavedKey[] = []
+  let sizeBytes = 0
+  let next: Place | undefined
+  for (const [at, { records, rest }] of results.entries()) {
+    const { bucket } = reads[at] as BucketRead
+    for (const { key: record, stored } of records) {
+      const parsed = parseRecordKey(record)
+      if (
+        parsed.kind !== 'value' ||
+        parsed.generation !== counts.generation(bucket, parsed.database) ||
+        hasEnded(stored, counts.timeMs)
+      )
+        continue
+      keys.push({
+        bucket,
+        database: parsed.database,
+        key: parsed.key,
+        value: stored.value,
+        expiresAtMs: stored.expiresAtMs
+      })
+      sizeBytes += record.length + stored.value.length
+    }
+    const passedCount = records.length + (bucket === place.bucket ? place.passedCount : 0)
+    if (rest !== undefined) return pageOf(keys, { bucket, passedCount, from: rest.from })
+    if (passedCount !== counts.keyCountIn(bucket))
+      return gone(
+        `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
+      )
+    next = bucket < buckets.last ? { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING } : undefined
+    if (sizeBytes >= PAGE_BYTES_MAX) break
+  }
+  return pageOf(keys, next)
+}

@@ -1,0 +1,82 @@
+import { toBucket } from '../../base/index.js'
+import { valueBytesOf } from '../../core/kv/index.js'
+import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
+import { failed } from '../replicas/pending-request.js'
+import type { PendingRead } from '../replicas/pending-request.js'
+import type { ReadMoment } from '../replicas/queue-services.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import type { HeldSnapshots } from './held-snapshots.js'
+import { ReplicaScans } from './replica-scans.js'
+import type { ReplicaScansParts } from './replica-scans.js'
+
+/**
+ * Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
+ */
+export class Queries {
+  readonly scans: ReplicaScans
+  readonly #held: HeldSnapshots
+
+  constructor(parts: ReplicaScansParts, held: HeldSnapshots) {
+    this.#held = held
+    this.scans = new ReplicaScans(parts)
+  }
+
+  /**
+   * Has to settle `work`, now or later.
+   * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
+   */
+  answer(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
+    switch (query.kind) {
+      case 'head':
+        work.settle({
+          kind: 'query',
+          result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision },
+          ageMsMax: moment.ageMsMax
+        })
+        return
+      case 'transaction':
+        this.#read(queue, work, query.transaction, moment)
+        return
+      case 'scan':
+        this.scans.answer({ queue, work, query, moment })
+        return
+      case 'count':
+        this.#count(queue, work, query, moment)
+        return
+      case 'hold':
+        this.#held.hold(queue, work)
+        return
+      case 'held':
+      case 'place':
+        work.settle(failed('misrouted', 'a replica keeps no cursors'))
+    }
+  }
+
+  #count(
+    { machine: { counts } }: RequestQueue,
+    work: PendingRead,
+    { database, buckets }: CountQuery,
+    { ageMsMax }: ReadMoment
+  ): void {
+    work.settle({
+      kind: 'query',
+      result: {
+        kind: 'count',
+        last: toBucket(Math.min(buckets.last, counts.last)),
+        ...counts.amountOf(database, buckets)
+      },
+      ageMsMax
+    })
+  }
+
+  #read(queue: RequestQueue, work: PendingRead, transaction: Transaction, { isLocal, ageMsMax }: ReadMoment): void {
+    const { result, keys } = queue.machine.evaluate(transaction, work.bucket, isLocal ? queue.timeMs : undefined)
+    let readBytes = 0
+    for (const { stored } of keys) {
+      if (!isLocal && queue.waitsForTime(work, stored?.expiresAtMs)) return
+      readBytes += valueBytesOf(stored)
+    }
+    queue.countRead(readBytes)
+    work.settle({ kind: 'query', result: { kind: 'transaction', result }, ageMsMax })
+  }
+}

@@ -1,0 +1,316 @@
+import { toBucket } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { hasEnded, valueRecordRange } from '../../core/kv/index.js'
+import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
+import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { Turn } from '../../ports/index.js'
+import type { BucketRead, BucketResult, RangeReader } from '../persistence/range-reader.js'
+import { failed, MOVED } from '../replicas/pending-request.js'
+import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
+import type { ReadMoment } from '../replicas/queue-services.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import { BucketWalk } from './bucket-walk.js'
+import { spanAfter } from './key-spans.js'
+import { clientKeyOf } from './listing-cache.js'
+import type { Listing, ListingCache } from './listing-cache.js'
+import { PageMerge } from './page-merge.js'
+import type { PagePart, Run, RunRead } from './page-merge.js'
+import { Slots } from './slots.js'
+
+/** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
+const SLOTS = { runningMax: 8, waitingMax: 4096 }
+/**
+ * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended
+ * keys neither keeps other scans waiting nor makes the asking node believe that its request was lost. The ms count from
+ * when every bucket has been read once. With large values that takes many rounds, after which only one key is certain,
+ * and the next query would have to read them all again.
+ */
+const BUSY_MS_MAX = 200
+/**
+ * Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
+ * throw reads away.
+ */
+const USUAL_ROUNDS_MAX = 4
+/**
+ * A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by
+ * `AHEAD_COUNT_MAX` in a whole round.
+ */
+const AHEAD_FACTOR = 3
+const AHEAD_COUNT_MAX = 10_000
+
+/**
+ * One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds
+ * of other requests.
+ */
+const LARGE_PAGE_BYTES = 256 * 1024
+
+export interface ReplicaScansParts {
+  readonly ranges: Pick<RangeReader, 'read'>
+  readonly listings: ListingCache
+  readonly replicas: Pick<ReplicaSet, 'queueAt'>
+  readonly turn: Pick<Turn, 'nowMs' | 'input'>
+}
+
+/** A query that has reached a replica. */
+interface Asked {
+  readonly queue: RequestQueue
+  readonly work: PendingRead
+  readonly query: ScanQuery
+  readonly moment: ReadMoment
+}
+
+/** Answers the scan queries that reach this node's replicas. */
+export class ReplicaScans {
+  readonly #parts: ReplicaScansParts
+  readonly #slots = new Slots(SLOTS.runningMax)
+  /** Each answers a large page. They keep their slots until then. */
+  readonly #largePages: Array<() => void> = []
+
+  constructor(parts: ReplicaScansParts) {
+    this.#parts = parts
+  }
+
+  /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
+  answer(asked: Asked): void {
+    const { sliceVersion } = asked.queue.machine
+    if (this.#slots.waitingCount >= SLOTS.waitingMax)
+      return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
+    const work = (leave: () => void): void => {
+      new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
+        const answer = (): void => {
+          if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result)))
+            asked.work.settle(result)
+          leave()
+        }
+        if (pageBytes(result) < LARGE_PAGE_BYTES) answer()
+        else if (this.#largePages.push(answer) === 1) this.#inNextTurn()
+      }).next()
+    }
+    this.#slots.enter({ work, weight: 0 })
+  }
+
+  answerLargePage(): void {
+    const answer = this.#largePages.shift()
+    if (this.#largePages.length > 0) this.#inNextTurn()
+    answer?.()
+  }
+
+  #inNextTurn(): void {
+    this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
+  }
+}
+
+const pageBytes = (answer: RequestResult): number =>
+  answer.kind === 'query' && answer.result.kind === 'scan'
+    ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
+    : 0
+
+/** The earliest expiry among the keys of an answer, or Infinity. */
+function firstEndMs(answer: RequestResult): number {
+  if (answer.kind !== 'query' || answer.result.kind !== 'scan') return Infinity
+  return answer.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
+}
+
+/** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
+class ReplicaScan {
+  readonly #parts: ReplicaScansParts
+  readonly #asked: Asked
+  readonly #sliceVersion: number
+  readonly #done: (result: RequestResult) => void
+  readonly #last: Bucket
+  readonly #page: PageMerge<Bucket> | BucketWalk
+  #pauseAtMs: number
+  #hasResult = false
+  readonly #endedCounts = new Map<Bucket, number>()
+  #roundCount = 0
+
+  constructor(parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
+    this.#parts = parts
+    this.#asked = asked
+    this.#sliceVersion = sliceVersion
+    this.#done = done
+    const {
+      query,
+      queue: {
+        machine: { counts }
+      },
+      work
+    } = asked
+    const { first } = query.buckets
+    this.#last = toBucket(Math.min(query.buckets.last, counts.last))
+    const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
+    this.#page =
+      query.order === 'any'
+        ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
+        : new PageMerge(
+            query,
+            buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
+          )
+    this.#pauseAtMs = parts.turn.nowMs + (work.deadlineMs - parts.turn.nowMs) / 4
+  }
+
+  /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
+  get #isValid(): boolean {
+    const {
+      queue,
+      queue: { replica, machine },
+      query: {
+        buckets: { first }
+      }
+    } = this.#asked
+    return (
+      this.#parts.replicas.queueAt(first) === queue &&
+      replica.serves &&
+      machine.sliceVersion === this.#sliceVersion &&
+      machine.owns(first)
+    )
+  }
+
+  /** Begins the next round, or answers. */
+  next(): void {
+    const {
+      work,
+      moment: { ageMsMax }
+    } = this.#asked
+    const { nowMs } = this.#parts.turn
+    if (!this.#isValid) {
+      this.#done(failed('misrouted', MOVED))
+      return
+    }
+    const reads = this.#page.nextReads()
+    const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
+    if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
+    else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
+    else if (this.#tookCached(reads)) this.next()
+    else this.#read(reads)
+  }
+
+  /** Called once in each round. */
+  #shouldPause(nowMs: number): boolean {
+    this.#hasResult ||= this.#result() !== undefined
+    if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
+    return nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)
+  }
+
+  /**
+   * Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not
+   * fit in.
+   */
+  get #mayCache(): boolean {
+    return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
+  }
+
+  /**
+   * A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up,
+   * waiting scans read the disk.
+   */
+  #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
+    const { queue, query } = this.#asked
+    if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
+    const part = this.#parts.listings.get(this.#bucketRead(read, 0), query.withValues)
+    if (part === undefined) return false
+    queue.countRead(part.keys.reduce((sum, found) => sum + foundBytes(found), 0))
+    this.#roundCount++
+    this.#add(read.run, part, this.#timeMs)
+    return true
+  }
+
+  /**
+   * Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because
+   * they may be renewed later.
+   */
+  get #timeMs(): number {
+    const { queue, moment } = this.#asked
+    return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
+  }
+
+  #bucketRead(
+    { run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>,
+    aheadCountMax: number
+  ): BucketRead {
+    const {
+      queue: {
+        machine: { counts }
+      },
+      query: { database, withValues }
+    } = this.#asked
+    const { from, to } = valueRecordRange(
+      database,
+      counts.generation(bucket, database),
+      spanAfter(span, after, reverse)
+    )
+    return {
+      bucket,
+      from,
+      to,
+      reverse,
+      countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)),
+      bytesMax,
+      headsSuffice: !withValues
+    }
+  }
+
+  #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
+    const { ranges, listings } = this.#parts
+    const { withValues } = this.#asked.query
+    let timeMs = 0
+    let listing: Listing | undefined
+    ranges.read(
+      () => {
+        if (!this.#isValid) return []
+        timeMs = this.#timeMs
+        const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
+        if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
+        this.#roundCount++
+        return planned
+      },
+      (outcome) => {
+        const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
+        if (listing !== undefined) listings.end(listing, parts[0])
+        for (const [at, part] of parts.entries())
+          if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
+        if (outcome.kind === 'read' || !this.#isValid) {
+          this.next()
+          return
+        }
+        if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
+        this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
+      }
+    )
+  }
+
+  #add(run: Run<Bucket>, part: PagePart, timeMs: number): void {
+    const keys = withoutEnded(part.keys, timeMs)
+    if (keys.length < part.keys.length)
+      this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
+    this.#page.add(run, { keys, after: part.after })
+  }
+
+  /** What is certain so far. Undefined if that would not get the scan any further. */
+  #result(): ScanResult | undefined {
+    const part = this.#page.page()
+    if (part === undefined) return undefined
+    const { keys, after } = part
+    const bucket = this.#page instanceof BucketWalk ? this.#page.bucket : undefined
+    if (bucket === undefined) return { kind: 'scan', keys, last: this.#last, after }
+    const { query } = this.#asked
+    if (bucket === query.buckets.first && after === query.after) return undefined
+    return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
+  }
+}
+
+/** The same array if no key has ended, which is usual. */
+function withoutEnded(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
+  for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
+  return keys
+}
+
+/** Undefined if the disk has left the read out, to limit its memory. */
+function partOf({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
+  if (rest !== undefined && last === undefined) return undefined
+  const keys = records.map(({ key, stored }) =>
+    foundKey(clientKeyOf(key), stored.revision, withValues ? stored.value : undefined, stored.expiresAtMs)
+  )
+  return { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) }
+}

@@ -1,0 +1,163 @@
+/** Gathers one page of a scan from the partitions, at the node that the client has asked. */
+import { toBucket } from '../../base/index.js'
+import type { BucketRange } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { foundBytes, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { Failed } from '../../ports/index.js'
+import { failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
+import type { Deadline } from './bucket-requests.js'
+import { countOfFullPage, PageMerge } from './page-merge.js'
+import type { ScanPlace, ScanSubject } from './scan-cursor.js'
+import type { StoreParts } from './store-parts.js'
+
+/**
+ * How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the
+ * memory of a round.
+ */
+const QUERY_COUNT_MAX = 16
+/** A page that takes more rounds than this is slow by itself, like one for which a replica has stopped early. */
+const QUICK_ROUNDS_MAX = 64
+
+export interface PageRequest {
+  readonly subject: ScanSubject
+  /** All buckets of the scan. */
+  readonly buckets: BucketRange
+  readonly place: ScanPlace
+  readonly withValues: boolean
+  readonly limit: number
+}
+
+/** `next` is undefined if this is the last page. */
+export type Page =
+  | { readonly kind: 'page'; readonly keys: readonly FoundKey[]; readonly next: ScanPlace | undefined }
+  | Failed
+
+/**
+ * One key more than the limit is gathered, so that a scan does not end with an empty page. A page that is slow by
+ * itself ends when half of its time is over, with the keys that it has: repeating it would fail again. A page that only
+ * had to wait, as for an election, is completed.
+ */
+export class PageGathering {
+  readonly #parts: StoreParts
+  readonly #request: PageRequest
+  readonly #deadline: Deadline
+  readonly #done: (page: Page) => void
+  #roundCount = 0
+  #isSlow = false
+
+  constructor(parts: StoreParts, request: PageRequest, deadline: Deadline, done: (page: Page) => void) {
+    this.#parts = parts
+    this.#request = request
+    this.#deadline = deadline
+    this.#done = done
+  }
+
+  begin(): void {
+    const {
+      subject: { span, reverse, order },
+      buckets,
+      place,
+      limit
+    } = this.#request
+    if (order === 'any') this.#walk([], place, SCAN_BYTES_MAX)
+    else
+      this.#merge(
+        new PageMerge(
+          { span, reverse, after: place.after, countMax: limit + 1, bytesMax: SCAN_BYTES_MAX },
+          piecesOf(this.#parts, buckets)
+        )
+      )
+  }
+
+  /** The order `bytes`: one round of the merge. */
+  #merge(merge: PageMerge<BucketRange>): void {
+    const reads = merge.nextReads().slice(0, QUERY_COUNT_MAX)
+    const part = reads.length === 0 || this.#shouldEnd() ? merge.page() : undefined
+    if (part !== undefined) {
+      this.#finish(
+        part.keys,
+        part.after === undefined ? undefined : { bucket: this.#request.buckets.first, after: part.after }
+      )
+      return
+    }
+    inParallel(
+      reads,
+      QUERY_COUNT_MAX,
+      ({ run, span, after, countMax, bytesMax }, done) => {
+        this.#ask({ buckets: run.source, span, after, countMax, bytesMax }, (result) => {
+          if (result.kind === 'scan') {
+            const rest = restOf(run.source, result.last)
+            if (rest !== undefined) merge.addRun(rest, after)
+            run.source = { first: run.source.first, last: result.last }
+            merge.add(run, result)
+          }
+          done(result.kind === 'failed' ? result.detail : undefined)
+        })
+      },
+      ([problem]) => {
+        if (problem === undefined) this.#merge(merge)
+        else this.#done(failure(problem))
+      }
+    )
+  }
+
+  /** The order `any`: asks the partition that has the place. */
+  #walk(keys: FoundKey[], { bucket, after }: ScanPlace, bytesMax: number): void {
+    const {
+      subject: { span },
+      buckets: { last },
+      limit
+    } = this.#request
+    this.#ask(
+      { buckets: { first: bucket, last }, span, after, countMax: limit + 1 - keys.length, bytesMax },
+      (result) => {
+        if (result.kind === 'failed') {
+          this.#done(result)
+          return
+        }
+        let leftBytes = bytesMax
+        for (const found of result.keys) {
+          keys.push(found)
+          leftBytes -= foundBytes(found)
+        }
+        const nextBucket = result.after === undefined ? result.last + 1 : result.last
+        const next = nextBucket > last ? undefined : { bucket: toBucket(nextBucket), after: result.after }
+        if (next === undefined || keys.length > limit || leftBytes < 0 || this.#shouldEnd()) this.#finish(keys, next)
+        else this.#walk(keys, next, leftBytes)
+      }
+    )
+  }
+
+  #ask(
+    read: Pick<ScanQuery, 'buckets' | 'span' | 'after' | 'countMax' | 'bytesMax'>,
+    done: (result: ScanResult | Failed) => void
+  ): void {
+    const {
+      subject: { database, reverse, order },
+      withValues
+    } = this.#request
+    this.#deadline.query({ kind: 'scan', database, reverse, order, withValues, ...read }, (result) => {
+      if (result.kind === 'scan' && result.after !== undefined && countOfFullPage(result.keys, read) === undefined)
+        this.#isSlow = true
+      done(result)
+    })
+  }
+
+  /** Called once in each round. */
+  #shouldEnd(): boolean {
+    return (++this.#roundCount > QUICK_ROUNDS_MAX || this.#isSlow) && this.#deadline.isHalfOver
+  }
+
+  #finish(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
+    const { subject, limit } = this.#request
+    const after = keys.length > limit ? keys[limit - 1]?.key : undefined
+    if (after === undefined) this.#done({ kind: 'page', keys, next })
+    else
+      this.#done({
+        kind: 'page',
+        keys: keys.slice(0, limit),
+        next: { bucket: bucketOf(after, subject.database), after }
+      })
+  }
+}

@@ -1,0 +1,96 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { transactionBucket } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
+import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import { readableKey, transactionProblem } from '../../ports/index.js'
+import type { StoreOptions, TransactionAnswer } from '../../ports/index.js'
+import type { RequestOptions } from '../requests/client-request.js'
+import { RequestTracer } from '../requests/request-tracer.js'
+import { mapProblem } from './store-parts.js'
+import type { StoreParts } from './store-parts.js'
+
+/**
+ * How long a client should wait if a partition has no room for its idempotency key. Records end all the time, each
+ * after ten minutes.
+ */
+const IDEMPOTENCY_RETRY_SECONDS = 10
+
+/** Carries out `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
+export function transact(
+  parts: StoreParts,
+  transaction: Transaction,
+  given: StoreOptions,
+  answer: (answer: TransactionAnswer) => void
+): void {
+  const {
+    cluster,
+    gateway,
+    turn: { nowMs }
+  } = parts
+  const problem = transactionProblem(transaction) ?? mapProblem(cluster)
+  const bucket = problem === undefined ? transactionBucket(transaction, bucketOf) : undefined
+  if (bucket === undefined) {
+    answer({ kind: 'failed', detail: problem ?? keysApart(transaction) })
+    return
+  }
+  const options: RequestOptions =
+    given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(parts, given.onTrace) }
+  if (isReadOnly(transaction)) {
+    gateway.query(
+      bucket,
+      { kind: 'transaction', transaction },
+      options,
+      (found) => {
+        answer(found.kind === 'failed' ? found : answerOf(found.result.result, found.ageMsMax))
+      },
+      nowMs
+    )
+  } else {
+    gateway.command(
+      bucket,
+      { op: 'transaction', transaction },
+      options,
+      (done) => {
+        answer(done.kind === 'failed' ? done : answerOf(done.result, 0))
+      },
+      nowMs
+    )
+  }
+}
+
+function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
+  switch (result.kind) {
+    case 'committed':
+      return { kind: 'committed', revision: result.revision, results: result.results, ageMsMax }
+    case 'conflict':
+      return { kind: 'conflict', check: result.check, revision: result.revision, ageMsMax }
+    case 'invalid':
+      return { kind: 'invalid', operation: result.operation, reason: result.reason, ageMsMax }
+    case 'refused':
+      if (result.reason === 'idempotency_key_reused')
+        return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
+      return {
+        kind: 'failed',
+        detail: {
+          code: 'overloaded',
+          reason: 'the partition keeps as many idempotency keys as it can',
+          retryAfterSeconds: IDEMPOTENCY_RETRY_SECONDS
+        }
+      }
+    default:
+      return {
+        kind: 'failed',
+        detail: { code: 'internal', reason: `a replica answered a transaction with "${result.kind}"` }
+      }
+  }
+}
+
+function keysApart({ checks, operations }: Transaction): KvErrorDetail {
+  const keys = [...checks, ...operations].map(({ key }) => key)
+  const first = keys[0] as Uint8Array
+  return {
+    code: 'keys_apart',
+    keys: [readableKey(first), readableKey(keys.find((key) => bucketOf(key) !== bucketOf(first)) ?? first)]
+  }
+}

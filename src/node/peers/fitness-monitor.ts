@@ -1,0 +1,92 @@
+import type { Fitness } from '../../core/replication/index.js'
+import type { NodeTuning } from '../../ports/index.js'
+
+/**
+ * Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy
+ * machines and spinning disks.
+ */
+const TOLERATED_BEATS = 1
+/**
+ * An unfit node becomes fit again by running without delays. Each ms of earlier delay ("lost time") takes this many ms
+ * to make up for.
+ */
+const PROOF_FACTOR = 10
+/**
+ * The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even
+ * after a long failure.
+ */
+const REMEMBERED_TIMEOUTS = 6
+/**
+ * For this many election timeouts after startup, late turns do not count: the node is busy reading its disk and
+ * connecting to all peers.
+ */
+const START_TIMEOUTS = 5
+
+/**
+ * Decides whether this node is fast enough to be a master (Raft leader): its disk flushes and the turns (passes) of its
+ * main loop must not be late. All delays are added up as lost time. Once they amount to an election timeout, the node
+ * is unfit. Each ms without a delay then deducts a tenth of a ms, and the node is fit again when no lost time is left.
+ * Thus many short delays count as much as one long delay. Also, a node that is too slow once a minute does not become
+ * master again between its slow periods.
+ */
+export class FitnessMonitor {
+  readonly #toleratedMs: number
+  readonly #limitMs: number
+  readonly #lateCountsFromMs: number
+  #nowMs: number
+  /** The latest time at which the next turn should begin. */
+  #dueMs = Infinity
+  /** Lost time (ms) that has not been deducted yet. */
+  #lostMs = 0
+  /** The time at which a delay was last counted. */
+  #lostAtMs = -Infinity
+  #isSound = true
+
+  constructor(
+    { heartbeatMs, electionTimeoutMsMin }: Pick<NodeTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>,
+    nowMs: number
+  ) {
+    this.#toleratedMs = TOLERATED_BEATS * heartbeatMs
+    this.#limitMs = electionTimeoutMsMin
+    this.#lateCountsFromMs = nowMs + START_TIMEOUTS * electionTimeoutMsMin
+    this.#nowMs = nowMs
+  }
+
+  get fitness(): Fitness {
+    if (this.#isSound) return 'fit'
+    return this.#nowMs - this.#lostAtMs < this.#limitMs ? 'unfit' : 'recovering'
+  }
+
+  /** A turn ends. The next one should begin at `dueMs` at the latest. */
+  expect(dueMs: number): void {
+    this.#dueMs = dueMs
+  }
+
+  /**
+   * A turn begins.
+   * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
+   */
+  turn(flushDueMs: number, nowMs: number): void {
+    const beforeMs = this.#nowMs
+    this.#nowMs = nowMs
+    const isLate = nowMs > this.#dueMs + this.#toleratedMs
+    const lostSinceMs = Math.min(isLate ? this.#dueMs : Infinity, flushDueMs) + this.#toleratedMs
+    // A late turn soon after startup does not count. Nor does a flush that seems late in such a turn: it may have ended
+    // on time, with no turn running to notice.
+    const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
+    if (nowMs > lostSinceMs && isCounted) {
+      this.#lostMs = Math.min(
+        this.#lostMs + nowMs - Math.max(beforeMs, lostSinceMs),
+        REMEMBERED_TIMEOUTS * this.#limitMs
+      )
+      this.#lostAtMs = nowMs
+      if (this.#lostMs >= this.#limitMs) this.#isSound = false
+    } else if (this.#lostMs > 0) {
+      this.#lostMs -= (nowMs - beforeMs) / PROOF_FACTOR
+      if (this.#lostMs <= 0) {
+        this.#lostMs = 0
+        this.#isSound = true
+      }
+    }
+  }
+}

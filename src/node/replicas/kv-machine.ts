@@ -1,0 +1,661 @@
+import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
+import type {
+  Bucket,
+  BucketRange,
+  Epoch,
+  Generation,
+  LogIndex,
+  PartitionId,
+  PeerId,
+  Revision,
+  Slice
+} from '../../base/index.js'
+import {
+  decodeSession,
+  encodeSession,
+  fingerprintOf,
+  hasEnded,
+  idempotencyRecordKey,
+  isValueRecord,
+  KvState,
+  placeOf,
+  RECORD_OVERHEAD_BYTES,
+  recordText,
+  repeatedResult,
+  UnloadedValue,
+  valueBytesOf
+} from '../../core/kv/index.js'
+import type {
+  AppliedCommand,
+  Counts,
+  Evaluation,
+  ValueOverlay,
+  Session,
+  StoredValue,
+  UnflushedWrite
+} from '../../core/kv/index.js'
+import {
+  decodeReplicaState,
+  decodeValueRecord,
+  encodeReplicaState,
+  encodeValueRecord,
+  isDataKey,
+  parseDataKey,
+  parseMetaKey,
+  replicaStateKey,
+  sessionKey,
+  valueRecordParts,
+  verifiedPayload,
+  withChecksum,
+  LARGE_VALUE_BYTES
+} from '../../core/disk-format/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { decodeCommandEntry, decodeSliceCommand, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type {
+  CommandEntry,
+  CommandResult,
+  LoggedWrite,
+  SliceCommand,
+  Transaction
+} from '../../../protocols/kv/index.js'
+import type { LogEntry } from '../../../protocols/replication/index.js'
+import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
+import type { BucketSides } from '../persistence/bucket-sides.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ChangeListener } from './change-listener.js'
+import type { AppliedPosition, Machine } from './machine.js'
+import { peekStored, readStored } from './stored-values.js'
+import { decodeEntry } from './undecodable-entry.js'
+import type { DiskReader } from '../../ports/index.js'
+
+/**
+ * Applied changes are kept in memory, and are written to the disk once they affect this many keys. With a higher value,
+ * fewer disk batches contain changed keys, and keys that are written often are stored less often. With a lower value,
+ * the main loop is blocked for less time while the changed keys are encoded (2 µs each), and fewer changes are replayed
+ * after a crash.
+ */
+const UNSTORED_KEYS_MAX = 4096
+
+export type SplitCommand = SliceCommand & { readonly kind: 'split' }
+export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
+
+export interface ResultListener {
+  /** Called with the result of every applied command, whichever node the command came from. */
+  applied(partition: PartitionId, result: AppliedCommand): void
+  /** Gets the changes of keys. */
+  readonly changes?: ChangeListener
+}
+
+/**
+ * The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements
+ * it.
+ */
+export interface Neighbours {
+  /**
+   * Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a
+   * merge) or unsealed.
+   */
+  resliced(machine: KvMachine): void
+  /**
+   * The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that
+   * partition in the next disk batch.
+   */
+  splitOff(left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
+  /**
+   * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is
+   * recorded in the next disk batch.
+   */
+  dropBuckets(range: BucketRange): void
+  /**
+   * Whether a split may create this partition here. False if it already has a replica here. A correct leader never
+   * proposes such a split.
+   */
+  maySplitOff(right: PartitionId): boolean
+  /**
+   * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state
+   * machine as it was when sealed. Returns undefined if this node does not have that state, or if `command` names a
+   * partition that is not the neighbour.
+   * @param last the last bucket of the absorbing partition
+   */
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
+  /** Deletes the records of an absorbed partition in the next disk batch. */
+  forget(machine: KvMachine): void
+}
+
+/** The parts of the node that a machine works with. */
+export interface KvMachineParts {
+  readonly commit: GroupCommit
+  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly disk: DiskReader
+  readonly overlay: ValueOverlay
+  readonly results: ResultListener
+  readonly neighbours: Neighbours
+}
+
+/** The part of a snapshot that has arrived so far. */
+interface Arriving {
+  readonly keyCounts: number[]
+  readonly sessions: Session[]
+  /** Bytes of keys and values. */
+  bytes: number
+  /** The new state, once the snapshot is complete. */
+  state: KvState | undefined
+}
+
+/**
+ * The state machine of a partition with keys. Values are read from the overlay, which holds applied values that are not
+ * on the disk yet, and then from the disk.
+ */
+export class KvMachine implements Machine {
+  readonly partition: PartitionId
+  readonly #parts: KvMachineParts
+  /** The peers whose sessions (results of their last writes) have changed since the last `store`. */
+  readonly #changedSessions = new Set<PeerId>()
+  readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
+    const known = this.#parts.overlay.get(key, text)
+    return known === undefined ? peekStored(this.#parts, bucket, key) : known.value
+  }
+
+  /** For each bucket, the earliest expiry that was written since the map was last emptied. `Reaper` empties it. */
+  readonly newExpiries = new Map<Bucket, number>()
+
+  /**
+   * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving
+   * copy. A split or merge that cannot be carried out on this node is then skipped. Without this flag, the replica
+   * would give up its state and wait for a snapshot, which no other node could send.
+   */
+  isLastCopy = false
+  #state: KvState
+  /**
+   * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
+   * So if a read fails while entries are being applied, the state on the disk is still consistent.
+   */
+  #unstored: UnflushedWrite[] = []
+  /** Bytes of all writes since the last `store`, including overwritten ones. */
+  #unstoredBytes = 0
+  /**
+   * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately,
+   * because other replicas on this node depend on it.
+   */
+  #isReslicedUnstored = false
+  /**
+   * Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets
+   * that were given up.
+   */
+  #splitOffs: Array<() => void> = []
+  /** Machines that were absorbed. `store` deletes their records. */
+  #absorbed: KvMachine[] = []
+  #arriving: Arriving | undefined
+  #sliceVersion = 0
+
+  constructor(
+    parts: KvMachineParts,
+    partition: PartitionId,
+    boot: { readonly revision: Revision; readonly slice: Slice; readonly sessions: Iterable<Session> }
+  ) {
+    this.#parts = parts
+    this.partition = partition
+    this.#state = new KvState({ ...boot, bucketOf })
+    parts.overlay.forget() // it may still hold values that an earlier replica on this node had for the same keys
+  }
+
+  get revision(): Revision {
+    return this.#state.revision
+  }
+
+  get keyCount(): number {
+    return this.#state.keyCount
+  }
+
+  /** Approximate bytes of the partition's values on the disk, plus the part of a snapshot that has arrived. */
+  get storedBytes(): number {
+    const { sizeBytes, keyCount, expiryBytes, idempotencyBytes } = this.counts
+    return sizeBytes + keyCount * RECORD_OVERHEAD_BYTES + expiryBytes + idempotencyBytes + (this.#arriving?.bytes ?? 0)
+  }
+
+  /** The logged time, and the generations and counts of databases. For reading only. */
+  get counts(): Counts {
+    return this.#state.counts
+  }
+
+  /** The peers that have a session here. */
+  get origins(): PeerId[] {
+    return [...this.#state.sessions()].map(({ peer }) => peer)
+  }
+
+  get slice(): Slice {
+    return this.#state.slice
+  }
+
+  /**
+   * If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined.
+   */
+  get sealed(): Epoch | undefined {
+    return this.#state.sealed
+  }
+
+  /** Whether any node has recently had a watch on these buckets. */
+  get isWatched(): boolean {
+    return this.#parts.results.changes?.wantsChanges(this.counts) === true
+  }
+
+  get sliceVersion(): number {
+    return this.#sliceVersion
+  }
+
+  /** Whether keys of this bucket are read and written here. */
+  owns(bucket: Bucket): boolean {
+    return this.#state.owns(bucket)
+  }
+
+  /**
+   * The newest applied value of a key, unless it has ended by the logged time.
+   * @throws {DiskError | DecodeError} if it cannot be read
+   */
+  read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
+    const { record, text } = placeOf(this.counts, bucket, database, key)
+    const known = this.#parts.overlay.get(record, text)
+    if (known !== undefined) return this.#unlessEnded(known.value)
+    const stored = readStored(this.#parts, bucket, record)
+    if (stored !== undefined) this.#parts.overlay.found(record, stored, text)
+    return this.#unlessEnded(stored)
+  }
+
+  #unlessEnded(stored: StoredValue | undefined): StoredValue | undefined {
+    return stored === undefined || hasEnded(stored, this.counts.timeMs) ? undefined : stored
+  }
+
+  /**
+   * Reads a record, and keeps it in memory for the next reader, even if it is missing.
+   * @throws {DiskError | DecodeError}
+   */
+  readonly #readRecord = (
+    bucket: Bucket,
+    record: Uint8Array,
+    text = recordText(bucket, record),
+    read = readStored
+  ): StoredValue | undefined => {
+    const known = this.#parts.overlay.get(record, text)
+    if (known !== undefined) return known.value
+    const stored = read(this.#parts, bucket, record)
+    if (!(stored instanceof UnloadedValue)) this.#parts.overlay.found(record, stored, text)
+    return stored
+  }
+
+  /**
+   * Reads and caches a record, but leaves the bytes of a large value on the disk (`peekStored`).
+   * @throws {DiskError | DecodeError}
+   */
+  peekRecord(bucket: Bucket, record: Uint8Array, text?: string): StoredValue | undefined {
+    return this.#readRecord(bucket, record, text, peekStored)
+  }
+
+  /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
+  evaluate(transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
+    let readBytes = 0
+    // A transaction may name 256 large values, and return 4 MiB of them. Beyond that, their sizes are enough.
+    return this.#state.evaluate(
+      transaction,
+      bucket,
+      (_bucket, record, text) => {
+        const stored = this.#readRecord(
+          bucket,
+          record,
+          text,
+          readBytes < TRANSACTION_SIZE_BYTES_MAX ? readStored : peekStored
+        )
+        readBytes += valueBytesOf(stored)
+        return stored
+      },
+      timeMs
+    )
+  }
+
+  /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
+  firstResult(bucket: Bucket, transaction: Transaction): CommandResult | undefined {
+    const { database, idempotencyKey } = transaction
+    const stored =
+      idempotencyKey === undefined
+        ? undefined
+        : this.#unlessEnded(this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
+    return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
+  }
+
+  /**
+   * Reads the records into memory that a write will need when it is applied.
+   * @throws {DiskError | DecodeError} if one cannot be read
+   */
+  prepare(bucket: Bucket, write: LoggedWrite): void {
+    if (write.op === 'set' || write.op === 'delete')
+      this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
+    if (write.op !== 'transaction') return
+    const { database, checks, operations, idempotencyKey } = write.transaction
+    for (const step of [...checks, ...operations]) {
+      const { record, text } = placeOf(this.counts, bucket, database, step.key)
+      const needsBytes = 'op' in step ? step.op !== 'set' && step.op !== 'delete' : step.kind === 'value'
+      this.#readRecord(bucket, record, text, needsBytes ? readStored : peekStored)
+    }
+    if (idempotencyKey !== undefined) this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
+  }
+
+  /** The result of a command that was applied before, if it is still remembered. */
+  lookup(peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
+    return this.#state.lookup(peer, generation, sequence)
+  }
+
+  apply(entry: LogEntry): boolean {
+    switch (entry.kind) {
+      case 'commands':
+        this.#applyCommands(decodeEntry(entry, decodeCommandEntry))
+        return true
+      case 'slice':
+        return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
+      default:
+        return true
+    }
+  }
+
+  /** Applies clients' commands. This is the only place that sees every change of a key. */
+  #applyCommands(commands: CommandEntry): void {
+    const { revision: after, counts } = this.#state
+    const listener = this.#parts.results.changes
+    const { overlay } = this.#parts
+    const applied = this.#state.apply(commands, this.#read, this.isWatched, overlay.sizeOf)
+    for (const write of applied.writes) {
+      const unstored = overlay.put(write)
+      if (unstored !== undefined) this.#unstored.push(unstored)
+      this.#unstoredBytes += write.key.length + (write.value?.value.length ?? 0)
+      const expiresAtMs = write.value?.expiresAtMs
+      if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity))
+        this.newExpiries.set(write.bucket, expiresAtMs)
+    }
+    const { changes, revision: upTo } = applied
+    if (changes !== undefined && upTo > after)
+      listener?.changed(this.partition, { range: { first: counts.first, last: counts.last }, after, upTo, changes })
+    for (const peer of applied.changedSessions) this.#changedSessions.add(peer)
+    for (const result of applied.results) this.#parts.results.applied(this.partition, result)
+  }
+
+  /**
+   * Carries out a split, seal, unseal or merge. A command that does not match the partition's current buckets changes
+   * nothing, because two successive leaders might have proposed the same change.
+   * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split
+   * would create a partition that exists already
+   */
+  #reslice(command: SliceCommand, { index, term }: AppliedPosition): boolean {
+    const state = this.#state
+    const {
+      range: { first, last },
+      sealed,
+      mapEpoch
+    } = state.slice
+    const { neighbours } = this.#parts
+    const isOpen = (mapEpoch === undefined || command.mapEpoch >= mapEpoch) && sealed === undefined
+    let right: KvMachine | undefined
+    if (isOpen && command.kind === 'absorb' && command.last > last) {
+      right = neighbours.takeOver(command, last)
+      if (right === undefined && !this.isLastCopy) return false
+    }
+    if (
+      isOpen &&
+      command.kind === 'split' &&
+      command.at > first &&
+      command.at <= last &&
+      !neighbours.maySplitOff(command.right)
+    )
+      return this.isLastCopy
+    if (!state.follow(command.mapEpoch)) return true
+    switch (command.kind) {
+      case 'split': {
+        if (sealed !== undefined || command.at <= first || command.at > last) return true
+        const splitOff = this.splitFrom(command.at)
+        this.#splitOffs.push(() => {
+          neighbours.splitOff(this.partition, { index, term }, command, splitOff)
+        })
+        return true
+      }
+      case 'seal':
+        if (sealed !== undefined) return true
+        state.seal(command.seal)
+        break
+      case 'unseal':
+        if (sealed !== command.seal) return true
+        state.seal(undefined)
+        break
+      case 'absorb': {
+        if (right === undefined) return true
+        this.#skipRevisions(right)
+        for (const peer of state.absorb(right.#state)) this.#changedSessions.add(peer)
+        this.#absorbed.push(right)
+        break
+      }
+      default:
+        unreachable(command)
+    }
+    this.#resliced()
+    return true
+  }
+
+  /**
+   * A merge continues with the higher revision. The other half has no changes up to there, and watches have to know
+   * that.
+   */
+  #skipRevisions(right: KvMachine): void {
+    const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
+    const listener = this.#parts.results.changes
+    if (behind.revision === ahead.revision || listener?.wantsChanges(behind.counts) !== true) return
+    listener.changed(this.partition, {
+      range: behind.slice.range,
+      after: behind.revision,
+      upTo: ahead.revision,
+      changes: []
+    })
+  }
+
+  /**
+   * The whole state, to be handed to another partition in a recovery. The replica of this partition must end
+   * afterwards.
+   */
+  get state(): KvState {
+    return this.#state
+  }
+
+  /**
+   * Deletes the keys in all buckets after `last`, because a recovery has assigned these buckets to other partitions.
+   */
+  endAt(last: Bucket): void {
+    if (this.slice.range.last <= last) return
+    const { range } = this.splitFrom(toBucket(last + 1)).slice
+    this.#splitOffs.push(() => {
+      this.#parts.neighbours.dropBuckets(range)
+    })
+  }
+
+  /** Removes the buckets from `first` on, and returns their state for another partition. */
+  splitFrom(first: Bucket): KvState {
+    this.#state.seal(undefined)
+    const right = new KvState({ ...this.#state.split(first), bucketOf })
+    this.#resliced()
+    return right
+  }
+
+  /**
+   * Changes the last bucket of this partition to `last`, in a recovery. `pieces` are the states of the added buckets.
+   * An added bucket that is in none of the pieces is empty.
+   */
+  continueWith(last: Bucket, pieces: readonly KvState[]): void {
+    this.endAt(last)
+    this.#state.seal(undefined)
+    for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
+    // As in the constructor: an earlier replica on this node may have had the added buckets.
+    this.#parts.overlay.forget()
+    this.#resliced()
+  }
+
+  #resliced(): void {
+    this.#isReslicedUnstored = true
+    this.#sliceVersion++
+    this.#parts.neighbours.resliced(this)
+  }
+
+  isStoreUrgent(bytesMax: number): boolean {
+    return this.#isReslicedUnstored || this.#unstored.length >= UNSTORED_KEYS_MAX || this.#unstoredBytes >= bytesMax
+  }
+
+  store(applied: AppliedPosition): void {
+    const { commit } = this.#parts
+    this.#parts.results.changes?.storing(this.partition)
+    this.#storeWrites()
+    this.#isReslicedUnstored = false
+    for (const create of this.#splitOffs) create()
+    this.#splitOffs = []
+    this.#forgetAbsorbed()
+    for (const peer of this.#changedSessions) {
+      const key = sessionKey(this.partition, peer)
+      const session = this.#state.session(peer)
+      if (session === undefined) commit.delete(key)
+      else commit.put(key, withChecksum(key, encodeSession(session)))
+    }
+    this.#changedSessions.clear()
+    commit.put(
+      replicaStateKey(this.partition),
+      encodeReplicaState(this.partition, {
+        appliedIndex: applied.index,
+        appliedTerm: applied.term,
+        revision: this.#state.revision,
+        keyCount: this.#state.keyCount,
+        slice: this.#state.slice
+      })
+    )
+  }
+
+  #storeWrites(): void {
+    const { commit, overlay, sides } = this.#parts
+    for (const { bucket, key, value } of this.#unstored) {
+      const storageKey = sides.dataKey(bucket, key)
+      if (value === undefined) commit.delete(storageKey)
+      else if (value.value.length >= LARGE_VALUE_BYTES)
+        commit.putParts(storageKey, valueRecordParts(storageKey, value.revision, value.value, value.expiresAtMs))
+      else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value, value.expiresAtMs))
+    }
+    if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)
+    this.#unstored = []
+    this.#unstoredBytes = 0
+  }
+
+  discard(): void {
+    this.#parts.results.changes?.storing(this.partition)
+    this.#parts.overlay.drop(this.#unstored)
+    this.#unstored = []
+    this.#unstoredBytes = 0
+    this.#splitOffs = []
+    this.#changedSessions.clear()
+  }
+
+  /** Deletes the records of absorbed partitions, in the same disk batch that stores the merged state. */
+  #forgetAbsorbed(): void {
+    for (const right of this.#absorbed) this.#parts.neighbours.forget(right)
+    this.#absorbed = []
+  }
+
+  reread(): LogIndex {
+    const { disk, overlay } = this.#parts
+    const record = disk.get(replicaStateKey(this.partition))
+    // A replica that never stored anything has the empty state that its group began with.
+    const {
+      appliedIndex,
+      revision,
+      slice = this.slice
+    } = record === undefined
+      ? { appliedIndex: toLogIndex(0), revision: toRevision(0), slice: emptySlice(this.slice.range) }
+      : decodeReplicaState(this.partition, record)
+    // No log entry removes a session. So every peer that has a session on the disk has one in memory too, even if the
+    // contents differ.
+    const sessions = this.origins.flatMap((peer) => {
+      const key = sessionKey(this.partition, peer)
+      const session = disk.get(key)
+      return session === undefined ? [] : [decodeSession(peer, verifiedPayload(key, session))]
+    })
+    this.#state = new KvState({ revision, slice, sessions, bucketOf })
+    overlay.forget()
+    this.#resliced()
+    return appliedIndex
+  }
+
+  beginInstall({ slice: arriving }: SnapshotHeader, keepsState: boolean): void {
+    assert(
+      arriving !== undefined,
+      'the snapshot receiver has already refused any header that lacks the buckets of this partition'
+    )
+    this.#arriving = { keyCounts: [...emptySlice(arriving.range).keyCounts], sessions: [], bytes: 0, state: undefined }
+    if (keepsState) return
+    this.discard()
+    this.#forgetAbsorbed() // the absorbed partitions have ended, even if the state that absorbed them is dropped here
+    // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of
+    // both, as all must be cleared.
+    const { first, last } = this.slice.range
+    this.#state = new KvState({
+      revision: toRevision(0),
+      slice: emptySlice({ first, last: toBucket(Math.max(last, arriving.range.last)) }),
+      sessions: [],
+      bucketOf
+    })
+    this.#resliced()
+  }
+
+  installRecord(key: Uint8Array, value: Uint8Array): void {
+    const arriving = this.#arriving
+    assert(arriving !== undefined, 'the records of a snapshot follow its header')
+    if (isDataKey(key)) {
+      const { bucket, key: record } = parseDataKey(key)
+      const at = bucket - this.counts.first
+      const count = arriving.keyCounts[at]
+      if (count === undefined) throw this.#foreign()
+      decodeValueRecord(key, value)
+      if (isValueRecord(record)) arriving.keyCounts[at] = count + 1
+      arriving.bytes += key.length + value.length
+      return
+    }
+    const meta = parseMetaKey(key)
+    if (meta.kind !== 'session' || meta.partition !== this.partition) throw this.#foreign()
+    arriving.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value)))
+  }
+
+  #foreign(): DecodeError {
+    return new DecodeError(`a snapshot of partition ${this.partition} carries a foreign record`)
+  }
+
+  checkInstall({ revision, keyCount, slice }: SnapshotHeader): void {
+    const arriving = this.#arriving
+    assert(slice !== undefined && arriving !== undefined, 'the end of a snapshot follows its header')
+    const { keyCounts, sessions } = arriving
+    const arrivedCount = keyCounts.reduce((sum, count) => sum + count, 0)
+    if (keyCount !== arrivedCount)
+      throw new DecodeError(
+        `a snapshot of partition ${this.partition} announced ${keyCount} keys and carried ${arrivedCount}`
+      )
+    arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }, sessions, bucketOf })
+  }
+
+  finishInstall(): void {
+    const state = this.#arriving?.state
+    assert(state !== undefined, 'finishInstall was called without a checked snapshot')
+    const {
+      origins,
+      slice: {
+        range: { first, last }
+      }
+    } = this
+    this.discard()
+    this.#arriving = undefined
+    this.#state = state
+    // `store` deletes the sessions that only the old state had.
+    for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)
+    this.#parts.overlay.replaceBuckets({ first, last: toBucket(Math.max(last, this.slice.range.last)) })
+    this.#resliced()
+  }
+
+  endInstall(): void {
+    this.#arriving = undefined
+  }
+}

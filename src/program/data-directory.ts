@@ -1,0 +1,148 @@
+import { join } from 'node:path'
+import { toNodeName } from '../base/index.js'
+import type { Logger, NodeName } from '../base/index.js'
+import { allLogsRange, recordRanges } from '../core/disk-format/index.js'
+import { START_AS_NEW_NODE, DiskError } from '../ports/index.js'
+import { beginBoot, claimDisk } from '../node/index.js'
+import type { BootState } from '../node/index.js'
+import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from '../ports/index.js'
+import { randomMark } from '../runtime/index.js'
+import { damaged, openNodeDisk } from '../disk/level/index.js'
+import type { NodeDisk } from '../disk/level/index.js'
+import { IDENTITY_FILE, loadOrCreateIdentity } from '../net/transport/index.js'
+import type { Identity } from '../net/transport/index.js'
+
+/** How long startup waits for free disk space before it fails, in ms. */
+const SPACE_WAIT_MS_MAX = 30_000
+
+/** A node's data directory, opened and locked by this process. */
+export interface DataDirectory {
+  readonly disk: NodeDisk
+  readonly identity: Identity
+  readonly name: NodeName
+  /** The state that this process starts from. */
+  readonly boot: ReturnType<typeof claimDisk>['boot']
+  /**
+   * The `cluster` section of the configuration file, as stored before this start. If the node belongs to a cluster,
+   * this is the configuration that the cluster last adopted. Undefined on the node's first start.
+   */
+  readonly configurationBefore: string | undefined
+}
+
+/** The start options that the data directory stores. */
+export interface DirectoryClaim {
+  /** If undefined, the node keeps its stored name, or gets a name derived from its identity on the first start. */
+  readonly name: NodeName | undefined
+  /**
+   * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored
+   * configuration is kept.
+   * @param before the stored configuration, or undefined on the first start
+   */
+  configuration(before: string | undefined): string
+  readonly tuning: NodeTuning
+  /** Undefined if the node has no memory limit. */
+  readonly budgets?: MemoryBudgets | undefined
+}
+
+/**
+ * Opens a node's data directory, or creates it, and records there that a new process of the node has started. A first
+ * start has three durable steps: the identity (the node's private key) is written to a temporary file, the database
+ * gets its first record, and the temporary file is renamed to `identity.key`. If a start is interrupted, the next start
+ * continues with the missing step. Because the rename comes last, an `identity.key` next to an empty database means
+ * that the data were lost. Such a directory is refused.
+ * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
+ */
+export async function openDataDirectory(directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
+  const disk = await openNodeDisk(directory, { budgets: claim.budgets, log })
+  try {
+    const loaded = await readBoot(disk, directory)
+    const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
+    if (!identity.created && loaded.node === undefined) throw lost(directory)
+    if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer)
+      throw withoutIdentity(directory)
+    const name = nameOf(claim, loaded, identity)
+    const configurationBefore = loaded.node?.configuration
+    const { boot, operations } = claimDisk(
+      loaded,
+      { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) },
+      randomMark(),
+      claim.tuning
+    )
+    await makeFirstWrite(disk, operations, directory, log)
+    await identity.makePermanent()
+    disk.reportMissingFiles() // in the background, because its time grows with the data
+    return { disk, identity, name, boot, configurationBefore }
+  } catch (error) {
+    await disk.close()
+    throw error
+  }
+}
+
+const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
+  claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
+
+/**
+ * Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft
+ * leader can resend them.
+ */
+async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
+  const refuse = (error: unknown): never => {
+    throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error
+  }
+  const records: DiskEntry[][] = []
+  for (const range of recordRanges()) records.push(await disk.scan(range).catch(refuse))
+  const loader = beginBoot(records.flat())
+  try {
+    for await (const chunk of disk.scanChunks(allLogsRange())) loader.addLogs(chunk)
+  } catch (error) {
+    refuse(error)
+  }
+  return loader.finish()
+}
+
+function lost(directory: string): DiskError {
+  return new DiskError(
+    'lost',
+    `${directory} holds this node's identity but no data: the disk was lost, and this node must not return as itself. ${START_AS_NEW_NODE}`
+  )
+}
+
+function withoutIdentity(directory: string): DiskError {
+  return new DiskError(
+    'lost',
+    `${directory} holds a node's data, but its identity.key is missing: restore that file from a backup. ${START_AS_NEW_NODE}`
+  )
+}
+
+/**
+ * Makes the first write of this process. LevelDB starts to compact as soon as it is open. If the compaction fails
+ * because the disk is nearly full, LevelDB accepts no writes until it is reopened. So this write waits until there is
+ * free space and LevelDB has been reopened.
+ */
+async function makeFirstWrite(
+  disk: NodeDisk,
+  operations: readonly DiskOperation[],
+  directory: string,
+  log: Logger
+): Promise<void> {
+  disk.reopenWhenFull((isAway) => {
+    if (isAway) log.warn('there was no disk space for a write: the database is being reopened', { directory })
+  })
+  const giveUp = setTimeout(() => {
+    disk.stopWaitingForSpace()
+  }, SPACE_WAIT_MS_MAX)
+  try {
+    await writeDurably(disk, operations)
+  } finally {
+    clearTimeout(giveUp)
+  }
+}
+
+function writeDurably(disk: Disk, operations: readonly DiskOperation[]): Promise<void> {
+  return new Promise((resolve, reject) => {
+    disk.write(operations, (error) => {
+      if (error === undefined) resolve()
+      else reject(error)
+    })
+  })
+}

@@ -1,0 +1,31 @@
+import { readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { isOpenToOthers } from '../base/index.js'
+import type { Machine } from '../cli/index.js'
+import { keyProofs } from './key-proof.js'
+import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from '../runtime/index.js'
+import { examineDirectory } from '../disk/level/index.js'
+import { IDENTITY_FILE, readIdentity, tryHandshakes } from '../net/transport/index.js'
+import { VERSION } from './version.js'
+
+/** This machine, as `gokeydb doctor` looks at it. */
+export const thisMachine = (present: Machine['present']): Machine => ({
+  version: VERSION,
+  containerBytes: containerMemoryBytes(),
+  descriptorsMax: descriptorsMax(),
+  readFile: (path) => readFileSync(path, 'utf8'),
+  timeMs: () => nowMs() + wallClock.offsetMs(),
+  examine: (directory) => examineDirectory(directory, IDENTITY_FILE),
+  isExposed: (path) => {
+    const found = statSync(path, { throwIfNoEntry: false })
+    return process.platform !== 'win32' && found?.isFile() === true && isOpenToOthers(found)
+  },
+  peerOf: (directory) =>
+    readIdentity(join(directory, IDENTITY_FILE)).then(
+      (identity) => identity?.peer,
+      () => undefined
+    ),
+  tryHandshakes,
+  present,
+  keyProofs
+})

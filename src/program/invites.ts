@@ -1,0 +1,103 @@
+/** Makes invites on a member, and uses one on a new node (`docs/reference/security.md`, "Nodes"). */
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { toClusterId, toEpoch, toPeerId, withPeer } from '../base/index.js'
+import type { ClusterId, Multiaddr, PeerId, Signatures } from '../base/index.js'
+import { INVITE_FILE, inviteText, isLoopbackMultiaddr } from '../config/index.js'
+import type { NewInvite } from '../server/http/index.js'
+import type { MemberReport, NodeApi, OwnInvite } from '../ports/index.js'
+import { writeFileDurably } from '../disk/level/index.js'
+import { createSignatures, identityOfSeed } from '../net/transport/index.js'
+import { certificateStatement, INVITE_SEED_SIZE_BYTES, proofStatement } from '../../protocols/cluster/index.js'
+import type { Invite } from '../../protocols/cluster/index.js'
+import { MULTIADDR_COUNT_MAX } from '../../protocols/index.js'
+
+/**
+ * An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110
+ * characters longer.
+ */
+const MEMBERS_MAX = 3
+const ADDRESSES_MAX = 2
+/**
+ * The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the
+ * new node is in.
+ */
+const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
+
+/** The member that makes an invite. */
+interface Issuer {
+  readonly api: Pick<NodeApi, 'status' | 'members'>
+  readonly signatures: Pick<Signatures, 'sign'>
+  readonly secret: string | undefined
+}
+
+export function newInvite({ api, signatures, secret }: Issuer): NewInvite {
+  const seed = randomBytes(INVITE_SEED_SIZE_BYTES)
+  const key = identityOfSeed(seed).peer
+  return {
+    key,
+    text: (expiresAtMs) => {
+      const status = api.status()
+      const multiaddrs = addressesOf(api.members())
+      if (status?.clusterId === undefined || multiaddrs.length === 0) return undefined
+      const [clusterId, said] = [toClusterId(status.clusterId), { key, expiresAtMs, epoch: toEpoch(status.epoch) }]
+      const certificate = {
+        ...said,
+        issuer: toPeerId(status.peer),
+        signature: signatures.sign(certificateStatement(clusterId, said))
+      }
+      return inviteText({ clusterId, multiaddrs, certificate, seed, secret })
+    }
+  }
+}
+
+/** Loopback addresses are left out if there are others: on the new node's machine they lead elsewhere. */
+function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
+  const staying = members
+    .filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving)
+    .sort((a, b) => Number(b.self) - Number(a.self))
+  const isLocal = staying.every(({ multiaddrs }) => multiaddrs.every(isLoopbackMultiaddr))
+  return staying
+    .map(({ peer, multiaddrs, self }) =>
+      multiaddrs
+        .filter((each) => isLocal || !isLoopbackMultiaddr(each))
+        .slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
+        .map((each) => withPeer(each as Multiaddr, toPeerId(peer)))
+    )
+    .filter((addresses) => addresses.length > 0)
+    .slice(0, MEMBERS_MAX)
+    .flat()
+}
+
+/** The node that an invite is used for. `clusterId` is that of its disk. */
+interface Invited {
+  readonly directory: string
+  readonly peer: PeerId
+  readonly clusterId: ClusterId | undefined
+}
+
+/**
+ * Signs the invite over to this node, and keeps it in the data directory.
+ * @throws {Error} if the invite is forged, or the directory belongs to another cluster
+ */
+export async function takeInvite(invite: Invite, { directory, peer, clusterId: own }: Invited): Promise<OwnInvite> {
+  const { clusterId, certificate, multiaddrs } = invite
+  const key = identityOfSeed(invite.seed)
+  const { sign, verify } = createSignatures(key.privateKey)
+  if (
+    key.peer !== certificate.key ||
+    !verify(certificate.issuer, certificateStatement(clusterId, certificate), certificate.signature)
+  ) {
+    throw new Error(
+      'the invite is forged: its signature does not fit its content; run "gokeydb invite" on a member to get a real one'
+    )
+  }
+  if (own !== undefined && own !== clusterId) {
+    throw new Error(
+      `${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`
+    )
+  }
+  await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
+  const members = multiaddrs.flatMap((multiaddr) => multiaddr.split('/p2p/').slice(1)) as PeerId[]
+  return { clusterId, members, proof: { certificate, signature: sign(proofStatement(clusterId, peer)) } }
+}

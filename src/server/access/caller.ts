@@ -1,0 +1,21 @@
+import type { Socket } from 'node:net'
+import { isLoopbackAddress } from '../../net/sockets/index.js'
+
+/** What a connection itself says about its client. */
+export interface Caller {
+  /** Undefined if the client has disconnected. */
+  readonly address: string | undefined
+  /** Whether the connection comes from this machine. A proxy on this machine looks the same. */
+  readonly isLocal: boolean
+  readonly socket: Socket
+}
+
+/** A client that connects to another address of its own machine has that address as its source. */
+export function callerOf(socket: Socket): Caller {
+  const address = socket.remoteAddress
+  return {
+    address,
+    isLocal: address !== undefined && (isLoopbackAddress(address) || address === socket.localAddress),
+    socket
+  }
+}

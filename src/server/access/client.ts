@@ -1,0 +1,115 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { nothingHeld } from '../../ports/index.js'
+import type { Holder } from '../../ports/index.js'
+
+/** What each client may use of one node (`network.client_…`). Undefined means no limit. */
+export interface ClientQuota {
+  readonly requestsPerSecond?: number | undefined
+  readonly bytesPerSecond?: number | undefined
+  readonly connectionsMax?: number | undefined
+}
+
+/** A client that has been quiet may use the rate of this many seconds at once. */
+const BURST_SECONDS = 1
+/**
+ * Bytes are counted after they have been sent, so a client can run into debt. It pays for that with at most this many
+ * seconds.
+ */
+const DEBT_SECONDS_MAX = 60
+
+/** A token bucket. Times are in ms, by `performance.now()`. */
+class RateLimit {
+  readonly perSecond: number
+  #level: number
+  #atMs = -Infinity
+
+  constructor(perSecond: number) {
+    this.perSecond = perSecond
+    this.#level = perSecond * BURST_SECONDS
+  }
+
+  /** Seconds until at least one unit is left. 0 or less if one is. */
+  waitSeconds(nowMs: number): number {
+    return (1 - this.#refill(nowMs)) / this.perSecond
+  }
+
+  isFull(nowMs: number): boolean {
+    return this.#refill(nowMs) === this.perSecond * BURST_SECONDS
+  }
+
+  spend(amount: number, nowMs: number): void {
+    this.#level = Math.max(this.#refill(nowMs) - amount, -this.perSecond * DEBT_SECONDS_MAX)
+  }
+
+  #refill(nowMs: number): number {
+    if (nowMs > this.#atMs) {
+      this.#level = Math.min(
+        this.#level + ((nowMs - this.#atMs) / 1000) * this.perSecond,
+        this.perSecond * BURST_SECONDS
+      )
+      this.#atMs = nowMs
+    }
+    return this.#level
+  }
+}
+
+/**
+ * What one client uses of this node, over all its connections and both protocols. A client is a token, or else an
+ * address.
+ */
+export class Client implements Holder {
+  /** For messages: `the token web`, `the address 10.0.0.7`. */
+  readonly name: string
+  /** By the principal that was last admitted for it. */
+  isAdmin = false
+  /** By `Resource`. */
+  readonly held = nothingHeld()
+  readonly hasRates: boolean
+  readonly #requests: RateLimit | undefined
+  readonly #bytes: RateLimit | undefined
+
+  constructor(name: string, { requestsPerSecond, bytesPerSecond }: ClientQuota = {}) {
+    this.name = name
+    this.#requests = requestsPerSecond === undefined ? undefined : new RateLimit(requestsPerSecond)
+    this.#bytes = bytesPerSecond === undefined ? undefined : new RateLimit(bytesPerSecond)
+    this.hasRates = (requestsPerSecond ?? bytesPerSecond) !== undefined
+  }
+
+  /**
+   * Counts a request, unless the client has exceeded a rate.
+   * @param nowMs by `performance.now()`
+   * @returns the error if it has
+   */
+  countRequest(nowMs: number): KvErrorDetail | undefined {
+    if (!this.hasRates) return undefined
+    const problem =
+      this.#rateProblem(this.#bytes, 'bytes', nowMs) ?? this.#rateProblem(this.#requests, 'requests', nowMs)
+    if (problem === undefined) this.#requests?.spend(1, nowMs)
+    return problem
+  }
+
+  /** Counts bytes that the client has sent or is being sent. */
+  countBytes(sizeBytes: number): void {
+    this.#bytes?.spend(sizeBytes, performance.now())
+  }
+
+  /** Whether nothing is lost if this record is dropped. */
+  isAtRest(nowMs: number): boolean {
+    return (
+      this.held.every((amount) => amount === 0) &&
+      this.#requests?.isFull(nowMs) !== false &&
+      this.#bytes?.isFull(nowMs) !== false
+    )
+  }
+
+  #rateProblem(rate: RateLimit | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
+    const seconds = rate?.waitSeconds(nowMs) ?? 0
+    if (rate === undefined || seconds <= 0) return undefined
+    return {
+      code: 'client_limited',
+      who: this.name,
+      limit: `${rate.perSecond} ${unit} a second (network.client_${unit}_per_second)`,
+      retryAfterSeconds: Math.ceil(seconds)
+    }
+  }
+}

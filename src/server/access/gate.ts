@@ -1,0 +1,228 @@
+import { outcomeByCode } from '../../base/index.js'
+import type { KvErrorCode, KvErrorDetail, Logger, Signatures } from '../../base/index.js'
+import type { NodeApi } from '../../ports/index.js'
+import { certificateProblem, certifiedName } from '../../net/sockets/index.js'
+import type { MapToken } from '../../../protocols/cluster/index.js'
+import type { Caller } from './caller.js'
+import { Limits } from './limits.js'
+import { ADMIN_RIGHTS, Principal } from './principal.js'
+import { QuietLog } from './quiet-log.js'
+import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
+import type { Proof } from './secrets.js'
+
+/**
+ * A proof counts for this many ms before and after the time at which it was signed. The signer's clock may differ from
+ * the cluster's.
+ */
+const PROOF_MS = 60_000
+/** How often requests that last are checked for a token that has lapsed, in ms. */
+const RECHECK_MS = 250
+
+const HOW =
+  'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'" (to monitor: --read none; to back up or administer: --admin), and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
+const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
+const REMOTE_NEEDS_TOKEN = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
+const ALL_NEED_TOKEN = unauthorized(
+  `this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`
+)
+const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
+const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
+const UNKNOWN_CERTIFICATE = unauthorized(
+  'no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its rights'
+)
+const ENDED_CERTIFICATE = unauthorized("the client's certificate has expired; connect again with a new one")
+const FALSE_PROOF = unauthorized('the key in that data directory is not that of a member of this cluster')
+const OLD_PROOF = unauthorized(
+  `the proof of a member's key is too old, or the clocks of this machine and the cluster differ by more than ${PROOF_MS / 1000} s`
+)
+const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
+
+const LOCAL = new Principal('(local)', ADMIN_RIGHTS)
+const INSECURE = new Principal('(insecure)', ADMIN_RIGHTS)
+const NO_TOKENS: readonly MapToken[] = []
+
+export interface GateOptions {
+  /**
+   * Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or
+   * `all` (`--insecure`).
+   */
+  readonly trusts?: 'local' | 'none' | 'all'
+  /** The cluster's time, in ms since 1970. Without it, tokens that expire count as expired. */
+  readonly timeMs?: () => number
+  /** Without it, no proof of a member's key is accepted. */
+  readonly verify?: Signatures['verify']
+  /** Without it, clients have no quota. */
+  readonly limits?: Limits
+}
+
+/** What a request has brought along. */
+export interface Presented {
+  readonly secret?: string | undefined
+  /** Only in the Redis protocol. */
+  readonly user?: string | undefined
+  /** Whether a proxy has passed the request on. */
+  readonly isForwarded?: boolean
+}
+
+/** Finds out who a client is, from the tokens in this node's copy of the cluster map. It asks no other node. */
+export class Gate {
+  readonly limits: Limits
+  /** For all lines that clients can cause. */
+  readonly log: QuietLog
+  readonly #node: Pick<NodeApi, 'accessList'>
+  readonly #options: Required<Omit<GateOptions, 'limits'>>
+  #tokens = NO_TOKENS
+  #byHash = new Map<string, Principal>()
+  /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
+  readonly #bySecret = new Map<string, Principal>()
+  /** The principals of connections with a certificate. They lapse with their token, and with that certificate. */
+  readonly #certified = new WeakMap<Caller, Principal>()
+  readonly #lasting = new Set<() => void>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(
+    node: Pick<NodeApi, 'accessList'>,
+    log: Logger,
+    { trusts = 'local', timeMs = () => Infinity, verify = () => false, limits = new Limits() }: GateOptions = {}
+  ) {
+    this.limits = limits
+    this.#node = node
+    this.log = new QuietLog(log)
+    this.#options = { trusts, timeMs, verify }
+  }
+
+  /**
+   * The client, or why it is refused. A token counts before a certificate, and both count even where none is needed, so
+   * that their limits can be tried on one's own machine.
+   */
+  identify(caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
+    if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
+    const name = certifiedName(caller.socket)
+    if (name !== undefined) return this.#named(caller, name)
+    const { trusts } = this.#options
+    if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
+    if (trusts === 'all') return INSECURE
+    const problem = certificateProblem(caller.socket)
+    if (problem !== undefined)
+      return unauthorized(
+        `the client's certificate is not accepted (${problem}); present a valid one of an authority in network.tls.ca, or a token`
+      )
+    return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
+  }
+
+  /** Calls `end` once, soon after the principal has lapsed. @returns a function that cancels this */
+  whenLapsed({ lapse }: Principal, end: (detail: KvErrorDetail) => void): () => void {
+    if (lapse === undefined) return () => {}
+    const cancel = (): void => {
+      this.#lasting.delete(check)
+      if (this.#lasting.size > 0) return
+      clearInterval(this.#timer)
+      this.#timer = undefined
+    }
+    const check = (): void => {
+      const detail = lapse()
+      if (detail === undefined) return
+      cancel()
+      end(detail)
+    }
+    this.#lasting.add(check)
+    this.#timer ??= setInterval(() => {
+      for (const each of this.#lasting) each()
+    }, RECHECK_MS).unref()
+    return cancel
+  }
+
+  /**
+   * Logs an administrative act. No flood hides one that an administrator has carried out.
+   * @param outcome `done`, or the code of the error
+   */
+  audit(principal: Principal, address: string | undefined, act: string, outcome: string): void {
+    const who = principal.name
+    const mayHaveChanged = principal.isAdmin && outcomeByCode[outcome as KvErrorCode] !== 'unchanged'
+    this.log.write(
+      'info',
+      'audit',
+      { who, clientAddress: address, act: withoutSecrets(act), outcome },
+      `${who} ${outcome} ${mayHaveChanged ? act : ''}`
+    )
+  }
+
+  /** Notes that a client was turned away. One without an address had gone already, and may have been local. */
+  noteRefusal(address: string | undefined): void {
+    if (address !== undefined)
+      this.log.warn('a client without a valid token was refused (docs/reference/security.md)', {
+        clientAddress: address
+      })
+  }
+
+  #holderOf(secret: string, user: string | undefined): Principal | KvErrorDetail {
+    if (!this.#refresh()) return NO_MAP
+    const found = this.#bySecret.get(secret) ?? this.#find(secret)
+    if (!(found instanceof Principal)) return found
+    return user !== undefined && user !== 'default' && user !== found.name ? OTHER_USER : (found.lapse?.() ?? found)
+  }
+
+  #find(secret: string): Principal | KvErrorDetail {
+    const proof = parseProof(secret)
+    if (proof !== undefined) return this.#prover(proof)
+    const found = this.#byHash.get(hashOf(secret))
+    if (found !== undefined) this.#bySecret.set(secret, found)
+    return found ?? UNKNOWN
+  }
+
+  #named(caller: Caller, name: string): Principal | KvErrorDetail {
+    const known = this.#certified.get(caller)
+    if (known !== undefined && known.lapse?.() === undefined) return known
+    if (!this.#refresh()) return NO_MAP
+    const token = this.#tokens.find((each) => each.name === name)
+    if (token === undefined) return UNKNOWN_CERTIFICATE
+    const found = new Principal(
+      name,
+      token,
+      () => this.#lapseOf(token) ?? (certifiedName(caller.socket) === undefined ? ENDED_CERTIFICATE : undefined)
+    )
+    this.#certified.set(caller, found)
+    return found.lapse?.() ?? found
+  }
+
+  #prover({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
+    const member = (): { readonly name: string } | undefined => {
+      const list = this.#node.accessList()
+      return list?.admission?.revoked.includes(peer) === true
+        ? undefined
+        : list?.members.find((each) => each.peer === peer)
+    }
+    const isRecent = (): boolean => Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS
+    const name = member()?.name
+    if (!isRecent()) return OLD_PROOF
+    if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF
+    return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () =>
+      member() === undefined ? FALSE_PROOF : isRecent() ? undefined : OLD_PROOF
+    )
+  }
+
+  /** Follows the map. A token that is still there keeps its principal. @returns false if there is no map */
+  #refresh(): boolean {
+    const list = this.#node.accessList()
+    const tokens = list?.tokens ?? NO_TOKENS
+    if (tokens !== this.#tokens) {
+      this.#tokens = tokens
+      this.#byHash = new Map(
+        tokens.map((token) => [
+          token.hash,
+          this.#byHash.get(token.hash) ?? new Principal(token.name, token, () => this.#lapseOf(token))
+        ])
+      )
+      this.#bySecret.clear()
+    }
+    return list !== undefined
+  }
+
+  #lapseOf({ name, hash, expiresAtMs }: MapToken): KvErrorDetail | undefined {
+    this.#refresh()
+    if (!this.#byHash.has(hash)) return UNKNOWN
+    return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs
+      ? undefined
+      : unauthorized(`the token ${name} has expired; revoke it, and make a new one`)
+  }
+}

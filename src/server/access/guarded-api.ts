@@ -1,0 +1,229 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import type {
+  ActivityReport,
+  CallOptions,
+  ChangeCallback,
+  Failed,
+  Holder,
+  NodeApi,
+  PlacedKey,
+  Requester,
+  StoreApi,
+  StoreOptions,
+  WatchReader
+} from '../../ports/index.js'
+import { isTokenName } from '../../../protocols/cluster/index.js'
+import type { Transaction } from '../../../protocols/kv/index.js'
+import type { Principal } from './principal.js'
+import type { TimeSlice } from './time-slice.js'
+
+/**
+ * About what the node spends on a call, in ms. It does that work in its own turn, where nothing says whose it is. So
+ * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
+ * cost too little for that, and listings have a limit in the node.
+ */
+const COST_MS = { operation: 0.01, watchTarget: 0.01, mapChanges: 1 }
+
+const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
+
+/** The first key of a transaction for which the principal lacks the right. A check needs `read`. */
+export function transactionProblem(
+  principal: Principal,
+  { database, checks, operations }: Transaction
+): KvErrorDetail | undefined {
+  let problem: KvErrorDetail | undefined
+  for (const { op, key } of operations) problem ??= principal.keyProblem(op === 'get' ? 'read' : 'write', database, key)
+  for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
+  return problem
+}
+
+/**
+ * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was
+ * admitted, and names its `Requester`, so that the node can check again later. A new method of `NodeApi` does not
+ * compile until it is decided here. Reports are passed on: who may see them is decided by the route.
+ */
+export function guardedApi(
+  api: NodeApi,
+  principal: Principal,
+  client: Holder,
+  slice: Pick<TimeSlice, 'charge'>
+): NodeApi {
+  const { lapse } = principal
+  const requester: Requester = { client, lapse, hasToken: isTokenName(principal.name) }
+  const own = <Options extends CallOptions>(options: Options): Options => ({ ...options, requester })
+  const asAdmin = (answer: ChangeCallback, call: () => void): void => {
+    const problem = lapse?.() ?? principal.adminProblem()
+    if (problem === undefined) call()
+    else answer(problem)
+  }
+  return {
+    store: guardedStore(api.store, principal, requester, slice),
+    get: (key, { timeoutMs, consistency }, answer) => {
+      const problem = lapse?.() ?? principal.keyProblem('read', 0, key)
+      if (problem === undefined) api.get(key, { timeoutMs, consistency, requester }, answer)
+      else answer(failed(problem))
+    },
+    getNearby: ({ keys }, answer) => {
+      answer(keys.map(() => undefined))
+    },
+    write: (operation, { timeoutMs }, answer) => {
+      const problem = lapse?.() ?? principal.keyProblem('write', 0, operation.key)
+      if (problem === undefined) api.write(operation, { timeoutMs, requester }, answer)
+      else answer(failed(problem))
+    },
+    changeMember: (name, change, options, answer) => {
+      asAdmin(answer, () => {
+        api.changeMember(name, change, own(options), answer)
+      })
+    },
+    recover: (lost, options, answer) => {
+      asAdmin(answer, () => {
+        api.recover(lost, own(options), answer)
+      })
+    },
+    scale: (partitions, options, answer) => {
+      asAdmin(answer, () => {
+        api.scale(partitions, own(options), answer)
+      })
+    },
+    cancelPlan: (options, answer) => {
+      asAdmin(answer, () => {
+        api.cancelPlan(own(options), answer)
+      })
+    },
+    changeTokens: (change, options, answer) => {
+      asAdmin(answer, () => {
+        api.changeTokens(change, own(options), answer)
+      })
+    },
+    changeAdmission: (change, options, answer) => {
+      asAdmin(answer, () => {
+        api.changeAdmission(change, own(options), answer)
+      })
+    },
+    accessList: () => (principal.isAdmin ? api.accessList() : undefined),
+    // A dry run computes a whole placement at the coordinator.
+    plan: (options, answer) => {
+      const problem = options.partitions === undefined ? undefined : (lapse?.() ?? principal.adminProblem())
+      if (problem === undefined) api.plan(own(options), answer)
+      else answer(failed(problem))
+    },
+    settings: (options, answer) => {
+      api.settings(own(options), answer)
+    },
+    map: () => api.map(),
+    watchMap: (options, answer) => {
+      slice.charge(COST_MS.mapChanges)
+      return api.watchMap(own(options), answer)
+    },
+    status: () => api.status(),
+    measurements: () => api.measurements(),
+    members: () => api.members(),
+    partitions: () => api.partitions(),
+    clusterState: () => api.clusterState(),
+    surveyMasters: (members, answer) => {
+      api.surveyMasters(members, answer)
+    },
+    surveyMembers: (answer) => {
+      api.surveyMembers(answer)
+    },
+    surveyPartitions: (answer) => {
+      api.surveyPartitions(answer)
+    },
+    activity: (answer) => {
+      api.activity((report) => {
+        answer(report && readableActivity(report, principal))
+      })
+    },
+    readiness: () => api.readiness()
+  }
+}
+
+function readableActivity(report: ActivityReport, principal: Principal): ActivityReport {
+  const hasLapsed = principal.lapse?.() !== undefined
+  const isReadable = ({ database, key }: PlacedKey): boolean => !hasLapsed && principal.may('read', database, key)
+  return { ...report, hotKeys: report.hotKeys.filter(isReadable), slowKeys: report.slowKeys.filter(isReadable) }
+}
+
+function guardedStore(
+  store: StoreApi,
+  principal: Principal,
+  requester: Requester,
+  slice: Pick<TimeSlice, 'charge'>
+): StoreApi {
+  // Not with `...`, which takes V8 microseconds if it has to add a field.
+  const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({
+    timeoutMs,
+    consistency,
+    onTrace,
+    requester
+  })
+  const refuses = (problem: KvErrorDetail | undefined, answer: (failure: Failed) => void): boolean => {
+    const detail = principal.lapse?.() ?? problem
+    if (detail !== undefined) answer(failed(detail))
+    return detail !== undefined
+  }
+  return {
+    transact: (transaction, options, answer) => {
+      if (refuses(transactionProblem(principal, transaction), answer)) return
+      const { database, idempotencyKey, checks, operations } = transaction
+      slice.charge((checks.length + operations.length) * COST_MS.operation)
+      store.transact(
+        idempotencyKey === undefined
+          ? transaction
+          : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) },
+        own(options),
+        answer
+      )
+    },
+    scan: (request, options, answer) => {
+      if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer))
+        store.scan(request, own(options), answer)
+    },
+    clear: (request, options, answer) => {
+      if (
+        !refuses(
+          principal.prefixProblem('write', request.database, request.database === 'all' ? undefined : request.prefix),
+          answer
+        )
+      )
+        store.clear(request, own(options), answer)
+    },
+    count: (database, options, answer) => {
+      if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, own(options), answer)
+    },
+    snapshot: (request, options, answer) => {
+      if (!refuses(principal.adminProblem(), answer)) store.snapshot(request, own(options), answer)
+    },
+    watch: (request, reader) => {
+      let problem: KvErrorDetail | undefined
+      for (const { database, kind, key } of request.targets)
+        problem ??=
+          kind === 'key' ? principal.keyProblem('read', database, key) : principal.prefixProblem('read', database, key)
+      const isRefused = refuses(problem, ({ detail }) => {
+        reader.event({ kind: 'ended', detail, position: undefined })
+      })
+      slice.charge(request.targets.length * COST_MS.watchTarget)
+      return isRefused
+        ? { resume: () => {}, cancel: () => {} }
+        : store.watch({ ...request, requester }, guardedReader(reader, principal))
+    }
+  }
+}
+
+/**
+ * The node has a revocation in its map before it applies any later change. So a check of each event lets none of those
+ * through.
+ */
+function guardedReader(reader: WatchReader, { lapse }: Principal): WatchReader {
+  if (lapse === undefined) return reader
+  let hasEnded = false
+  return {
+    event: (event) => {
+      if (hasEnded) return false
+      const detail = lapse()
+      hasEnded = detail !== undefined
+      return reader.event(detail === undefined ? event : { kind: 'ended', detail, position: undefined })
+    }
+  }
+}

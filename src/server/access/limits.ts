@@ -1,0 +1,270 @@
+import { FairQueue } from '../../base/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { Budget, limitWithin, nothingHeld, RESOURCES, TUNING } from '../../ports/index.js'
+import type { QueueUse, Requester, Resource } from '../../ports/index.js'
+import { addressBlockOf } from '../../net/sockets/index.js'
+import type { Caller } from './caller.js'
+import { Client } from './client.js'
+import type { ClientQuota } from './client.js'
+import { ANONYMOUS } from './principal.js'
+import type { Principal } from './principal.js'
+import { SharedWork } from './shared-work.js'
+import { TimeSlice } from './time-slice.js'
+import type { IfLate } from './time-slice.js'
+
+/**
+ * Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a
+ * moment later.
+ */
+export const SPARE_CONNECTIONS = 16
+const REPORT_COUNT_MAX = 1024
+/** With its reserve, this leaves the node a few of the 64 questions that it lets wait. */
+const QUESTION_COUNT_MAX = 48
+/** Records of clients are not looked through for unused ones while there are fewer than this. */
+const SWEEP_COUNT_MIN = 1024
+
+/** The error for a client that has its share of a node's connections, when there are no others left. */
+export const NO_CONNECTIONS_LEFT: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'it has too many connections',
+  retryAfterSeconds: 1
+}
+
+const NO_TIME_LEFT: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'it gets more requests than it has time for',
+  retryAfterSeconds: 1
+}
+
+const SHOWN_AS = {
+  [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },
+  [RESOURCES.requests]: { name: 'client_requests', unit: 'items' },
+  [RESOURCES.lastingRequests]: { name: 'http_streams', unit: 'items' },
+  [RESOURCES.bodyBytes]: { name: 'http_bodies', unit: 'bytes' },
+  [RESOURCES.answerBytes]: { name: 'http_answers', unit: 'bytes' },
+  [RESOURCES.redisConnections]: { name: 'redis_connections', unit: 'items' },
+  [RESOURCES.commandBytes]: { name: 'redis_commands', unit: 'bytes' },
+  [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' },
+  [RESOURCES.reports]: { name: 'client_reports', unit: 'items' },
+  [RESOURCES.questions]: { name: 'coordinator_questions', unit: 'items' }
+} as const satisfies Partial<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>>
+
+type ShownResource = keyof typeof SHOWN_AS
+
+export interface LimitsOptions {
+  readonly quota?: ClientQuota
+  /** Connections of all clients, with both protocols. Default: no limit. */
+  readonly connectionsMax?: number
+  /** How many requests the node itself lets wait (`tuning.requests_max`). */
+  readonly requestsMax?: number
+}
+
+/**
+ * What the clients of one node share, whichever protocol they speak, and what each of them uses (`DESIGN.md`,
+ * "Limits").
+ */
+export class Limits {
+  readonly quota: ClientQuota
+  /** Whether requests or bytes have to be counted. */
+  readonly hasRates: boolean
+  /** Connections whose client has been admitted. */
+  readonly connections: Budget
+  /**
+   * Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients.
+   */
+  readonly requests: Budget
+  /** Requests for reports that have no answer yet, and the questions to the coordinator that they have led to. */
+  readonly reports: Budget
+  readonly questions: Budget
+  readonly slice = new TimeSlice()
+  readonly shared = new SharedWork(this.slice)
+  /** Connections whose client has not been admitted, by `addressBlockOf`. */
+  readonly anonymous = new FairQueue<string, Slot>()
+  /** Stands for all clients that have not been admitted. */
+  readonly anonymousClient = new Client(ANONYMOUS.name)
+  readonly #budgets = new Map<ShownResource, Budget>()
+  readonly #clients = new Map<string, Client>()
+  #sweepCount = SWEEP_COUNT_MIN
+
+  constructor({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
+    this.quota = quota
+    this.hasRates = new Client('', quota).hasRates
+    this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
+    this.requests = this.newBudget(RESOURCES.requests, limitWithin(requestsMax))
+    this.reports = this.newBudget(RESOURCES.reports, REPORT_COUNT_MAX)
+    this.questions = this.newBudget(RESOURCES.questions, QUESTION_COUNT_MAX)
+  }
+
+  /** A budget that `uses` lists. */
+  newBudget(resource: ShownResource, max: number): Budget {
+    const budget = new Budget(resource, max)
+    this.#budgets.set(resource, budget)
+    return budget
+  }
+
+  /** How full the budgets are, for monitoring. The reserve for small clients is beyond the limit. */
+  uses(): QueueUse[] {
+    return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
+  }
+
+  /** How many clients have a record. */
+  get clientCount(): number {
+    return this.#clients.size
+  }
+
+  /**
+   * The record of a client. It is kept while the client holds something or has used some of its rates, so a new
+   * connection gains nothing.
+   */
+  clientNamed(name: string): Client {
+    const known = this.#clients.get(name)
+    if (known !== undefined) return known
+    if (this.#clients.size >= this.#sweepCount) {
+      const nowMs = performance.now()
+      for (const client of this.#clients.values()) if (client.isAtRest(nowMs)) this.#clients.delete(client.name)
+      this.#sweepCount = Math.max(SWEEP_COUNT_MIN, 2 * this.#clients.size)
+    }
+    const client = new Client(name, this.quota)
+    this.#clients.set(name, client)
+    return client
+  }
+
+  /** Closes the oldest anonymous connection of the address that has most of them. @returns false if there is none */
+  evictAnonymous(): boolean {
+    const slot = this.anonymous.oldestOfLongest()
+    slot?.release()
+    slot?.evict()
+    return slot !== undefined
+  }
+}
+
+/**
+ * A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on
+ * it.
+ */
+export class Slot {
+  client: Client
+  /** For the calls of the node that the connection makes from now on. */
+  requester: Requester
+  /** Closes the connection at once. Only called while it is anonymous. */
+  readonly evict: () => void
+  readonly #limits: Limits
+  readonly #block: string
+  readonly #protocolConnections: Budget | undefined
+  /** What the connection holds, by `Resource`. It moves with the connection to another client. */
+  readonly #held = nothingHeld()
+  #principal = ANONYMOUS
+  #isReleased = false
+
+  /** @param protocolConnections a further limit, for the connections of one protocol */
+  constructor(limits: Limits, { address }: Pick<Caller, 'address'>, evict: () => void, protocolConnections?: Budget) {
+    this.#limits = limits
+    this.#block = addressBlockOf(address)
+    this.#protocolConnections = protocolConnections
+    this.client = limits.anonymousClient
+    this.requester = { client: this.client, lapse: undefined }
+    this.evict = evict
+    limits.anonymous.add(this.#block, this)
+  }
+
+  /** Whether no client has been admitted on this connection yet. */
+  get isAnonymous(): boolean {
+    return this.#principal === ANONYMOUS
+  }
+
+  /** Whether the token of the client that has the connection is revoked or has expired. */
+  get hasLapsed(): boolean {
+    return this.#principal.lapse?.() !== undefined
+  }
+
+  /**
+   * Gives the connection to the client that `principal` stands for.
+   * @returns the error if that may not have another connection; nothing changes then
+   */
+  assign(principal: Principal): KvErrorDetail | undefined {
+    if (principal === this.#principal || this.#isReleased) return undefined
+    const client = this.#limits.clientNamed(
+      principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`
+    )
+    client.isAdmin = principal.isAdmin
+    const problem = client === this.client ? undefined : this.#connectionProblem(client)
+    if (problem !== undefined) return problem
+    if (this.isAnonymous) {
+      this.#limits.anonymous.delete(this.#block, this)
+      this.#countConnection(1)
+    }
+    for (const [resource, amount] of this.#held.entries()) {
+      this.client.held[resource] = (this.client.held[resource] as number) - amount
+      client.held[resource] = (client.held[resource] as number) + amount
+    }
+    this.client = client
+    this.requester = { client, lapse: principal.lapse }
+    this.#principal = principal
+    return undefined
+  }
+
+  /**
+   * Counts a request of the connection's client.
+   * @param nowMs by `performance.now()`
+   * @returns the error if it is refused
+   */
+  countRequest(nowMs: number): KvErrorDetail | undefined {
+    return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
+  }
+
+  /** Counts an amount for the connection's client, whether there is room or not. A negative one is given back. */
+  hold(budget: Budget, amount: number): void {
+    this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
+    budget.add(this.client, amount)
+  }
+
+  /** Calls `resume` in a later time slice. Clients take turns, and anonymous ones count by their addresses. */
+  awaitSlice(resume: () => void, ifLate: IfLate): void {
+    this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
+  }
+
+  /**
+   * Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over.
+   */
+  inTurn(step: () => void): void {
+    const { slice } = this.#limits
+    if (slice.isOver)
+      this.awaitSlice(() => {
+        slice.run(step)
+      }, 'wait')
+    else slice.run(step)
+  }
+
+  /** The connection is closed, or belongs to another protocol from now on. Further calls do nothing. */
+  release(): void {
+    if (this.#isReleased) return
+    this.#isReleased = true
+    if (this.isAnonymous) this.#limits.anonymous.delete(this.#block, this)
+    else this.#countConnection(-1)
+  }
+
+  #countConnection(count: number): void {
+    this.hold(this.#limits.connections, count)
+    if (this.#protocolConnections !== undefined) this.hold(this.#protocolConnections, count)
+  }
+
+  #connectionProblem(client: Client): KvErrorDetail | undefined {
+    const {
+      connections,
+      quota: { connectionsMax = Infinity }
+    } = this.#limits
+    if ((client.held[RESOURCES.connections] as number) >= connectionsMax) {
+      return {
+        code: 'client_limited',
+        who: client.name,
+        limit: `${connectionsMax} connections (network.client_connections_max)`,
+        retryAfterSeconds: 1
+      }
+    }
+    // A proxy sends the requests of many clients over the same connections.
+    return !this.isAnonymous ||
+      (connections.hasRoom(client, 1) && this.#protocolConnections?.hasRoom(client, 1) !== false)
+      ? undefined
+      : NO_CONNECTIONS_LEFT
+  }
+}

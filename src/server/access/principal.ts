@@ -1,0 +1,122 @@
+import { createHash } from 'node:crypto'
+import type { KvErrorDetail } from '../../base/index.js'
+import { readableKey } from '../../ports/index.js'
+import type { MapToken } from '../../../protocols/cluster/index.js'
+
+/** `write` includes `read`: conditions, sums and `GETSET` would tell a writer the values anyway. */
+export type Right = 'read' | 'write'
+
+export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>
+
+interface Pattern {
+  readonly bytes: Uint8Array
+  readonly isPrefix: boolean
+}
+
+const NO_BYTES = new Uint8Array(0)
+
+const patternOf = (text: string): Pattern =>
+  text.endsWith('*')
+    ? { bytes: Buffer.from(text.slice(0, -1)), isPrefix: true }
+    : { bytes: Buffer.from(text), isPrefix: false }
+
+function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
+  for (let at = 0; at < prefix.length; at++) if (key[at] !== prefix[at]) return false
+  return true
+}
+
+/**
+ * A client whose identity is known, with its rights. Each `…Problem` method returns the error for the client, or
+ * undefined if it may go on.
+ */
+export class Principal {
+  /** The token's name. Other principals have a name in brackets, which no token can have. */
+  readonly name: string
+  readonly isAdmin: boolean
+  /** As they were given, for showing them to the client. */
+  readonly rights: Rights
+  /**
+   * Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen.
+   */
+  readonly lapse: (() => KvErrorDetail | undefined) | undefined
+  readonly #readable: readonly Pattern[]
+  readonly #writable: readonly Pattern[]
+  readonly #databases: readonly number[]
+  /** The same for all principals that may read and write the same keys. */
+  readonly #rightsText: string
+
+  constructor(name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
+    this.name = name
+    this.isAdmin = isAdmin
+    this.rights = { isAdmin, read, write, databases }
+    this.lapse = lapse
+    this.#writable = write.map(patternOf)
+    this.#readable = [...this.#writable, ...read.map(patternOf)]
+    this.#databases = databases
+    this.#rightsText = JSON.stringify([read.toSorted(), write.toSorted()])
+  }
+
+  /** Whether the principal has this right for any key at all. */
+  hasRight(right: Right): boolean {
+    return this.isAdmin || (right === 'read' ? this.#readable : this.#writable).length > 0
+  }
+
+  may(right: Right, database: number, key: Uint8Array): boolean {
+    if (this.isAdmin) return true
+    if (!this.#holdsIn(database)) return false
+    for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
+      if ((isPrefix || key.length === bytes.length) && beginsWith(key, bytes)) return true
+    }
+    return false
+  }
+
+  keyProblem(right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
+    return this.may(right, database, key)
+      ? undefined
+      : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
+  }
+
+  /** For all keys that begin with `prefix`, whichever exist. One prefix of the token must cover them. */
+  prefixProblem(right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
+    if (this.#coversPrefix(right, database, prefix)) return undefined
+    return this.forbidden(
+      `${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`
+    )
+  }
+
+  /**
+   * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to
+   * another's request, values included, or block that request. It depends on the rights and not on the name, so that a
+   * retry may use the token that replaces this one.
+   */
+  ownIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
+    return this.#coversPrefix('write', database, NO_BYTES)
+      ? key
+      : createHash('sha256').update(this.#rightsText).update(key).digest()
+  }
+
+  adminProblem(): KvErrorDetail | undefined {
+    return this.isAdmin ? undefined : this.forbidden('do what only administrators may')
+  }
+
+  forbidden(what: string): KvErrorDetail {
+    return { code: 'forbidden', who: this.name, what }
+  }
+
+  #coversPrefix(right: Right, database: number | 'all', prefix: Uint8Array): boolean {
+    const patterns = right === 'read' ? this.#readable : this.#writable
+    return (
+      this.isAdmin ||
+      (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes)))
+    )
+  }
+
+  #holdsIn(database: number | 'all'): boolean {
+    return this.#databases.length === 0 || (database !== 'all' && this.#databases.includes(database))
+  }
+}
+
+export const ADMIN_RIGHTS: Rights = { isAdmin: true, read: [], write: [], databases: [] }
+
+/** A client that has not been admitted. It has no rights. */
+export const ANONYMOUS = new Principal('(anonymous)', { ...ADMIN_RIGHTS, isAdmin: false })

@@ -1,0 +1,66 @@
+import type { LogFields, Logger } from '../../base/index.js'
+
+type Level = keyof Logger
+
+/** Of each kind, `LINE_COUNT_MAX` lines are written in a period of this many ms. */
+const PERIOD_MS = 10_000
+const LINE_COUNT_MAX = 10
+
+interface Kind {
+  count: number
+  last: readonly [level: Level, message: string, fields: LogFields | undefined]
+}
+
+/**
+ * The log for lines that clients cause, so that none of them decides how much is written. Lines beyond the first few of
+ * a kind are counted. At the end of the period the last of them is written, with that number as `times`.
+ */
+export class QuietLog implements Logger {
+  readonly #log: Logger
+  readonly #kinds = new Map<string, Kind>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(log: Logger) {
+    this.#log = log
+  }
+
+  readonly debug: Logger['debug'] = (message, fields) => {
+    this.write('debug', message, fields)
+  }
+  readonly info: Logger['info'] = (message, fields) => {
+    this.write('info', message, fields)
+  }
+  readonly warn: Logger['warn'] = (message, fields) => {
+    this.write('warn', message, fields)
+  }
+  readonly error: Logger['error'] = (message, fields) => {
+    this.write('error', message, fields)
+  }
+
+  /**
+   * @param subject divides the lines of one message into kinds, so that one client's flood hides no other's line.
+   * Clients must not be able to choose it
+   */
+  write(level: Level, message: string, fields: LogFields | undefined, subject = ''): void {
+    const key = `${message}\n${subject}`
+    const count = (this.#kinds.get(key)?.count ?? 0) + 1
+    this.#kinds.set(key, { count, last: [level, message, fields] })
+    this.#timer ??= setTimeout(() => {
+      this.endPeriod()
+    }, PERIOD_MS).unref()
+    if (count <= LINE_COUNT_MAX) this.#log[level](message, fields)
+  }
+
+  /** Writes the counts. To be called also when the node stops. */
+  endPeriod(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    for (const {
+      count,
+      last: [level, message, fields]
+    } of this.#kinds.values()) {
+      if (count > LINE_COUNT_MAX) this.#log[level](message, { ...fields, times: count - LINE_COUNT_MAX })
+    }
+    this.#kinds.clear()
+  }
+}

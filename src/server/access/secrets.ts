@@ -1,0 +1,54 @@
+/** The two things that a client can present: the secret of a token, and a proof that it can read a member's key. */
+import { createHash, randomBytes } from 'node:crypto'
+import { isPeerId, toPeerId } from '../../base/index.js'
+import type { PeerId, Signatures } from '../../base/index.js'
+
+/**
+ * Both begin with this, so that scanners find them in leaked files, and so that a password meant for a proxy is not
+ * taken for one.
+ */
+const PREFIX = 'gkdb_'
+const SECRET_BYTES = 32
+const PROOF = /^gkdb_(\w{1,128})\.(\d{1,15})\.([\w-]{86})$/
+
+/**
+ * Also true for a damaged one, such as one in quotes. That must be refused, and not be passed over like a password for
+ * somebody else.
+ */
+export const isOwnSecret = (text: string): boolean => text.includes(PREFIX)
+
+/** For the log. People paste tokens in the wrong places. */
+export const withoutSecrets = (text: string): string => text.replace(/gkdb_[\w.-]*/g, `${PREFIX}…`)
+
+/** A secret has 256 random bits, so a slow or salted hash would add nothing. */
+export const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
+
+export function newSecret(): { readonly secret: string; readonly hash: string } {
+  const secret = PREFIX + randomBytes(SECRET_BYTES).toString('base64url')
+  return { secret, hash: hashOf(secret) }
+}
+
+/** The first line keeps this apart from everything else that a node's key signs. */
+const statementOf = (peer: PeerId, signedAtMs: number): Buffer =>
+  Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
+
+/** What the holder of a node's key presents in place of a token. @param nowMs since 1970 */
+export function signedProof(peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
+  const signedAtMs = Math.round(nowMs)
+  return `${PREFIX}${peer}.${signedAtMs}.${Buffer.from(signatures.sign(statementOf(peer, signedAtMs))).toString('base64url')}`
+}
+
+export interface Proof {
+  readonly peer: PeerId
+  readonly signedAtMs: number
+  readonly statement: Uint8Array
+  readonly signature: Uint8Array
+}
+
+/** Undefined if the text does not have the form of a proof. Verifies nothing. */
+export function parseProof(text: string): Proof | undefined {
+  const [, id = '', time, signature = ''] = PROOF.exec(text) ?? []
+  if (!isPeerId(id)) return undefined
+  const [peer, signedAtMs] = [toPeerId(id), Number(time)]
+  return { peer, signedAtMs, statement: statementOf(peer, signedAtMs), signature: Buffer.from(signature, 'base64url') }
+}

@@ -1,0 +1,143 @@
+import { FairQueue } from '../../base/index.js'
+
+/**
+ * The ms that clients get in one pass of the event loop. Then sockets, timers and the node's main loop get their turn.
+ */
+const SLICE_MS = { min: 0.25, max: 10 }
+/**
+ * While clients wait, slices are sized so that a pass takes this many ms. Most of a request's cost comes later, when
+ * the node logs, applies and answers it. A master hands its partitions over if it is often a heartbeat (100 ms) late,
+ * and a flush takes several passes.
+ */
+const PASS_MS = 20
+/** How much a slice may shrink or grow from one pass to the next. */
+const CHANGE = { min: 0.5, max: 1.25 }
+/**
+ * Once this share of a slice is used, the next pass begins a new one. So work that is spread over many passes never has
+ * to wait.
+ */
+const RENEW_SHARE = 1 / 5
+/** A connection that has waited for this many ms may have its requests refused. */
+const WAIT_MS_MAX = 1000
+/**
+ * The ms of each pass in which requests are refused. Refusing all that clients can send would leave no time to serve
+ * any.
+ */
+const SHED_MS = 4
+
+export type IfLate = 'shed' | 'wait'
+
+interface Waiter {
+  readonly owner: string
+  readonly resume: () => void
+  readonly sinceMs: number
+}
+
+/**
+ * Shares the event loop between the node and all its clients, so that votes, heartbeats and replication do not wait
+ * behind their requests. Those differ too much in cost to be counted: a `GET` takes microseconds, `COMMAND DOCS`
+ * milliseconds. So their time is added up, and when a slice is used up, the rest of the work waits for the next. If
+ * that takes too long, requests are refused (load shedding).
+ */
+export class TimeSlice {
+  #sliceMs = SLICE_MS.max
+  #spentMs = 0
+  /** Since when `run` has been working without counting it. Undefined outside of `run`. */
+  #runningSinceMs: number | undefined
+  #isRenewing = false
+  #isShedding = false
+  /** When the last slice began, if it left connections waiting. */
+  #crowdedSinceMs: number | undefined
+  readonly #queue = new FairQueue<string, Waiter>()
+  /** Those of `#queue` that may be shed. */
+  readonly #sheddable = new FairQueue<string, Waiter>()
+  readonly #waiting = new Set<() => void>()
+
+  get isOver(): boolean {
+    return this.#spentMs >= (this.#isShedding ? SHED_MS : this.#sliceMs)
+  }
+
+  /** Whether the requests that are read now have to be refused. */
+  get isShedding(): boolean {
+    return this.#isShedding
+  }
+
+  /** Counts the work since `sinceMs`, by `performance.now()`. @returns the time now */
+  spend(sinceMs: number): number {
+    const nowMs = performance.now()
+    this.charge(nowMs - sinceMs)
+    return nowMs
+  }
+
+  /** Counts work that is done elsewhere. */
+  charge(ms: number): void {
+    this.#spentMs += ms
+    if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
+  }
+
+  /** Does a step of work now, and counts it. Calls may be nested. */
+  run(step: () => void): void {
+    const isNested = this.#runningSinceMs !== undefined
+    this.#runningSinceMs ??= performance.now()
+    try {
+      step()
+    } finally {
+      const nowMs = this.spend(this.#runningSinceMs)
+      this.#runningSinceMs = isNested ? nowMs : undefined
+    }
+  }
+
+  #renewSoon(): void {
+    if (this.#isRenewing) return
+    this.#isRenewing = true
+    setImmediate(this.#begin)
+  }
+
+  /**
+   * Calls `resume` in a later slice, once however often it is given. It has to do its work at once. Owners take turns.
+   * @param ifLate with `shed`, it is called while `isShedding` if its turn does not come in time
+   */
+  wait(owner: string, resume: () => void, ifLate: IfLate): void {
+    if (this.#waiting.has(resume)) return
+    this.#waiting.add(resume)
+    const waiter = { owner, resume, sinceMs: performance.now() }
+    this.#queue.add(owner, waiter)
+    if (ifLate === 'shed') this.#sheddable.add(owner, waiter)
+    this.#renewSoon()
+  }
+
+  readonly #begin = (): void => {
+    const nowMs = performance.now()
+    const change =
+      this.#crowdedSinceMs === undefined ? CHANGE.max : clamp(PASS_MS / (nowMs - this.#crowdedSinceMs), CHANGE)
+    this.#sliceMs = clamp(this.#sliceMs * change, SLICE_MS)
+    this.#isRenewing = false
+    this.#shed(nowMs - WAIT_MS_MAX)
+    const beganMs = performance.now()
+    this.#spentMs = 0
+    while (this.#queue.size > 0 && !this.isOver) this.#resume(this.#queue.take() as Waiter)
+    this.#crowdedSinceMs = this.#queue.size > 0 ? beganMs : undefined
+  }
+
+  /** Begins with the owner that has most connections waiting. */
+  #shed(beforeMs: number): void {
+    this.#spentMs = 0
+    this.#isShedding = true
+    while (this.#sheddable.size > 0 && !this.isOver) {
+      const waiter = this.#sheddable.oldestOfLongest() as Waiter
+      if (waiter.sinceMs > beforeMs) break
+      this.#queue.delete(waiter.owner, waiter)
+      this.#resume(waiter)
+    }
+    this.#isShedding = false
+  }
+
+  #resume(waiter: Waiter): void {
+    this.#sheddable.delete(waiter.owner, waiter)
+    this.#waiting.delete(waiter.resume)
+    waiter.resume()
+  }
+}
+
+const clamp = (value: number, { min, max }: { readonly min: number; readonly max: number }): number =>
+  Math.min(max, Math.max(min, value))

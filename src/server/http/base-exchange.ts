@@ -1,0 +1,349 @@
+import { type Caller, ANONYMOUS, type Client } from '../access/index.js'
+import { AssertionError, type KvErrorDetail } from '../../base/index.js'
+import type { NodeApi, RequestTrace } from '../../ports/index.js'
+import type { Connection } from './connections.js'
+import { errorText, statusByCode } from './error-status.js'
+import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
+import { WATCH_PATH } from './paths.js'
+import {
+  type CommonHeaders,
+  type FailOptions,
+  type Header,
+  type Reply,
+  answersOverloaded,
+  bodiesOverloaded,
+  errorHeaders,
+  jsonHeaders,
+  logUnexpected,
+  noHeaders,
+  readJsonHeaders,
+  requestsOverloaded,
+  unexpected
+} from './reply.js'
+import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
+import type { OrderedRequest } from './request-order.js'
+import type { HeaderName } from './fast/head.js'
+import { serverTiming } from './server-timing.js'
+import type { HttpShared } from './shared.js'
+
+/** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
+const CLIENT_GONE = 499
+
+/** An answer as a connection sends it. */
+export interface Answer {
+  readonly status: number
+  readonly common: CommonHeaders
+  readonly headers: Header[]
+  readonly body: string | Uint8Array
+  readonly bodyBytes: number
+  /** Undefined if the body is small. */
+  readonly large: LargeAnswer | undefined
+}
+
+/**
+ * One request and its answer. Only the first attempt to answer has any effect. If the client has already disconnected,
+ * nothing is sent. Until the exchange is settled (answered or abandoned), the request's body counts against the
+ * server's memory limit for bodies. The subclasses send the answers: `Exchange` for requests that node:http has read,
+ * and `FastExchange` for those that the faster parser in `fast/` has read.
+ */
+export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingRequest, AnsweredRequest {
+  readonly method: string
+  /** Without the query, and with `{key}` or `{db}` in place of a key or a database. */
+  readonly path: string
+  readonly shared: HttpShared
+  readonly isSafe: boolean
+  key: Uint8Array | undefined
+  waiting: (() => void) | undefined
+  blocker: OrderedRequest | undefined
+  isBegun = false
+  principal = ANONYMOUS
+  /** Whose limits the request counts against. */
+  client: Client
+  /** The node as `principal` may use it. Routes have no other way to it. */
+  api: NodeApi
+  act: string | undefined
+  outcome = 'abandoned'
+  status = 0
+  answerBytes = 0
+  bodyBytes = 0
+  durationMs = 0
+  /** For `StoreOptions`. Undefined unless the client has asked for `Server-Timing`. */
+  onTrace: ((trace: RequestTrace) => void) | undefined
+  protected readonly connection: Connection
+  /** Whether the client may not have this connection, so that the answer closes it. */
+  protected isSurplus = false
+  readonly #readAtMs: number
+  #settled = false
+  #holdsRequest = false
+  #releasedBodyBytes = 0
+  #trace: RequestTrace | undefined
+  #moreHeaders: Header[] | undefined
+  #whenSettled: Array<() => void> | undefined
+
+  /** @param readAtMs the time at which the request was read, by `performance.now()` */
+  constructor(method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
+    this.method = method
+    this.path = path
+    this.isSafe = method === 'POST' ? path === WATCH_PATH : method !== 'PUT' && method !== 'DELETE'
+    this.connection = connection
+    this.shared = shared
+    this.api = shared.publicApi
+    this.client = shared.gate.limits.anonymousClient
+    this.#readAtMs = readAtMs
+    connection.order.enter(this)
+  }
+
+  abstract header(name: HeaderName): string | undefined
+
+  /** Whether the request has this header more than once. `header` then joins the values with commas. */
+  abstract isRepeated(name: HeaderName): boolean
+
+  /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
+  abstract readonly hasTerms: boolean
+
+  abstract readonly isForwarded: boolean
+
+  /**
+   * Calls `use` with the whole body, unless the request is answered with an error first, for example because the body
+   * exceeds `sizeBytesMax`.
+   */
+  abstract withBody(sizeBytesMax: number, use: (body: Buffer) => void): void
+
+  /** The request's target, for the log. */
+  protected abstract get url(): string
+
+  /** Sends the answer after the answers to earlier requests. If `answer` is undefined, there is nothing to send. */
+  protected abstract send(answer: Answer | undefined): void
+
+  /** Whether the exchange is answered or abandoned. */
+  get settled(): boolean {
+    return this.#settled
+  }
+
+  get clientAddress(): string | undefined {
+    return this.connection.caller.address
+  }
+
+  get caller(): Caller {
+    return this.connection.caller
+  }
+
+  countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined {
+    const { slot } = this.connection
+    const problem = slot.assign(this.principal)
+    this.isSurplus = problem !== undefined && slot.isAnonymous
+    if (problem !== undefined) return problem
+    this.client = slot.client
+    return hasRate ? slot.countRequest(this.#readAtMs) : undefined
+  }
+
+  addHeaders(...headers: Header[]): void {
+    this.#moreHeaders = [...(this.#moreHeaders ?? []), ...headers]
+  }
+
+  /** Does the work for the request, unless middleware refuses it. */
+  begin(work: () => void): void {
+    try {
+      if (this.hasTerms && this.header('x-timing') !== undefined)
+        this.onTrace = (trace) => {
+          this.#trace = trace
+        }
+      const refusal = this.shared.middleware.refusal(this)
+      if (refusal === undefined) work()
+      else this.fail(refusal)
+    } catch (thrown) {
+      this.#failed(thrown)
+    }
+  }
+
+  /**
+   * Counts bytes of the body against the limit until the exchange is settled.
+   * @returns false if the limit is exceeded; the request has then been answered with an error
+   */
+  reserveBodyBytes(sizeBytes: number): boolean {
+    if (!this.shared.bodies.take(this.client, sizeBytes)) {
+      this.fail(bodiesOverloaded)
+      return false
+    }
+    this.bodyBytes += sizeBytes
+    return true
+  }
+
+  /**
+   * Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its
+   * body.
+   */
+  releaseBody(): void {
+    this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
+    this.#releasedBodyBytes = this.bodyBytes
+  }
+
+  /**
+   * Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a
+   * limit of its own.
+   */
+  releaseRequest(): void {
+    if (this.#holdsRequest) this.shared.gate.limits.requests.release(this.client, 1)
+    this.#holdsRequest = false
+  }
+
+  /**
+   * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this
+   * connection (`RequestOrder`). A request on keys is answered with an error instead if too many are waiting.
+   */
+  runInOrder(key: Uint8Array | undefined, step: () => void): void {
+    if (key !== undefined && !this.#settled) {
+      this.#holdsRequest ||= this.shared.gate.limits.requests.take(this.client, 1)
+      if (!this.#holdsRequest) return this.fail(requestsOverloaded)
+    }
+    this.connection.order.begin(this, key, step)
+  }
+
+  /**
+   * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and
+   * answered with 500. A failed assertion is then thrown again, which stops the process.
+   */
+  run(step: () => void): void {
+    try {
+      step()
+    } catch (thrown) {
+      this.#failed(thrown)
+    }
+  }
+
+  /** Wraps `give`, which sends the node's answer: an exception in it is logged and answered with 500. */
+  awaitAnswer<Given>(give: (given: Given) => void): (given: Given) => void {
+    return (given) => {
+      this.run(() => {
+        give(given)
+      })
+    }
+  }
+
+  /** Calls `cleanUp` once the exchange is answered or abandoned, or now if it already is. */
+  whenSettled(cleanUp: () => void): void {
+    if (this.#settled) cleanUp()
+    else (this.#whenSettled ??= []).push(cleanUp)
+  }
+
+  /**
+   * Sets what happens if the client disconnects before it has its answer.
+   * @param cancel called if the connection closes; it should stop the work for the request
+   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer
+   * come sooner
+   */
+  whenDisconnected(cancel: () => void, shorten: () => void): void {
+    const { onClose, onEnd, socket } = this.connection
+    const disconnect = (): void => {
+      this.abandon()
+      cancel()
+    }
+    if (this.#settled) return
+    if (socket.destroyed) return disconnect()
+    onClose.add(disconnect)
+    onEnd.add(shorten)
+    this.whenSettled(() => {
+      onClose.delete(disconnect)
+      onEnd.delete(shorten)
+    })
+  }
+
+  /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
+  writeAnswer<Form, Given>(write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
+    try {
+      write(this, form, given)
+    } catch (thrown) {
+      this.#failed(thrown)
+    }
+  }
+
+  /**
+   * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
+   * written has to ask first.
+   */
+  hasAnswerRoom(sizeBytes: number): boolean {
+    const { answers } = this.shared
+    return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasRoom(this.client, sizeBytes)
+  }
+
+  succeedJson(text: string): void {
+    this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
+  }
+
+  succeed(body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = [], status = 200): void {
+    if (this.#settled) return
+    const { connection, shared } = this
+    const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
+    let large: LargeAnswer | undefined
+    if (sizeBytes >= LARGE_ANSWER_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
+      if (!shared.answers.takeOrAll(this.client, sizeBytes)) return this.fail(answersOverloaded)
+      large = awaitLargeAnswer(connection, this.client, sizeBytes, shared)
+    }
+    this.outcome = 'done'
+    const headers = more.length === 0 ? ['Content-Length', sizeBytes] : [...more, 'Content-Length', sizeBytes]
+    this.#settle(status, sizeBytes, { status, common, headers, body, bodyBytes: sizeBytes, large })
+  }
+
+  succeedEmpty(headers: Header[], status = 204): void {
+    if (this.#settled) return
+    this.outcome = 'done'
+    this.#settle(status, 0, { status, common: noHeaders, headers, body: '', bodyBytes: 0, large: undefined })
+  }
+
+  fail(detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
+    if (this.#settled) return
+    const status = statusByCode[detail.code]
+    this.outcome = detail.code
+    const bodyBytes = Buffer.byteLength(text)
+    this.#settle(status, bodyBytes, {
+      status,
+      common: noHeaders,
+      headers: errorHeaders(detail, text, more),
+      body: text,
+      bodyBytes,
+      large: undefined
+    })
+  }
+
+  /**
+   * Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this
+   * `status` itself.
+   */
+  abandon(status = CLIENT_GONE): void {
+    this.#settle(status, this.answerBytes, undefined)
+  }
+
+  /** The headers that middleware has added. */
+  protected get moreHeaders(): readonly Header[] {
+    return this.#moreHeaders ?? []
+  }
+
+  #settle(status: number, answerBytes: number, answer: Answer | undefined): void {
+    if (this.#settled) return
+    this.#settled = true
+    this.status = this.connection.socket.destroyed ? CLIENT_GONE : status
+    this.answerBytes = answerBytes
+    this.connection.activeAtMs = performance.now()
+    this.durationMs = this.connection.activeAtMs - this.#readAtMs
+    if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
+    if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
+    this.shared.middleware.answered(this)
+    // A stream has counted its own.
+    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0))
+    this.releaseRequest()
+    this.releaseBody()
+    if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
+    // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be
+    // idle.
+    if (this.client === this.shared.gate.limits.anonymousClient && this.connection.slot.hasLapsed) this.isSurplus = true
+    this.send(answer)
+    this.connection.order.leave(this)
+  }
+
+  #failed(thrown: unknown): void {
+    logUnexpected(this.shared.log, thrown, this.method, this.url)
+    if (this.#settled) this.connection.socket.destroy()
+    else this.fail(unexpected)
+    if (thrown instanceof AssertionError) throw thrown
+  }
+}

@@ -1,0 +1,99 @@
+import type { IncomingMessage } from 'node:http'
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
+import { PROGRESS_BYTES_MIN } from './body-queue.js'
+import type { BodyFormat } from './media.js'
+import type { HttpShared } from './shared.js'
+
+/**
+ * Maximum bytes of a body in addition to the key and the value: field names, separators, quotes, an encoding, a ttl,
+ * and in multipart forms the headers of the parts.
+ */
+const OVERHEAD_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 1024, json: 1024, multipart: 8192 }
+/** Maximum size of one byte of a key or value after escaping: `%XX` in a form, `\u00XX` in JSON. */
+const ESCAPED_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 6, multipart: 1 }
+
+/** The limit for a body that sets one key. The largest key and value fit, even if every byte is escaped. */
+export function setBodyBytesMax(format: BodyFormat): number {
+  return (KEY_BYTES_MAX + VALUE_BYTES_MAX) * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
+}
+
+/** The limit for a body that only has a key. */
+export function keyBodyBytesMax(format: BodyFormat): number {
+  return KEY_BYTES_MAX * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
+}
+
+/** The part of an `Exchange` that reading its body needs. */
+interface BodyOwner {
+  readonly request: IncomingMessage
+  readonly shared: HttpShared
+  readonly settled: boolean
+  continueBody(): void
+  queueBody(): boolean
+  refuseBody(sizeBytesMax: number): void
+  reserveBodyBytes(sizeBytes: number): boolean
+  run(step: () => void): void
+  abandon(): void
+}
+
+/**
+ * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the
+ * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before
+ * anything is read; otherwise the received bytes are counted. If the client closes the connection, the request is
+ * abandoned.
+ */
+export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
+  const { request } = exchange
+  // Without a length this is NaN, which is not greater than anything.
+  if (Number(request.headers['content-length']) > sizeBytesMax) {
+    exchange.refuseBody(sizeBytesMax)
+    return
+  }
+  exchange.continueBody()
+  let body: Buffer | undefined
+  let length = 0
+  let ended = false
+  let mayQueue = exchange.shared.bodyQueue !== undefined
+  request.on('data', (chunk: Buffer) => {
+    if (exchange.settled) return
+    if (length + chunk.length > sizeBytesMax) {
+      exchange.refuseBody(sizeBytesMax)
+      return
+    }
+    if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
+      mayQueue = false
+      // Large bodies may have to wait in a queue. The chunk is put back until this body's turn, so it does not count
+      // towards the total limit yet.
+      if (exchange.queueBody()) return request.unshift(chunk)
+    }
+    if (!exchange.reserveBodyBytes(chunk.length)) return
+    body = body === undefined ? chunk : append(body, length, chunk)
+    length += chunk.length
+  })
+  request.on('end', () => {
+    ended = true
+    if (exchange.settled) return
+    exchange.run(() => {
+      done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length))
+    })
+    body = undefined // these listeners live as long as the request, and a watch may last for days
+  })
+  request.on('close', () => {
+    if (!ended) exchange.abandon()
+  })
+}
+
+/**
+ * Appends to a buffer that doubles when it is full. A list of chunks would cost a hundred bytes per chunk, and a
+ * hostile client can send chunks of one byte.
+ */
+function append(body: Buffer, length: number, chunk: Buffer): Buffer {
+  const needed = length + chunk.length
+  if (needed <= body.length) {
+    chunk.copy(body, length)
+    return body
+  }
+  const grown = Buffer.allocUnsafe(needed * 2)
+  body.copy(grown, 0, 0, length)
+  chunk.copy(grown, length)
+  return grown
+}

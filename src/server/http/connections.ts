@@ -1,0 +1,293 @@
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { callerOf, Limits, Slot } from '../access/index.js'
+import type { Caller } from '../access/index.js'
+import { writeDirectly } from '../../net/sockets/index.js'
+import { RequestOrder } from './request-order.js'
+
+/**
+ * Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one
+ * is answered.
+ */
+export const PIPELINED_REQUESTS_MAX = 128
+
+/** A request whose body may still arrive. */
+interface NewestRequest {
+  readonly isComplete: boolean
+  /** Whether the request has its answer. */
+  readonly settled: boolean
+  abandon(status: number): void
+}
+
+/** The state of a client's connection. */
+export interface Connection {
+  readonly socket: Socket
+  readonly caller: Caller
+  readonly slot: Slot
+  /** How many requests node:http has read, which is also the number of the newest one. */
+  requestCount: number
+  /** How many of these requests are not answered completely yet. */
+  unansweredCount: number
+  /** The last request that node:http has read, until it is complete and its answer is sent. */
+  newestRequest: NewestRequest | undefined
+  /** Called each time node:http has sent an answer. */
+  afterAnswer: (() => void) | undefined
+  /** Whether `keepOpen` was called. */
+  isKept: boolean
+  /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
+  closing: boolean
+  /**
+   * Whether no request or answer is in progress, judging by the input read so far. The HTTP parser in `fast/` reads
+   * each connection first and sets this function. The function is replaced if the connection is handed over to
+   * node:http.
+   */
+  isIdle: () => boolean
+  /**
+   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` can raise this field later. If
+   * `bytesRead` exceeds this field, another request has begun to arrive.
+   */
+  bytesAnswered: number
+  /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
+  bytesSeen: number
+  /**
+   * When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is
+   * waiting for its answer.
+   */
+  quietSinceMs: number
+  /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
+  activeAtMs: number
+  /**
+   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last
+   * changed. A slow reader of a stream with equal pages has the same number of unread bytes at each check.
+   */
+  unreadAnswers: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
+  /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
+  readonly largeAnswers: Set<NodeJS.Timeout>
+  readonly order: RequestOrder
+  /**
+   * Listeners that are called once when the connection closes. They are needed because a response that is queued behind
+   * another one gets no 'close' event from node:http.
+   */
+  readonly onClose: Set<() => void>
+  /** Called once when the client closes its sending side. */
+  readonly onEnd: Set<() => void>
+}
+
+/**
+ * Milliseconds after which a new connection without a request counts as idle. Before that, its first request may be on
+ * its way.
+ */
+const FIRST_REQUEST_MS = 1000
+/**
+ * How long a connection must be silent before the kernel sends a keepalive probe, in ms. Cloud load balancers and
+ * routers drop connections that are silent for four to six minutes.
+ */
+const TCP_KEEPALIVE_DELAY_MS = 120_000
+
+/**
+ * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on
+ * every new connection, because they cost five system calls, and some clients open a connection for each request.
+ */
+export function keepOpen(connection: Connection): void {
+  if (connection.isKept) return
+  connection.isKept = true
+  // `setNoDelay` turns off Nagle's algorithm, so that no answer waits for the TCP acknowledgement of the previous one.
+  connection.socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS)
+}
+
+/** The open connections of one server. */
+export class Connections {
+  readonly #limits: Limits
+  readonly #bySocket = new Map<Duplex, Connection>()
+  #hasGivenUp = false
+  /**
+   * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
+   * then.
+   */
+  readonly #ending = new Set<Connection>()
+  /**
+   * The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been
+   * idle longest is at the end.
+   */
+  #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
+
+  constructor(limits = new Limits()) {
+    this.#limits = limits
+  }
+
+  /**
+   * Registers a new connection until it closes.
+   * @param lastWords what its client is sent if it has to make room while it is anonymous
+   */
+  open(socket: Socket, lastWords?: string): Connection {
+    const caller = callerOf(socket)
+    const slot = new Slot(this.#limits, caller, () => {
+      if (lastWords !== undefined && socket.writable && socket.writableLength === 0) writeDirectly(socket, lastWords)
+      this.forget(connection)
+      socket.destroy()
+    })
+    const connection: Connection = {
+      socket,
+      caller,
+      slot,
+      requestCount: 0,
+      unansweredCount: 0,
+      newestRequest: undefined,
+      afterAnswer: undefined,
+      isKept: false,
+      closing: false,
+      isIdle: () => false,
+      bytesAnswered: 0,
+      bytesSeen: 0,
+      quietSinceMs: 0,
+      activeAtMs: performance.now(),
+      unreadAnswers: undefined,
+      largeAnswers: new Set(),
+      order: new RequestOrder(),
+      onClose: new Set(),
+      onEnd: new Set()
+    }
+    this.#bySocket.set(socket, connection)
+    // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.
+    socket.on('error', () => {})
+    socket.on('end', () => {
+      for (const listener of connection.onEnd) listener()
+    })
+    socket.on('close', () => {
+      this.forget(connection)
+      for (const listener of connection.onClose) listener()
+    })
+    return connection
+  }
+
+  /**
+   * Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its
+   * handshake is overdue.
+   */
+  openAtGate(socket: Socket): Connection {
+    const connection = this.open(socket)
+    connection.isIdle = () =>
+      this.of(socket) === connection &&
+      (socket.bytesRead === 0 || performance.now() - connection.activeAtMs > FIRST_REQUEST_MS)
+    return connection
+  }
+
+  /** The connection is closed, or belongs to another protocol from now on. */
+  forget(connection: Connection): void {
+    connection.slot.release()
+    this.#bySocket.delete(connection.socket)
+    this.#ending.delete(connection)
+  }
+
+  get count(): number {
+    return this.#bySocket.size - this.#ending.size
+  }
+
+  /** The connection of a socket, or undefined once it is closed. */
+  of(socket: Duplex): Connection | undefined {
+    return this.#bySocket.get(socket)
+  }
+
+  /**
+   * Closes the connections that have been idle longest, until fewer than `count` are left or none is idle. Returns how
+   * many were closed.
+   */
+  makeRoom(count: number): number {
+    let ended = 0
+    for (; this.count >= count; ended++) {
+      const longest = this.#longestIdle()
+      if (longest === undefined) break
+      this.endIdle(longest)
+    }
+    return ended
+  }
+
+  /** Closes all idle connections. */
+  endAllIdle(): void {
+    for (const connection of this.#bySocket.values()) if (connection.isIdle()) this.endIdle(connection)
+  }
+
+  /** Whether new requests are ignored, because the server stops. */
+  get hasGivenUp(): boolean {
+    return this.#hasGivenUp
+  }
+
+  /** Closes all connections immediately, including those that node:http no longer manages after a CONNECT. */
+  destroyAll(): void {
+    for (const { socket } of this.#bySocket.values()) socket.destroy()
+  }
+
+  /** Answers all pending requests with an error, because the server stops. */
+  giveUp(): void {
+    this.#hasGivenUp = true
+    for (const { order } of this.#bySocket.values()) order.giveUp()
+  }
+
+  /** Closes an idle connection, unless the kernel holds a request that this process was too busy to read. */
+  endIdle(connection: Connection): void {
+    if (this.#ending.has(connection)) return
+    const { socket } = connection
+    const { bytesRead } = socket
+    this.#ending.add(connection)
+    setImmediate(() => {
+      // by then the event loop has read all input that had arrived
+      this.#ending.delete(connection)
+      if (connection.isIdle() && socket.bytesRead === bytesRead) socket.destroy()
+    })
+  }
+
+  /** Closes the connections of clients that have not read anything of their answers for `limitMs`. */
+  closeStalled(nowMs: number, limitMs: number): void {
+    for (const connection of this.#bySocket.values()) {
+      const { socket, unreadAnswers } = connection
+      const sizeBytes = socket.writableLength
+      if (sizeBytes === 0) connection.unreadAnswers = undefined
+      else if (unreadAnswers?.sizeBytes !== sizeBytes || unreadAnswers.writtenBytes !== socket.bytesWritten) {
+        connection.unreadAnswers = { sizeBytes, writtenBytes: socket.bytesWritten, sinceMs: nowMs }
+      } else if (nowMs - unreadAnswers.sinceMs > limitMs) socket.destroy()
+    }
+  }
+
+  /**
+   * Makes a node:http connection count as idle again if the bytes that arrived after its last answer were not the start
+   * of a request. Such stray bytes can be a line break, or the body of a refused request. Bytes count as stray after
+   * `limitMs` of silence, because the headers of a real request would have timed out by then.
+   */
+  forgetStrayBytes(nowMs: number, limitMs: number): void {
+    for (const connection of this.#bySocket.values()) {
+      const { bytesRead } = connection.socket
+      if (connection.requestCount === 0 || connection.unansweredCount > 0 || bytesRead !== connection.bytesSeen) {
+        connection.bytesSeen = bytesRead
+        connection.quietSinceMs = nowMs
+      } else if (nowMs - connection.quietSinceMs > limitMs) connection.bytesAnswered = bytesRead
+    }
+  }
+
+  /** Finds the connection that has been idle longest, or undefined if none is idle. */
+  #longestIdle(): Connection | undefined {
+    for (const isFresh of [false, true]) {
+      if (isFresh) this.#findCandidates()
+      for (let candidate = this.#candidates.pop(); candidate !== undefined; candidate = this.#candidates.pop()) {
+        const [connection, activeAtMs] = candidate
+        if (
+          connection.activeAtMs === activeAtMs &&
+          !connection.socket.destroyed &&
+          !this.#ending.has(connection) &&
+          connection.isIdle()
+        )
+          return connection
+      }
+    }
+    return undefined
+  }
+
+  #findCandidates(): void {
+    const beforeMs = performance.now() - FIRST_REQUEST_MS
+    const idle = [...this.#bySocket.values()].filter(
+      (connection) => connection.isIdle() && (connection.socket.bytesRead > 0 || connection.activeAtMs < beforeMs)
+    )
+    this.#candidates = idle
+      .map((connection) => [connection, connection.activeAtMs] as const)
+      .sort(([, a], [, b]) => b - a)
+  }
+}

@@ -1,0 +1,69 @@
+import type { Consistency } from '../../../protocols/kv/messages.js'
+import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from './fields.js'
+import { formFields, parseForm } from './form.js'
+import { type SetRequest, parseJsonSet } from './json-body.js'
+import type { BodyFormat } from './media.js'
+import { Refusal } from './refusal.js'
+
+/** Parses and checks requests to `/get` and `/set`. */
+
+export const setFields = formFields('key', 'value', 'ttl')
+const setQueryFields = formFields('timeout', 'ttl')
+const getQueryFields = formFields('key', 'timeout', 'consistency')
+
+export interface GetRequest {
+  readonly key: Buffer
+  readonly timeoutMs: number
+  readonly consistency: Consistency
+}
+
+/** Parses the query of `/get`. */
+export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | Refusal {
+  const fields = parseForm(query, getQueryFields)
+  if (fields instanceof Refusal) return fields
+  const key = checkKey(fields[0])
+  if (key instanceof Refusal) return key
+  const timeoutMs = checkTimeout(fields[1], timeoutMsDefault)
+  if (timeoutMs instanceof Refusal) return timeoutMs
+  const consistency = checkConsistency(fields[2])
+  return consistency instanceof Refusal ? consistency : { key, timeoutMs, consistency }
+}
+
+/** What the query of `/set` says. */
+export interface SetQuery {
+  readonly timeoutMs?: number
+  readonly expiry?: SetRequest['expiry']
+}
+
+const EMPTY_SET_QUERY: SetQuery = {}
+
+/** Parses the query of `/set`. An empty one costs no allocation. */
+export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery | Refusal {
+  if (query.length === 0) return EMPTY_SET_QUERY
+  const fields = parseForm(query, setQueryFields)
+  if (fields instanceof Refusal) return fields
+  const timeoutMs = checkTimeout(fields[0], timeoutMsDefault)
+  if (timeoutMs instanceof Refusal) return timeoutMs
+  const expiry = checkTtl(fields[1])
+  return expiry instanceof Refusal ? expiry : { timeoutMs, expiry }
+}
+
+/** Parses the body of `/set`. */
+export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | Refusal {
+  return format === 'form' ? parseFormSet(body) : parseJsonSet(body)
+}
+
+function parseFormSet(body: Buffer): SetRequest | Refusal {
+  return checkSet(parseForm(body, setFields))
+}
+
+/** Checks the fields of a request to `/set`, which must be in the order of `setFields`. */
+export function checkSet(fields: ReadonlyArray<Buffer | undefined> | Refusal): SetRequest | Refusal {
+  if (fields instanceof Refusal) return fields
+  const key = checkKey(fields[0])
+  if (key instanceof Refusal) return key
+  const value = checkValue(fields[1])
+  if (value instanceof Refusal) return value
+  const expiry = checkTtl(fields[2])
+  return expiry instanceof Refusal ? expiry : { key, value, expiry }
+}

@@ -1,0 +1,85 @@
+import { type KvErrorCode, type KvErrorDetail, describeKvError, outcomeByCode } from '../../base/index.js'
+
+/** The HTTP status of each error. If a code is missing here, the program does not compile. */
+export const statusByCode = {
+  bad_request: 400,
+  keys_apart: 400,
+  unauthorized: 401,
+  forbidden: 403,
+  token_unknown: 404,
+  key_missing: 404,
+  route_unknown: 404,
+  member_unknown: 404,
+  method_not_allowed: 405,
+  change_refused: 409,
+  operation_invalid: 409,
+  snapshot_gone: 410,
+  condition_failed: 412,
+  key_too_large: 413,
+  value_too_large: 413,
+  body_too_large: 413,
+  batch_too_large: 413,
+  unsupported_media_type: 415,
+  idempotency_key_reused: 422,
+  reader_too_slow: 429,
+  client_limited: 429,
+  overloaded: 429,
+  origin_refused: 403,
+  host_unknown: 421,
+  internal: 500,
+  not_implemented: 501,
+  no_quorum: 503,
+  not_ready: 503,
+  stopping: 503,
+  storage_failed: 503,
+  write_unknown: 504,
+  read_timeout: 504,
+  change_unknown: 504,
+  revocation_unconfirmed: 504,
+  disk_full: 507
+} as const satisfies Record<KvErrorCode, number>
+
+/** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
+export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
+  switch (detail.code) {
+    case 'client_limited':
+    case 'overloaded':
+      return Math.max(1, Math.ceil(detail.retryAfterSeconds))
+    // An election takes a second or two, and so does a start or restart of a process.
+    case 'no_quorum':
+    case 'not_ready':
+    case 'stopping':
+      return 1
+    // An operator has to repair the disk first.
+    case 'storage_failed':
+      return 10
+    default:
+      return undefined
+  }
+}
+
+const keyMissingText = text({ code: 'key_missing' })
+/** A flood of requests is refused with the same error again and again. */
+let last: { readonly detail: KvErrorDetail; readonly text: string } | undefined
+
+/**
+ * The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is
+ * unknown).
+ */
+export function errorText(detail: KvErrorDetail): string {
+  if (detail.code === 'key_missing') return keyMissingText
+  if (detail !== last?.detail) last = { detail, text: text(detail) }
+  return last.text
+}
+
+/** The object under `error` in the body of an error. */
+export function errorObject(detail: KvErrorDetail): { code: KvErrorCode; message: string; outcome: string } {
+  return { code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code] }
+}
+
+function text(detail: KvErrorDetail): string {
+  const error = errorObject(detail)
+  if (detail.code === 'condition_failed')
+    return JSON.stringify({ error, check: detail.check, revision: detail.revision })
+  return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
+}

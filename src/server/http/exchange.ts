@@ -1,0 +1,283 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ANONYMOUS } from '../access/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { type Answer, BaseExchange } from './base-exchange.js'
+import { readBody } from './body.js'
+import { PIPELINED_REQUESTS_MAX } from './connections.js'
+import type { Connection } from './connections.js'
+import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
+import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './large-answer.js'
+import { splitPath } from './paths.js'
+import {
+  type CommonHeaders,
+  type FailOptions,
+  type Header,
+  answersOverloaded,
+  bodiesOverloaded,
+  readJsonHeaders,
+  reportsOverloaded
+} from './reply.js'
+import type { HttpShared } from './shared.js'
+
+/** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
+const DISCARD_BYTES_MAX = 64 * 1024
+/** An outsider can leave a large answer unread. So outsiders get one only below this share of the room for those. */
+const OUTSIDERS_SHARE = 1 / 8
+
+/** The bytes of a report, or why there is none. */
+export type ReportBody = Uint8Array | KvErrorDetail
+
+/** A request that node:http has read, and its answer. */
+export class Exchange extends BaseExchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  /** The query string, without the leading `?`. */
+  readonly query: string
+  /** The part of the path for which `path` has `{key}` or `{db}`, still escaped. */
+  readonly pathParameter: string
+  readonly #number: number
+  /**
+   * Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send
+   * its body.
+   */
+  #isContinued = false
+  #isBodyRefused = false
+  #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
+  #leaveBodyQueue: (() => void) | undefined
+
+  constructor(request: IncomingMessage, response: ServerResponse, connection: Connection, shared: HttpShared) {
+    const target = request.url ?? ''
+    const queryAt = target.indexOf('?')
+    const [path, parameter] = splitPath(withoutOrigin(queryAt < 0 ? target : target.slice(0, queryAt)))
+    super(request.method ?? '', path, connection, shared, performance.now())
+    this.pathParameter = parameter
+    this.query = queryAt < 0 ? '' : target.slice(queryAt + 1)
+    this.request = request
+    this.response = response
+    this.#number = ++connection.requestCount
+    // Only the body of a POST or PUT is used, and `readBody` decides whether the client should send it. With other
+    // methods the client is always told to continue. Otherwise node:http would close the connection of a client that
+    // expects `100 Continue`.
+    if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
+    connection.newestRequest = this
+    if (++connection.unansweredCount >= PIPELINED_REQUESTS_MAX) request.socket.pause()
+    response.once('close', () => {
+      if (--connection.unansweredCount === PIPELINED_REQUESTS_MAX - 1) request.socket.resume()
+      connection.activeAtMs = performance.now()
+      connection.bytesAnswered = request.socket.bytesRead
+      if (connection.newestRequest === this && this.isComplete) connection.newestRequest = undefined
+      connection.afterAnswer?.()
+    })
+  }
+
+  protected override get url(): string {
+    return this.request.url ?? ''
+  }
+
+  /** Whether all of the request was read. */
+  get isComplete(): boolean {
+    return this.request.complete
+  }
+
+  /**
+   * Whether no request has followed this one. Only then may its answer close the connection; otherwise later answers
+   * would be lost.
+   */
+  get isNewest(): boolean {
+    return this.#number === this.connection.requestCount
+  }
+
+  override get hasTerms(): boolean {
+    return TERM_HEADERS.some((name) => this.request.headers[name] !== undefined)
+  }
+
+  override get isForwarded(): boolean {
+    return PROXY_HEADERS.some((name) => this.request.headers[name] !== undefined)
+  }
+
+  override header(name: HeaderName): string | undefined {
+    const value = this.request.headers[name]
+    return typeof value === 'string' ? value : undefined
+  }
+
+  override isRepeated(name: HeaderName): boolean {
+    return (this.request.headersDistinct[name]?.length ?? 0) > 1
+  }
+
+  /** Tells the client to send its body, if it waits for permission (`Expect: 100-continue`). */
+  continueBody(): void {
+    if (this.#isContinued) return
+    this.#isContinued = true
+    if (this.request.headers.expect !== undefined && this.request.httpVersion === '1.1') this.response.writeContinue()
+  }
+
+  /**
+   * Pauses a large body until its turn comes, if the server has a `BodyQueue`.
+   * @returns whether the body has entered the queue, or was refused
+   */
+  queueBody(): boolean {
+    const { request } = this
+    const body = { pause: () => request.pause(), resume: () => request.resume(), readBytes: () => this.bodyBytes }
+    this.#leaveBodyQueue = this.shared.bodyQueue?.enter(body, Number(request.headers['content-length']), () => {
+      this.fail(bodiesOverloaded)
+    })
+    return this.#leaveBodyQueue !== undefined || this.settled
+  }
+
+  override releaseBody(): void {
+    super.releaseBody()
+    this.#leaveBodyQueue?.()
+  }
+
+  /** Runs a step in a turn of the request's client, unless the request has ended by then. */
+  inTurn(step: () => void): void {
+    this.connection.slot.inTurn(() => {
+      if (!this.settled) this.run(step)
+    })
+  }
+
+  /** Whatever a route does later, such as writing the node's answer, counts against the clients' time too. */
+  override run(step: () => void): void {
+    this.shared.gate.limits.slice.run(() => {
+      super.run(step)
+    })
+  }
+
+  /**
+   * Answers with a report that is computed once for all who ask for it at the same time (`SharedWork`).
+   * @param key names the report, with everything that it depends on
+   */
+  report(key: string, compute: () => ReportBody | Promise<ReportBody>, common = readJsonHeaders): void {
+    const {
+      client,
+      shared: {
+        gate: { limits }
+      }
+    } = this
+    if (!limits.reports.take(client, 1)) return this.fail(reportsOverloaded)
+    limits.shared.ask(
+      this.connection.slot,
+      key,
+      compute,
+      this.awaitAnswer((outcome) => {
+        limits.reports.release(client, 1)
+        const body = this.principal.lapse?.() ?? outcome()
+        if (body instanceof Uint8Array) this.succeed(body, common)
+        else this.fail(body)
+      })
+    )
+  }
+
+  /** Like `succeed`, for a route that needs no token. */
+  succeedForAnyone(body: Uint8Array, common: CommonHeaders, more?: readonly Header[]): void {
+    const { held, max } = this.shared.answers
+    if (this.principal === ANONYMOUS && body.length >= LARGE_ANSWER_BYTES_MIN && held > OUTSIDERS_SHARE * max)
+      this.fail(answersOverloaded)
+    else this.succeed(body, common, more)
+  }
+
+  /** Answers that the body is too large, and closes the connection instead of reading the rest. */
+  refuseBody(sizeBytesMax: number): void {
+    this.#isBodyRefused = true
+    this.fail({ code: 'body_too_large', sizeBytesMax })
+  }
+
+  override withBody(sizeBytesMax: number, use: (body: Buffer) => void): void {
+    readBody(this, sizeBytesMax, use)
+  }
+
+  /**
+   * Sends the head of an answer whose body follows piece by piece. The caller ends the response, and settles the
+   * exchange with `abandon(200)`.
+   * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
+   */
+  beginStream(common: CommonHeaders, onFail: (detail: KvErrorDetail) => void): void {
+    this.#onStreamFail = onFail
+    this.response.writeHead(200, [...common.pairs, ...this.moreHeaders])
+  }
+
+  override fail(detail: KvErrorDetail, options?: FailOptions): void {
+    if (this.#onStreamFail === undefined) super.fail(detail, options)
+    else if (!this.settled) this.#onStreamFail(detail)
+  }
+
+  protected override send(answer: Answer | undefined): void {
+    const { connection, response, request, shared } = this
+    if (answer === undefined || request.socket.destroyed) return
+    const { status, common, headers, body, large } = answer
+    const hasUnread = status >= 400 && this.#hasUnread()
+    if (hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)) {
+      response.shouldKeepAlive = false
+      connection.closing = true
+    }
+    response.writeHead(status, [...common.pairs, ...headers])
+    if (large !== undefined) this.#sendLarge(body, large)
+    else if (hasUnread && this.method !== 'HEAD') this.#linger(body)
+    else response.end(body)
+  }
+
+  /**
+   * Whether to close the connection instead of reading the rest of the request. A client that was not told to continue
+   * may or may not send its body, so the server could not tell where the next request on this connection starts.
+   */
+  #hasUnread(): boolean {
+    const { complete, headers } = this.request
+    if (complete) return false
+    if (headers.expect !== undefined && !this.#isContinued) return true
+    const isSmall =
+      headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= DISCARD_BYTES_MAX
+    return !isSmall || this.#isBodyRefused
+  }
+
+  /**
+   * Sends the answer immediately, but delays `response.end` until the client has been silent for `lingerMs` or
+   * `requestTimeoutMs` has passed. Many clients start to read only after they have sent the whole request. They would
+   * get a connection error if the answer ended earlier.
+   */
+  #linger(body: string | Uint8Array): void {
+    const {
+      request,
+      response,
+      shared: { options }
+    } = this
+    response.write(body)
+    const quiet = setTimeout(end, options.lingerMs)
+    const enough = setTimeout(end, options.requestTimeoutMs)
+    function end(): void {
+      clearTimeout(quiet)
+      clearTimeout(enough)
+      if (!request.socket.destroyed) response.end()
+    }
+    request.on('data', () => {
+      quiet.refresh()
+    })
+    request.once('end', end)
+    request.once('close', end)
+    request.resume()
+  }
+
+  /**
+   * Calls `response.end` only after the whole body was handed to the kernel. After that call node:http treats the
+   * connection as idle, so the connection could be closed with part of the body still unsent.
+   */
+  #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeAnswer): void {
+    const {
+      request: { socket },
+      response
+    } = this
+    response.once('close', onFlushed)
+    if (response.socket === null) response.once('socket', onWriteStart) // earlier answers are sent first
+    else onWriteStart()
+    response.write(body, () => {
+      if (!socket.destroyed) response.end()
+    })
+  }
+}
+
+/**
+ * Removes the origin from a target in absolute form (`http://host/path`), which RFC 9112 section 3.2.2 obliges servers
+ * to accept.
+ */
+function withoutOrigin(path: string): string {
+  return path.startsWith('/') ? path : path.replace(/^https?:\/\/[^/]*/i, '')
+}

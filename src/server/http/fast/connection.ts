@@ -1,0 +1,354 @@
+import type { Socket } from 'node:net'
+import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
+import type { Connection } from '../connections.js'
+import type { Answer } from '../base-exchange.js'
+import { FastExchange } from './exchange.js'
+import { Incoming, writeDirectly } from '../../../net/sockets/index.js'
+import type { OtherProtocol } from '../../../net/sockets/index.js'
+import { asLatin1 } from './answer-text.js'
+import type { HeadWriter } from './answer-text.js'
+import type { HeadReader } from './head.js'
+import { LargeRequest } from './large-request.js'
+import type { LargeRequestRoom } from './large-request.js'
+import { assert } from '../../../base/index.js'
+import { parseSet, parseSetQuery } from '../data-requests.js'
+import { getValue, setValue } from '../hot-routes.js'
+import { bodyFormat, charsetProblem } from '../media.js'
+import { Refusal } from '../refusal.js'
+import type { HttpShared } from '../shared.js'
+import { cutShort, endWithError } from '../socket-errors.js'
+import { batch } from '../store/batch-route.js'
+import { keyRequest } from '../store/key-routes.js'
+
+const NOTHING = Buffer.alloc(0)
+const CR = 0x0d
+const LF = 0x0a
+
+/** What all `FastConnection`s of a server share. `FastFront` implements this interface. */
+export interface FastConnections {
+  readonly shared: HttpShared
+  readonly headReader: HeadReader
+  readonly headWriter: HeadWriter
+  readonly largeRequests: LargeRequestRoom
+  readonly other: OtherProtocol | undefined
+  forget(connection: FastConnection): void
+  /** Hands a connection over to node:http, with the input that was not processed. */
+  handOver(connection: FastConnection, unread: Buffer): void
+}
+
+/**
+ * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request
+ * arrives, the earlier requests are answered first, and then the connection is handed over to node:http.
+ */
+export class FastConnection {
+  readonly record: Connection
+  readonly #socket: Socket
+  readonly #incoming: Incoming
+  readonly #front: FastConnections
+  /** Requests whose answers are not sent yet, in order of arrival. */
+  readonly #exchanges: FastExchange[] = []
+  /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
+  #unread: Buffer | undefined
+  /** Set while `#unread` is the beginning of a large request that is being collected. */
+  #large: LargeRequest | undefined
+  /** Reading is paused until answers are sent, or until the next time slice. */
+  #paused = false
+  /**
+   * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client
+   * counts as slow. The connection then goes to node:http, which has timeouts for slow clients.
+   */
+  #wasUnfinished = false
+  /** Whether more input follows the request that is being handled. */
+  #isFollowed = false
+  /** The work since then is not counted in the time slice yet. */
+  #sinceMs = 0
+  #corked = false
+  /**
+   * The connection is closed after the answers in progress, because the client has asked for that or may not keep it.
+   */
+  #isCloseRequested = false
+  /** The client has closed its sending side, and may still read. */
+  #isHalfClosed = false
+  /** The port's other protocol, until it is certain that the connection speaks HTTP. */
+  #other: OtherProtocol | undefined
+  /** When its first bytes came, if they do not tell yet which protocol it is. */
+  #undecidedSinceMs = Infinity
+
+  constructor(record: Connection, front: FastConnections) {
+    this.record = record
+    this.#socket = record.socket
+    this.#front = front
+    this.#other = front.other
+    record.isIdle = () => this.#isIdle
+    this.#incoming = new Incoming(this.#socket, this.#onData)
+    this.#socket.on('end', this.#onEnd).on('drain', this.#onDrain).on('close', this.#onClose)
+  }
+
+  /** Whether a client can still get answers. */
+  get open(): boolean {
+    return this.#socket.writable
+  }
+
+  /** Whether no request or answer is in progress. */
+  get #isIdle(): boolean {
+    return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
+  }
+
+  /** Takes the input that was read before this object had the socket. */
+  begin(unread: Buffer): void {
+    this.#onData(unread)
+  }
+
+  /**
+   * Called every `checkIntervalMs`. Hands slow requests over to node:http, and closes connections that have been idle
+   * for too long.
+   */
+  tick(): void {
+    keepOpen(this.record)
+    const { options } = this.#front.shared
+    const quietMs = performance.now() - this.record.activeAtMs
+    if (performance.now() - this.#undecidedSinceMs > options.checkIntervalMs) this.#other = undefined
+    if (this.#unread !== undefined && !this.#paused) {
+      if (quietMs > options.checkIntervalMs) this.#read(this.#unread)
+    } else if (quietMs > options.keepAliveTimeoutMs && this.#isIdle && this.record.onClose.size === 0) {
+      this.#front.shared.connections.endIdle(this.record)
+    }
+  }
+
+  /** Sends all answers up to the first unanswered request. */
+  sendAnswered(): void {
+    const exchanges = this.#exchanges
+    while (exchanges[0]?.answer !== undefined) {
+      const { answer, isLast } = exchanges[0]
+      exchanges.shift()
+      if (this.open) this.#send(answer, isLast)
+    }
+    if (exchanges.length > 0) return
+    if (this.#paused) this.#resume()
+    else if (this.#isHalfClosed) this.#endOwnSide()
+  }
+
+  readonly #onData = (chunk: Buffer): void => {
+    if (this.record.closing || this.#isCloseRequested) return
+    this.record.activeAtMs = performance.now()
+    const bytes = this.#large?.add(chunk) ?? (this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]))
+    if (this.#large?.isComplete === false) this.#unread = bytes
+    else this.#read(bytes, this.record.activeAtMs)
+  }
+
+  readonly #onDrain = (): void => {
+    if (this.#paused) this.#resume()
+  }
+  readonly #onSlice = (): void => {
+    if (!this.#paused || this.#socket.destroyed) return
+    this.#resume()
+    // Emits what `#pause` has given back at once, within this slice.
+    if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read()
+  }
+
+  readonly #onEnd = (): void => {
+    this.#isHalfClosed = true
+    if (this.#exchanges.length === 0) this.#endOwnSide()
+  }
+
+  readonly #onClose = (): void => {
+    this.#unread = undefined
+    this.#endLarge()
+    this.#front.forget(this)
+  }
+
+  /**
+   * Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request.
+   */
+  #read(bytes: Buffer, nowMs = performance.now()): void {
+    const { slice } = this.#front.shared.gate.limits
+    this.#endLarge()
+    if (slice.isOver && bytes.length > 0) {
+      this.record.slot.awaitSlice(this.#onSlice, 'shed')
+      return this.#pause(bytes)
+    }
+    this.#sinceMs = nowMs
+    this.#parse(bytes)
+    slice.spend(this.#sinceMs)
+  }
+
+  /** Counts the time of the requests so far. @returns whether those that follow have to wait for another slice */
+  #isOutOfTime(): boolean {
+    const { slice } = this.#front.shared.gate.limits
+    this.#sinceMs = slice.spend(this.#sinceMs)
+    if (slice.isOver) this.record.slot.awaitSlice(this.#onSlice, 'shed')
+    return slice.isOver
+  }
+
+  #parse(bytes: Buffer): void {
+    const { headReader, shared } = this.#front
+    this.#unread = undefined
+    if (shared.connections.hasGivenUp) {
+      this.#socket.destroySoon()
+      return
+    }
+    if (this.#other !== undefined && !this.#isHttp(this.#other, bytes.subarray(afterLineEnds(bytes, 0)))) return
+    let next = 0
+    for (let at = afterLineEnds(bytes, 0); at < bytes.length && this.open && !this.record.closing; at = next) {
+      if (this.#exchanges.length === PIPELINED_REQUESTS_MAX || this.#socket.writableNeedDrain)
+        return this.#pause(bytes.subarray(at))
+      const found = headReader.read(bytes, at)
+      if (found !== 'plain') return this.#awaitRest(bytes.subarray(at), found === 'unfinished', headReader.bodyEnd - at)
+      next = afterLineEnds(bytes, headReader.bodyEnd)
+      this.#wasUnfinished = false
+      this.#isFollowed = next < bytes.length && !headReader.isLast
+      this.#isCloseRequested = headReader.isLast
+      this.#begin(bytes)
+      if (this.#isCloseRequested) return
+      if (next < bytes.length && this.#isOutOfTime()) return this.#pause(bytes.subarray(next))
+    }
+  }
+
+  /**
+   * Waits, once, for the rest of a request, or leaves it to node:http.
+   * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
+   */
+  #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
+    const room = this.#front.largeRequests
+    const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(room, sizeBytes)
+    if (this.#wasUnfinished || !(isSmall || isLarge)) return this.#handOver(begun)
+    this.#wasUnfinished = true
+    if (isLarge)
+      this.#large = new LargeRequest(room, sizeBytes, () => {
+        this.#read(this.#unread ?? NOTHING)
+      })
+    this.#unread = this.#large?.add(begun) ?? begun
+  }
+
+  #endLarge(): void {
+    this.#large?.end()
+    this.#large = undefined
+  }
+
+  /**
+   * Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol
+   * has taken the connection.
+   */
+  #isHttp(other: OtherProtocol, bytes: Buffer): boolean {
+    if (bytes.length === 0) return false
+    const isOther = this.#front.headReader.read(bytes, 0) !== 'plain' && other.claims(bytes)
+    if (isOther === undefined) {
+      this.#unread = bytes
+      this.#undecidedSinceMs = Math.min(this.#undecidedSinceMs, this.record.activeAtMs)
+    } else if (isOther) {
+      this.#leave()
+      this.#front.forget(this)
+      this.#front.shared.connections.forget(this.record)
+      other.open(this.#socket, bytes)
+    } else this.#other = undefined
+    return isOther === false
+  }
+
+  #leave(): void {
+    this.#incoming.release()
+    this.#socket.off('end', this.#onEnd).off('drain', this.#onDrain).off('close', this.#onClose)
+  }
+
+  #begin(bytes: Buffer): void {
+    const { headReader, shared } = this.#front
+    const { path, hasBody } = headReader.route
+    const query =
+      headReader.queryStart === headReader.queryEnd
+        ? NOTHING
+        : bytes.subarray(headReader.queryStart, headReader.queryEnd)
+    const body = hasBody ? bytes.subarray(headReader.bodyStart, headReader.bodyEnd) : NOTHING
+    const exchange = new FastExchange(this, shared, headReader, query, body)
+    this.#exchanges.push(exchange)
+    exchange.begin(() => {
+      if (path === '/get') getValue(exchange, query)
+      else if (path === '/v1/batch') batch(exchange, query)
+      else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
+      else if (exchange.reserveBodyBytes(body.length))
+        this.#set(exchange, query, headReader.header('content-type'), body)
+    })
+    if (exchange.isLast) this.#isCloseRequested = true // a later request would get no answer
+  }
+
+  #set(exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
+    const { shared } = this.#front
+    const inQuery = parseSetQuery(query, shared.options.timeoutMsDefault)
+    if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
+    const format = bodyFormat(contentType, undefined)
+    if (format instanceof Refusal) return exchange.fail(format.detail)
+    assert(format !== 'multipart', 'such a request is left to node:http')
+    setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), inQuery)
+  }
+
+  #pause(unread: Buffer): void {
+    // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http
+    // could not take the connection.
+    const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
+    this.#unread = givesBack ? NOTHING : unread
+    this.#paused = true
+    this.#socket.pause()
+    if (givesBack) this.#socket.unshift(unread)
+  }
+
+  #resume(): void {
+    const unread = this.#unread
+    this.#paused = false
+    this.#socket.resume()
+    if (unread !== undefined) this.#read(unread)
+  }
+
+  /**
+   * Ends the connection after the client has closed its sending side and all answers are sent. An incomplete last
+   * request gets an error.
+   */
+  #endOwnSide(): void {
+    if (this.#unread === undefined) this.#socket.end()
+    else endWithError(this.#socket, cutShort, this.#front.shared)
+  }
+
+  /** Hands the connection over to node:http once all requests before `unread` are answered. */
+  #handOver(unread: Buffer): void {
+    if (this.#exchanges.length > 0) return this.#pause(unread)
+    if (this.#isHalfClosed) return endWithError(this.#socket, cutShort, this.#front.shared)
+    this.#leave()
+    this.#front.handOver(this, unread)
+  }
+
+  #send(answer: Answer, isLast: boolean): void {
+    const { body, large } = answer
+    const socket = this.#socket
+    const more = this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
+    // Only the last pending answer may close the connection. Otherwise later answers would be lost.
+    const closing = isLast || (this.#front.shared.stopping && !more && socket.readableLength === 0)
+    const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
+    if ((more || large !== undefined) && !this.#corked) this.#cork()
+    if (large === undefined) {
+      writeDirectly(socket, text + asLatin1(body, answer.bodyBytes))
+    } else {
+      large.onWriteStart()
+      socket.write(text, 'latin1')
+      socket.write(body, large.onFlushed)
+    }
+    if (!closing) return keepOpen(this.record)
+    this.record.closing = true
+    // Closing the socket loses nothing that is already in the kernel's send buffer: the kernel still sends it.
+    if (socket.writableLength === 0) socket.destroy()
+    else socket.destroySoon()
+  }
+
+  /** Combines everything that is sent in this tick of the event loop into one write. */
+  #cork(): void {
+    this.#corked = true
+    this.#socket.cork()
+    process.nextTick(() => {
+      this.#corked = false
+      this.#socket.uncork()
+    })
+  }
+}
+
+/** Skips the line end that old clients send after a body (RFC 9112 section 2.2). */
+function afterLineEnds(bytes: Buffer, start: number): number {
+  let at = start
+  while (bytes[at] === CR || bytes[at] === LF) at++
+  return at
+}

@@ -1,0 +1,92 @@
+import type { Socket } from 'node:net'
+import type { OtherProtocol } from '../../../net/sockets/index.js'
+import { keepOpen } from '../connections.js'
+import type { Connection } from '../connections.js'
+import { feedNodeHttp } from '../parser-feed.js'
+import type { HttpShared } from '../shared.js'
+import { FastConnection } from './connection.js'
+import type { FastConnections } from './connection.js'
+import { HeadWriter } from './answer-text.js'
+import { HeadReader } from './head.js'
+import type { LargeRequestRoom } from './large-request.js'
+
+/**
+ * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128
+ * small answers can be pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
+ */
+const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
+/**
+ * Requests that are being collected may take this share of the memory for bodies, in addition. None are on a node whose
+ * bodies take turns.
+ */
+const LARGE_REQUESTS_SHARE = 1 / 8
+
+/**
+ * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
+ * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
+ * there.
+ */
+export class FastFront implements FastConnections {
+  readonly shared: HttpShared
+  readonly headReader: HeadReader
+  readonly headWriter: HeadWriter
+  readonly largeRequests: LargeRequestRoom
+  readonly other: OtherProtocol | undefined
+  readonly #connections = new Set<FastConnection>()
+  readonly #toNodeHttp: (socket: Socket) => void
+  #checkTimer: NodeJS.Timeout | undefined
+
+  /** @param toNodeHttp gives node:http a socket as if it had just been accepted */
+  constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
+    this.shared = shared
+    this.other = other
+    this.largeRequests = { freeBytes: shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0 }
+    this.#toNodeHttp = toNodeHttp
+    this.headReader = new HeadReader(shared.options.headersBytesMax)
+    this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)
+  }
+
+  /** Starts to read a connection that was just accepted. `unread` is the input that was read from it already. */
+  open(record: Connection, unread: Buffer): void {
+    if (this.#checkTimer === undefined) {
+      this.#checkTimer = setInterval(() => {
+        this.#tick()
+      }, this.shared.options.checkIntervalMs).unref()
+    }
+    const connection = new FastConnection(record, this)
+    this.#connections.add(connection)
+    if (unread.length > 0) connection.begin(unread)
+  }
+
+  forget(connection: FastConnection): void {
+    this.#connections.delete(connection)
+  }
+
+  handOver(connection: FastConnection, unread: Buffer): void {
+    this.forget(connection)
+    const { record } = connection
+    const { socket } = record
+    keepOpen(record)
+    record.isIdle = () =>
+      record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
+    feedNodeHttp(record, unread, this.shared.gate.limits, () => {
+      this.#toNodeHttp(socket)
+    })
+  }
+
+  #tick(): void {
+    const { connections, options } = this.shared
+    // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from
+    // the count at once. Such a connection stays open if a request has just arrived on it. Checking afterwards could
+    // stop the timer while that connection still needs it.
+    if (connections.count === 0) {
+      clearInterval(this.#checkTimer)
+      this.#checkTimer = undefined
+      return
+    }
+    for (const connection of this.#connections) connection.tick()
+    const nowMs = performance.now()
+    connections.closeStalled(nowMs, options.answerTimeoutMs * SMALL_ANSWERS_TIMEOUT_FACTOR)
+    connections.forgetStrayBytes(nowMs, options.headersTimeoutMs + 2 * options.checkIntervalMs)
+  }
+}

@@ -1,0 +1,154 @@
+import { viewOf } from '../../base/index.js'
+import { Refusal, badRequest } from './refusal.js'
+
+/**
+ * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to
+ * bytes. `+` is a space, `%XX` a byte, and any other byte is itself. Unlike the standard, this parser returns bytes
+ * instead of text, and it is strict: a malformed escape, an unknown name, a name that comes twice and a pair without
+ * `=` are refused. Empty pairs (`a=1&&b=2&`) are skipped.
+ */
+
+const AMPERSAND = 0x26
+const EQUALS = 0x3d
+const OPENING_BRACE = 0x7b
+const PERCENT = 0x25
+const PLUS = 0x2b
+const SPACE = 0x20
+/** Up to this many bytes, a plain loop searches faster than one call of `Buffer.indexOf`. */
+const SEARCHED_BYTES_MAX = 32
+/** The same for a loop that saves three such calls. */
+const PLAIN_BYTES_MAX = 256
+
+const NO_DIGIT = 0xff
+
+/** The value of each byte that is a hex digit. */
+const hexDigits = new Uint8Array(256).fill(NO_DIGIT)
+for (let digit = 0; digit < 16; digit++) {
+  const text = digit.toString(16)
+  hexDigits[text.charCodeAt(0)] = digit
+  hexDigits[text.toUpperCase().charCodeAt(0)] = digit
+}
+
+/** The fields that a form may have. */
+export interface FormFields {
+  readonly names: readonly string[]
+  readonly nameBytes: readonly Buffer[]
+}
+
+export function formFields(...names: string[]): FormFields {
+  return { names, nameBytes: names.map((name) => Buffer.from(name)) }
+}
+
+/**
+ * Returns the value of each of `fields`, by position. A value is undefined if the field is absent. Values without
+ * escapes are views of `form`. The time is linear in the size of `form`.
+ * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come
+ * again
+ */
+export function parseForm(
+  form: Buffer,
+  fields: FormFields,
+  takeRepeatable?: (name: string, value: Buffer) => boolean
+): Array<Buffer | undefined> | Refusal {
+  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid
+  // form.
+  if (form[0] === OPENING_BRACE)
+    return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
+  const values: Array<Buffer | undefined> = []
+  for (let index = 0; index < fields.names.length; index++) values.push(undefined)
+  let end = 0
+  let memory: ArrayBufferLike | undefined
+  for (let start = 0; start < form.length; start = end + 1) {
+    const plainEnd = endOfPlain(form, start)
+    end = indexOf(form, AMPERSAND, plainEnd)
+    if (end < 0) end = form.length
+    if (end === start) continue
+    const equals = indexOf(form, EQUALS, start)
+    if (equals < 0 || equals >= end)
+      return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
+    const index = findField(form, start, equals, fields)
+    if (index instanceof Refusal) return index
+    const name = fields.names[index] as string
+    if (values[index] !== undefined) return badRequest(name, 'comes twice')
+    const raw = viewOf((memory ??= form.buffer), form.byteOffset + equals + 1, end - equals - 1)
+    const value = plainEnd === end ? raw : unescapeForm(raw, name)
+    if (value instanceof Refusal) return value
+    if (takeRepeatable?.(name, value) !== true) values[index] = value
+  }
+  return values
+}
+
+/** A position up to which there is no `&`, `%` or `+`. For most short fields, that is their end. */
+function endOfPlain(form: Buffer, start: number): number {
+  const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
+  let at = start
+  while (at < end && (form[at] as number) > PLUS) at++ // the highest of the three
+  return at
+}
+
+function findField(form: Buffer, start: number, end: number, fields: FormFields): number | Refusal {
+  const plain = indexOfName(form, start, end, fields)
+  if (plain >= 0) return plain
+  const decoded = unescapeForm(form.subarray(start, end), 'field name')
+  if (decoded instanceof Refusal) return decoded
+  return fieldIndex(decoded.toString('utf8'), fields)
+}
+
+/** The position of the field with this name. */
+export function fieldIndex(name: string, { names }: FormFields): number | Refusal {
+  const index = names.indexOf(name)
+  return index >= 0 ? index : badRequest(name, `is not a field of this request; known here: ${names.join(', ')}`)
+}
+
+function indexOfName(bytes: Buffer, start: number, end: number, fields: FormFields): number {
+  for (let index = 0; index < fields.nameBytes.length; index++) {
+    if (isAt(bytes, start, end, fields.nameBytes[index] as Buffer)) return index
+  }
+  return -1
+}
+
+function isAt(bytes: Buffer, start: number, end: number, name: Buffer): boolean {
+  if (end - start !== name.length) return false
+  for (let at = 0; at < name.length; at++) if (bytes[start + at] !== name[at]) return false
+  return true
+}
+
+/**
+ * Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer.
+ * @param plus the byte that `+` stands for
+ */
+export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | Refusal {
+  const firstPercent = indexOf(raw, PERCENT, 0)
+  if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
+  const size = raw.length
+  let percents = 0
+  for (let at = firstPercent < 0 ? size : firstPercent; at < size; at++) if (raw[at] === PERCENT) percents++
+  // This is the exact size if every `%` begins a well-formed escape. Otherwise, the loop below refuses `raw`.
+  const decoded = Buffer.allocUnsafe(Math.max(0, size - percents * 2))
+  let length = 0
+  for (let at = 0; at < size; at++) {
+    const byte = raw[at] as number
+    if (byte === PERCENT) {
+      const high = at + 2 < size ? (hexDigits[raw[at + 1] as number] as number) : NO_DIGIT
+      const low = at + 2 < size ? (hexDigits[raw[at + 2] as number] as number) : NO_DIGIT
+      if (high === NO_DIGIT || low === NO_DIGIT) {
+        return badRequest(field, `malformed escape "${raw.toString('latin1', at, at + 3)}" at byte ${at}`)
+      }
+      decoded[length++] = high * 16 + low
+      at += 2
+    } else {
+      decoded[length++] = byte === PLUS ? plus : byte
+    }
+  }
+  return decoded
+}
+
+/** Decodes a part of a URL's path, in which `+` is itself. */
+export const unescapePath = (raw: Buffer, field: string): Buffer | Refusal => unescapeForm(raw, field, PLUS)
+
+/** Like `Buffer.indexOf`, but quicker if the byte is near or the buffer is short, as with names and keys. */
+function indexOf(bytes: Buffer, byte: number, start: number): number {
+  const end = Math.min(bytes.length, start + SEARCHED_BYTES_MAX)
+  for (let at = start; at < end; at++) if (bytes[at] === byte) return at
+  return end === bytes.length ? -1 : bytes.indexOf(byte, end)
+}

@@ -1,0 +1,55 @@
+import { isTextKey } from '../../ports/index.js'
+import { answerDelete, answerGet, answerSet } from './answers.js'
+import type { BaseExchange } from './base-exchange.js'
+import { type SetQuery, parseGet } from './data-requests.js'
+import type { SetRequest } from './json-body.js'
+import { wantsJson } from './media.js'
+import { Refusal, badRequest } from './refusal.js'
+import { readKey, setOperation, writeKey } from './store/one-key.js'
+
+/**
+ * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the
+ * faster parser in `fast/`. A plain request takes the node's short way (`NodeApi.get` and `write`), any other is a
+ * transaction.
+ */
+
+export function getValue(exchange: BaseExchange, query: Buffer): void {
+  const parsed = parseGet(query, exchange.shared.options.timeoutMsDefault)
+  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+  const { key, timeoutMs, consistency } = parsed
+  const form = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local' }
+  const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
+  exchange.runInOrder(key, () => {
+    readKey(exchange.api, 0, key, options, (answer) => {
+      exchange.writeAnswer(answerGet, form, answer)
+    })
+  })
+}
+
+export function setValue(exchange: BaseExchange, parsed: SetRequest | Refusal, query: SetQuery): void {
+  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+  if (parsed.expiry !== undefined && query.expiry !== undefined)
+    return exchange.fail(badRequest('ttl', 'comes twice, in the query and in the body').detail)
+  const { key, value, expiry = query.expiry } = parsed
+  const timeoutMs = query.timeoutMs ?? exchange.shared.options.timeoutMsDefault
+  if (expiry !== undefined || exchange.hasTerms || !isTextKey(key))
+    return writeKey(exchange, 0, setOperation(key, value, expiry), timeoutMs)
+  exchange.runInOrder(key, () => {
+    exchange.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => {
+      exchange.writeAnswer(answerSet, key, answer)
+    })
+  })
+}
+
+export function deleteValue(exchange: BaseExchange, key: Buffer, timeoutMs: number): void {
+  if (exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, { op: 'delete', key }, timeoutMs)
+  exchange.runInOrder(key, () => {
+    exchange.api.write(
+      { op: 'delete', key },
+      { timeoutMs },
+      exchange.awaitAnswer((answer) => {
+        answerDelete(exchange, answer)
+      })
+    )
+  })
+}

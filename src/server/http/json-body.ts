@@ -1,0 +1,214 @@
+import { DecodeError, decodeUtf8 } from '../../base/index.js'
+import type { Expiry } from '../../../protocols/kv/index.js'
+import { checkKey, checkTtl, checkValue } from './fields.js'
+import type { FormFields } from './form.js'
+import { Refusal, badRequest } from './refusal.js'
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const COLON = 0x3a
+const OPENING_BRACE = 0x7b
+const CLOSING_BRACE = 0x7d
+
+/**
+ * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. Without this limit,
+ * `JSON.parse` could block the whole node: it needs three seconds for six megabytes of brackets (measured). Opening
+ * quotes are counted too, so the number of strings is also limited.
+ */
+const OUTSIDE_STRINGS_BYTES_MAX = 1024
+
+/** A parsed request to `/set`. */
+export interface SetRequest {
+  readonly key: Buffer
+  readonly value: Buffer
+  readonly expiry: Expiry | 'keep' | undefined
+}
+
+/** The fields of a JSON object. */
+export type JsonFields = Readonly<Record<string, unknown>>
+
+/** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are refused. */
+export function parseJsonSet(body: Buffer): SetRequest | Refusal {
+  const fields = parseObject(body, ['key', 'value', 'encoding', 'ttl', 'keyEncoding'])
+  if (fields instanceof Refusal) return fields
+  const key = jsonKey(fields)
+  if (key instanceof Refusal) return key
+  const value = jsonValue(fields)
+  if (value instanceof Refusal) return value
+  const expiry = checkTtl(fields.ttl)
+  return expiry instanceof Refusal ? expiry : { key, value, expiry }
+}
+
+/** Parses `{"key":…}`, optionally with `keyEncoding`. Other fields are refused. */
+export function parseJsonDelete(body: Buffer): Buffer | Refusal {
+  const fields = parseObject(body, ['key', 'keyEncoding'])
+  return fields instanceof Refusal ? fields : jsonKey(fields)
+}
+
+/**
+ * Returns the value of each field in `known`, in the order of `known`, as bytes (like `parseForm`). A value is
+ * undefined if the field is absent.
+ */
+export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+  const fields = parseObject(body, known.names)
+  if (fields instanceof Refusal) return fields
+  const values: Array<Buffer | undefined> = []
+  for (const name of known.names) {
+    const value = fields[name]
+    const bytes = textBytes(name, typeof value === 'number' ? String(value) : value)
+    if (bytes instanceof Refusal) return bytes
+    values.push(bytes)
+  }
+  return values
+}
+
+/** The valid key in the fields `key` and `keyEncoding`. */
+export function jsonKey({ key, keyEncoding }: JsonFields): Buffer | Refusal {
+  const bytes = encodedBytes('key', key, 'keyEncoding', keyEncoding)
+  return bytes instanceof Refusal ? bytes : checkKey(bytes)
+}
+
+/** The valid value in the fields `value` and `encoding`. */
+export function jsonValue({ value, encoding }: JsonFields): Buffer | Refusal {
+  if (value === undefined) return badRequest('value', 'is absent; "" is an empty one')
+  const bytes = encodedBytes('value', value, 'encoding', encoding)
+  return bytes instanceof Refusal ? bytes : checkValue(bytes)
+}
+
+/** JSON has no byte strings, so clients send binary keys and values as base64, and say so in a second field. */
+function encodedBytes(
+  field: string,
+  text: unknown,
+  encodingField: string,
+  encoding: unknown
+): Buffer | undefined | Refusal {
+  if (encoding === undefined) return textBytes(field, text)
+  return encoding === 'base64' ? base64Bytes(field, text) : badRequest(encodingField, 'must be "base64" or absent')
+}
+
+function parseObject(body: Buffer, known: readonly string[]): JsonFields | Refusal {
+  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) {
+    return badRequest(
+      'body',
+      `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; it must be one flat JSON object`
+    )
+  }
+  const parsed = parseJson(body)
+  return parsed instanceof Refusal ? parsed : checkObject('body', parsed, known)
+}
+
+/** Parses a body, which the caller has checked with `isMostlyStrings`. Returns its value, or a `Refusal`. */
+export function parseJson(body: Buffer): unknown {
+  try {
+    return JSON.parse(decodeUtf8(body))
+  } catch (error) {
+    const reason = error instanceof DecodeError || error instanceof SyntaxError ? error.message : String(error)
+    return badRequest('body', `is not JSON: ${reason}`)
+  }
+}
+
+/** Refuses what is not an object, and an object with other fields than `known`. */
+export function checkObject(field: string, parsed: unknown, known: readonly string[]): JsonFields | Refusal {
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
+    return badRequest(field, 'must be one JSON object')
+  for (const name in parsed) {
+    if (!known.includes(name))
+      return badRequest(name, `is not a field of this request; known here: ${known.join(', ')}`)
+  }
+  return parsed as JsonFields
+}
+
+/** Whether at most `outsideBytesMax` bytes are outside the strings. Does not check the syntax. Linear time. */
+export function isMostlyStrings(body: Buffer, outsideBytesMax: number): boolean {
+  if (body.length <= outsideBytesMax) return true
+  let outside = 0
+  for (let at = 0; at < body.length;) {
+    const open = body.indexOf(QUOTE, at)
+    outside += (open < 0 ? body.length : open + 1) - at
+    if (outside > outsideBytesMax) return false
+    if (open < 0) return true
+    at = endOfString(body, open + 1)
+  }
+  return true
+}
+
+/**
+ * Returns valid JSON with the integers of 16 or more digits in its members called `name` put in quotes, because
+ * `JSON.parse` would round them.
+ */
+export function quoteLongIntegers(body: Buffer, name: string): Buffer {
+  const pieces: Buffer[] = []
+  let stringStart = 0
+  for (let at = 0; at < body.length;) {
+    const found = body.indexOf(QUOTE, at)
+    const open = found < 0 ? body.length : found
+    const outside = body
+      .toString('latin1', at, open)
+      .replace(/^\s*:\s*(-?[0-9]{16,})(?![.0-9eE])/, (member, digits: string) =>
+        stringAt(body, stringStart, at) === name ? `:"${digits}"` : member
+      )
+    stringStart = open
+    at = found < 0 ? open : endOfString(body, open + 1)
+    pieces.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
+  }
+  return Buffer.concat(pieces)
+}
+
+/** Refuses valid JSON in which an object has a name twice. `JSON.parse` silently keeps only the last of them. */
+export function refuseRepeatedName(body: Buffer): Refusal | undefined {
+  const openObjects: Array<Set<string>> = []
+  let stringStart = 0
+  let stringEnd = 0
+  for (let at = 0; at < body.length; at++) {
+    const byte = body[at]
+    if (byte === QUOTE) {
+      stringStart = at
+      stringEnd = endOfString(body, at + 1)
+      at = stringEnd - 1
+    } else if (byte === COLON) {
+      const name = stringAt(body, stringStart, stringEnd)
+      const names = openObjects.at(-1)
+      if (names?.has(name) === true) return badRequest(name, 'comes twice in one object')
+      names?.add(name)
+    } else if (byte === OPENING_BRACE) openObjects.push(new Set())
+    else if (byte === CLOSING_BRACE) openObjects.pop()
+  }
+  return undefined
+}
+
+/** The text of a valid JSON string, whose quotes are at `start` and before `end`. */
+function stringAt(body: Buffer, start: number, end: number): string {
+  const text = body.toString('utf8', start + 1, end - 1)
+  return text.includes('\\') ? (JSON.parse(`"${text}"`) as string) : text
+}
+
+/** The end of the string whose first character is at `start`: after its closing quote, or at the end of the body. */
+function endOfString(body: Buffer, start: number): number {
+  for (let from = start; ;) {
+    const quote = body.indexOf(QUOTE, from)
+    if (quote < 0) return body.length
+    let backslashes = 0
+    while (quote - 1 - backslashes >= from && body[quote - 1 - backslashes] === BACKSLASH) backslashes++
+    if (backslashes % 2 === 0) return quote + 1
+    from = quote + 1
+  }
+}
+
+/**
+ * Encodes a field as UTF-8. Refuses lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
+ */
+function textBytes(field: string, text: unknown): Buffer | undefined | Refusal {
+  if (text === undefined) return undefined
+  if (typeof text !== 'string') return badRequest(field, 'must be a string')
+  return text.isWellFormed() ? Buffer.from(text) : badRequest(field, 'has a lone surrogate, which is no text')
+}
+
+function base64Bytes(field: string, text: unknown): Buffer | undefined | Refusal {
+  if (text === undefined) return undefined
+  if (typeof text !== 'string') return badRequest(field, 'must be a string')
+  const bytes = Buffer.from(text, 'base64')
+  // `Buffer.from` skips invalid characters, so the text is validated by encoding the bytes again and comparing.
+  return bytes.toString('base64') === text
+    ? bytes
+    : badRequest(field, 'is not base64 (RFC 4648 section 4, with padding)')
+}

@@ -1,0 +1,243 @@
+import { isUtf8 } from 'node:buffer'
+import { assert } from '../../base/index.js'
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const ZERO = 0x30
+const NOT_ASCII = 0xff
+
+/**
+ * For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape.
+ */
+const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
+for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
+  escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
+
+/**
+ * Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker
+ * than the call that copies.
+ */
+const LOOPED_BYTES_MAX = 32
+/**
+ * A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one.
+ */
+const VIEWED_BYTES_MIN = 1024
+const LITERAL_BYTES_MAX = 16
+
+/**
+ * Sets the high bit of each byte that needs care. The first term finds control characters and quotes, because flipping
+ * bit 1 moves the quote below 0x21 and the space above it. The second finds backslashes. Every byte that is not ASCII
+ * keeps its high bit in one of them. A borrow only follows a byte that was found.
+ */
+const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
+
+/**
+ * Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last
+ * words may overlap.
+ */
+function isPlain(view: DataView, start: number, size: number): boolean {
+  const last = start + size - 8
+  let found = specialsOf(view.getInt32(last, true)) | specialsOf(view.getInt32(last + 4, true))
+  for (let at = start; at < last; at += 8)
+    found |= specialsOf(view.getInt32(at, true)) | specialsOf(view.getInt32(at + 4, true))
+  return (found & 0x80808080) === 0
+}
+
+/**
+ * ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than
+ * a loop over the characters.
+ */
+export class Literal {
+  readonly length: number
+  readonly first: number
+  readonly second: number
+  readonly third: number
+  readonly fourth: number
+
+  constructor(text: string) {
+    const bytes = Buffer.alloc(LITERAL_BYTES_MAX)
+    this.length = bytes.write(text, 'latin1')
+    assert(this.length === text.length, 'a literal is too long')
+    this.first = bytes.readInt32LE(0)
+    this.second = bytes.readInt32LE(4)
+    this.third = bytes.readInt32LE(8)
+    this.fourth = bytes.readInt32LE(12)
+  }
+}
+
+/**
+ * Writes JSON with keys and values straight into a buffer. Making a string of each for `JSON.stringify`, and bytes of
+ * the result, would cost three calls into C++ for each of the 20,000 keys and values of a page.
+ */
+export class JsonWriter {
+  #buffer: Buffer
+  #view: DataView | undefined
+  #size = 0
+
+  /** @param sizeBytes the expected size; the buffer grows if that is too little */
+  constructor(sizeBytes = 256) {
+    this.#buffer = Buffer.allocUnsafe(sizeBytes)
+  }
+
+  /** What was written. */
+  get bytes(): Buffer {
+    return this.#buffer.subarray(0, this.#size)
+  }
+
+  /** How many bytes were written. */
+  get size(): number {
+    return this.#size
+  }
+
+  /** Takes back the last bytes. */
+  back(sizeBytes: number): this {
+    this.#size -= sizeBytes
+    return this
+  }
+
+  /** Appends JSON that was written earlier. */
+  copy(bytes: Uint8Array): this {
+    this.#room(bytes.length).set(bytes, this.#size)
+    this.#size += bytes.length
+    return this
+  }
+
+  /** Appends short ASCII text as it is. */
+  ascii(text: string): this {
+    const buffer = this.#room(text.length)
+    const start = this.#size
+    for (let at = 0; at < text.length; at++) buffer[start + at] = text.charCodeAt(at)
+    this.#size = start + text.length
+    return this
+  }
+
+  /** Like `ascii`, for text that is repeated many times in a large answer. */
+  literal({ length, first, second, third, fourth }: Literal): this {
+    this.#room(LITERAL_BYTES_MAX)
+    const view = this.#view ?? this.#newView()
+    const start = this.#size
+    view.setInt32(start, first, true)
+    view.setInt32(start + 4, second, true)
+    view.setInt32(start + 8, third, true)
+    view.setInt32(start + 12, fourth, true)
+    this.#size = start + length
+    return this
+  }
+
+  /** Appends any text as it is. */
+  text(text: string): this {
+    const written = this.#room(Buffer.byteLength(text)).write(text, this.#size)
+    this.#size += written
+    return this
+  }
+
+  /** Appends a whole number from 0 to 2^53. */
+  whole(number: number): this {
+    let digitCount = 1
+    for (let limit = 10; limit <= number; limit *= 10) digitCount++
+    const buffer = this.#room(digitCount)
+    for (let at = digitCount - 1, rest = number; at >= 0; at--) {
+      const digit = rest % 10
+      buffer[this.#size + at] = ZERO + digit
+      rest = (rest - digit) / 10
+    }
+    this.#size += digitCount
+    return this
+  }
+
+  /** Appends `"key":…`, and `keyEncoding` if the key is not UTF-8. */
+  key(key: Uint8Array): this {
+    return this.ascii('"key":').string(key, 'keyEncoding')
+  }
+
+  /** Appends `"value":…`, and `encoding` if the value is not UTF-8. */
+  value(value: Uint8Array): this {
+    return this.ascii('"value":').string(value, 'encoding')
+  }
+
+  /** Appends `,"expiresAt":…` if there is such a time. */
+  expiresAt(expiresAtMs: number | undefined): this {
+    return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').whole(expiresAtMs)
+  }
+
+  /**
+   * Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field
+   * `encodingField`.
+   */
+  string(bytes: Uint8Array, encodingField: string): this {
+    const { length } = bytes
+    const buffer = this.#room(length + 2)
+    const start = this.#size + 1
+    let needsCare = 0
+    if (length > LOOPED_BYTES_MAX && buffer.length >= VIEWED_BYTES_MIN) {
+      buffer.set(bytes, start)
+      needsCare = isPlain(this.#view ?? this.#newView(), start, length) ? 0 : 1
+    } else {
+      for (let at = 0; at < length; at++) needsCare |= escapes[(buffer[start + at] = bytes[at] as number)] as number
+    }
+    if (needsCare !== 0) return this.#escaped(bytes, encodingField)
+    buffer[start - 1] = QUOTE
+    buffer[start + length] = QUOTE
+    this.#size = start + length + 1
+    return this
+  }
+
+  /** `string` for bytes that are not all plain. There is room for them, and for the quotes. */
+  #escaped(bytes: Uint8Array, encodingField: string): this {
+    const { length } = bytes
+    let buffer = this.#buffer
+    let size = this.#size
+    let isText = false
+    buffer[size++] = QUOTE
+    for (let at = 0; at < length; at++) {
+      const byte = bytes[at] as number
+      const escape = escapes[byte] as number
+      if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
+      else if (escape === NOT_ASCII) return this.#base64(bytes, encodingField)
+      else {
+        buffer = this.#room(size - this.#size + 6 + length - at)
+        buffer[size++] = BACKSLASH
+        buffer[size++] = escape
+        if (escape === escapes[0]) size = writeCodePoint(buffer, size, byte)
+      }
+    }
+    buffer[size++] = QUOTE
+    this.#size = size
+    return this
+  }
+
+  #newView(): DataView {
+    const buffer = this.#buffer
+    return (this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length))
+  }
+
+  #base64(bytes: Uint8Array, encodingField: string): this {
+    return this.text(
+      `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}","${encodingField}":"base64"`
+    )
+  }
+
+  /**
+   * Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents.
+   */
+  #room(sizeBytes: number): Buffer {
+    return this.#size + sizeBytes <= this.#buffer.length ? this.#buffer : this.#grow(sizeBytes)
+  }
+
+  #grow(sizeBytes: number): Buffer {
+    const grown = Buffer.allocUnsafe(Math.ceil((this.#size + sizeBytes) * 1.5))
+    this.#buffer.copy(grown)
+    this.#buffer = grown
+    this.#view = undefined
+    return grown
+  }
+}
+
+/** Writes the four hex digits of a control character, and returns their end. */
+function writeCodePoint(buffer: Buffer, at: number, byte: number): number {
+  buffer[at] = ZERO
+  buffer[at + 1] = ZERO
+  buffer[at + 2] = ZERO + (byte >> 4)
+  buffer[at + 3] = '0123456789abcdef'.charCodeAt(byte & 15)
+  return at + 4
+}

@@ -1,0 +1,82 @@
+import { guardedApi, Principal } from '../../access/index.js'
+import type { Client, Gate } from '../../access/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { NodeApi } from '../../../ports/index.js'
+import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
+
+/**
+ * What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the
+ * route is given. A route that writes and may give an audit line needs only `read` here, or a reader would be refused
+ * before the route has named the act.
+ */
+export type Need = 'nothing' | 'read' | 'write' | 'admin'
+
+const BEARER = /^bearer +/i
+
+/**
+ * Finds out who has sent a request, refuses it if that is not enough for its route or its client is over a limit, and
+ * logs administrative acts.
+ */
+export class AccessControl implements Middleware {
+  readonly #gate: Gate
+  readonly #api: NodeApi
+  readonly #needOf: (method: string, path: string) => Need
+  readonly #apis = new WeakMap<Client, WeakMap<Principal, NodeApi>>()
+  /** Most requests have the principal of the one before. */
+  #last: { readonly principal: Principal; readonly client: Client; readonly api: NodeApi } | undefined
+
+  constructor(gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
+    this.#gate = gate
+    this.#api = api
+    this.#needOf = needOf
+  }
+
+  onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
+    const { method, path, caller } = request
+    const need = this.#needOf(method, path)
+    const principal = this.#gate.identify(caller, {
+      secret: secretIn(request.header('authorization')),
+      isForwarded: request.isForwarded
+    })
+    if (!(principal instanceof Principal)) {
+      if (need === 'nothing') return undefined
+      if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
+      return principal
+    }
+    request.principal = principal
+    if (need === 'nothing') return undefined
+    if (need === 'admin' && method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
+    // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of
+    // that address.
+    const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
+    if (excess !== undefined) return excess
+    request.api = this.#apiOf(principal, request.client)
+    return need === 'admin'
+      ? principal.adminProblem()
+      : principal.hasRight(need)
+        ? undefined
+        : principal.forbidden(`${need} anything`)
+  }
+
+  onAnswer(request: AnsweredRequest): void {
+    if (request.act !== undefined)
+      this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
+  }
+
+  #apiOf(principal: Principal, client: Client): NodeApi {
+    if (principal !== this.#last?.principal || client !== this.#last.client) {
+      const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
+      const api = apis.get(principal) ?? guardedApi(this.#api, principal, client, this.#gate.limits.slice)
+      this.#apis.set(client, apis.set(principal, api))
+      this.#last = { principal, client, api }
+    }
+    return this.#last.api
+  }
+}
+
+/** Another scheme than `Bearer` is meant for a proxy, or is a mistake. It counts as no token. */
+function secretIn(header: string | undefined): string | undefined {
+  if (header === undefined) return undefined
+  if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)
+  return BEARER.test(header) ? header.replace(BEARER, '') : undefined
+}

@@ -1,0 +1,100 @@
+import type { Caller, Client, Principal } from '../../access/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { NodeApi } from '../../../ports/index.js'
+import type { HeaderName } from '../fast/head.js'
+import type { Header } from '../reply.js'
+
+/** The facts that are known about every request, whether node:http or the faster parser in `fast/` has read it. */
+export interface RequestInfo {
+  /** Empty if the request was malformed. */
+  readonly method: string
+  /** Has no keys: it lacks the query, and has `{key}` in place of a key. */
+  readonly path: string
+  /** Undefined if the client has disconnected. */
+  readonly clientAddress: string | undefined
+  /** `ANONYMOUS` until the request is admitted. */
+  readonly principal: Principal
+  /** What an administrative request asks for, in words for the audit log. Undefined for all other requests. */
+  act: string | undefined
+}
+
+/** A request that has just arrived, before any work is done for it. */
+export interface ArrivingRequest extends RequestInfo {
+  readonly caller: Caller
+  /** Whether a proxy has passed the request on, as far as its headers say. */
+  readonly isForwarded: boolean
+  principal: Principal
+  /** The node as `principal` may use it. */
+  api: NodeApi
+  /** Whose limits the request counts against, from `countAgainstLimits` on. */
+  readonly client: Client
+  /**
+   * Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that
+   * exceeds a limit.
+   */
+  countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
+  /**
+   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a
+   * header that is not a `HeaderName`, add it to `meanings` in `src/server/http/fast/head.ts`.
+   */
+  header(name: HeaderName): string | undefined
+  /**
+   * Adds headers to the answer, even if it is an error. The list is flat:
+   * `addHeaders('Vary', 'Origin', 'Retry-After', 1)`.
+   */
+  addHeaders(...headers: Header[]): void
+}
+
+/** A request whose answer is decided. */
+export interface AnsweredRequest extends RequestInfo {
+  /** Whose limits it has counted against: the anonymous client for an outsider, and for a route that needs no token. */
+  readonly client: Client
+  /** 499 if the client disconnected before the answer. */
+  readonly status: number
+  /** `done`, the code of the error, or `abandoned` if the request got no answer from a route. */
+  readonly outcome: string
+  /** Bytes of the request's body, as far as it was read. */
+  readonly bodyBytes: number
+  /** Bytes of the answer's body. */
+  readonly answerBytes: number
+  /** Milliseconds from the request to its answer. */
+  readonly durationMs: number
+}
+
+/**
+ * Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to
+ * add middleware.
+ */
+export interface Middleware {
+  /**
+   * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined.
+   * `onRequest` of later middleware is not called for a refused request.
+   */
+  onRequest?(request: ArrivingRequest): KvErrorDetail | undefined
+  /** Called exactly once for each request when its answer is decided, even if the request was refused or malformed. */
+  onAnswer?(request: AnsweredRequest): void
+}
+
+/** Calls the middleware for every request of a server. */
+export class MiddlewareChain {
+  readonly #onRequest: ReadonlyArray<Required<Pick<Middleware, 'onRequest'>>>
+  readonly #onAnswer: ReadonlyArray<Required<Pick<Middleware, 'onAnswer'>>>
+
+  constructor(middleware: readonly Middleware[]) {
+    this.#onRequest = middleware.filter((each): each is Required<Middleware> => each.onRequest !== undefined)
+    this.#onAnswer = middleware.filter((each): each is Required<Middleware> => each.onAnswer !== undefined)
+  }
+
+  /** Why the request is refused, or undefined if it is accepted. */
+  refusal(request: ArrivingRequest): KvErrorDetail | undefined {
+    for (const each of this.#onRequest) {
+      const detail = each.onRequest(request)
+      if (detail !== undefined) return detail
+    }
+    return undefined
+  }
+
+  answered(request: AnsweredRequest): void {
+    for (const each of this.#onAnswer) each.onAnswer(request)
+  }
+}

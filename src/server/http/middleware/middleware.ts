@@ -1,0 +1,31 @@
+import type { QuietLog } from '../../access/index.js'
+import type { Logger } from '../../../base/index.js'
+import { AccessLog } from './access-log.js'
+import type { Middleware } from './hooks.js'
+import { WebPages } from './web-pages.js'
+
+/** The settings of a node that its middleware depends on. */
+export interface MiddlewareSettings {
+  /** The origins (as in the HTTP header `Origin`) of the web pages that may use this node. */
+  readonly origins: readonly string[]
+  /** The host name or address under which the node announces itself. */
+  readonly advertisedHost: string
+  readonly logLevel: string
+  readonly hasAccessLog: boolean
+}
+
+/**
+ * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs
+ * here. The server appends `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these
+ * counts for `/status`.
+ */
+export function middlewareOf(
+  { origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings,
+  log: Logger,
+  quiet: QuietLog
+): readonly Middleware[] {
+  return [
+    new WebPages(origins, [advertisedHost]),
+    ...(hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, quiet, hasAccessLog ? 'info' : 'debug')] : [])
+  ]
+}

@@ -1,0 +1,141 @@
+import { assert } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import type { LabRelay } from '../../client/lab/index.js'
+import type { Surroundings } from '../metrics/index.js'
+import { TUNING } from '../../ports/index.js'
+import type { TlsGate } from '../../net/sockets/index.js'
+
+/** Limits and times of the HTTP front end. Start from `httpOptionsDefault`. */
+export interface HttpOptions {
+  /**
+   * Maximum number of open connections. For each new connection above the limit, an anonymous or idle one is closed. If
+   * there is none, an eighth more are accepted, for health checks and for clients that have few, and further ones are
+   * closed immediately. Default 4096, but at most two fifths of the process's file descriptor limit. A higher value
+   * allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
+   */
+  readonly connectionsMax: number
+  /**
+   * Total bytes of the request bodies in memory. Each body counts until its request is answered. Above the limit,
+   * requests get 429. Default 64 MiB. A higher value allows more large writes at the same time; a lower one needs less
+   * memory. While bodies arrive, they can take up to three times this limit.
+   */
+  readonly bodiesBytesMax: number
+  /**
+   * Total bytes of the large request bodies that may be in progress at once. Further large bodies wait unread
+   * (`BodyQueue`). Set only on nodes with a memory limit, and lower than `bodiesBytesMax` to leave room for small
+   * bodies.
+   */
+  readonly queuedBodiesBytesMax?: number
+  /**
+   * Total bytes of the large answers (16 KiB or more) that clients have not read yet. Above the limit, requests get
+   * 429. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. An
+   * answer that alone exceeds the limit is sent when no other is held: with JSON's escapes, an event of a watch may
+   * have 42 MiB.
+   * A quarter as much again may be used for the JSON of repeated listings.
+   */
+  readonly answersBytesMax: number
+  /**
+   * Milliseconds that a client may take to read a large answer. After that, its connection is closed. The connection is
+   * also closed if the client reads none of its pending answers for twice this time. Default 30 000: to read 1 MiB in
+   * that time, a client needs 280 kbit/s.
+   */
+  readonly answerTimeoutMs: number
+  /**
+   * Milliseconds within which a request's headers must arrive; otherwise it gets 408. Default 10 000. Lowering cuts off
+   * slow clients earlier.
+   */
+  readonly headersTimeoutMs: number
+  /**
+   * Milliseconds within which a whole request must arrive; otherwise it gets 408. Default 30 000. A 3 MiB body needs
+   * 840 kbit/s to arrive in time.
+   */
+  readonly requestTimeoutMs: number
+  /**
+   * Milliseconds that a connection may be idle between requests. Default 10 minutes. A lower value keeps fewer
+   * descriptors open. But it also makes a race more likely: a request fails if it is sent just as the server closes the
+   * idle connection. The HTTP agent of Node.js 20 is exposed to this race, because it ignores the `Keep-Alive` header.
+   */
+  readonly keepAliveTimeoutMs: number
+  /**
+   * Milliseconds between two checks of the timeouts above, which may therefore fire late by up to this interval.
+   * Default 5000. That is a compromise: node:http's default of 30 s is too coarse, but each check wakes an idle
+   * process. A watch that is being reset gets a sign of life as often.
+   */
+  readonly checkIntervalMs: number
+  /**
+   * Maximum bytes of a request line with its headers; larger ones get 431. Default 16 KiB, which is enough for a key of
+   * 1024 bytes with every byte percent-encoded, plus 13 KiB of headers.
+   */
+  readonly headersBytesMax: number
+  /**
+   * After a request is refused, its connection is closed once the client has sent nothing for this many milliseconds.
+   * Default 1000. Until then, input is read and discarded. A body that keeps arriving is cut off after
+   * `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose the answer
+   * (RFC 9112 section 9.6).
+   */
+  readonly lingerMs: number
+  /**
+   * The timeout in milliseconds of a request without `?timeout=`. Default 5000. With a higher value, more requests
+   * survive a failover; with a lower one, clients get 503 and 504 earlier.
+   */
+  readonly timeoutMsDefault: number
+  /**
+   * The node's estimate of the cluster's time, in ms since 1970. Without it, a waiting read learns of its key's end
+   * only from its watch.
+   */
+  readonly timeMs?: () => number
+  /** Set if clients on other machines have to use TLS (`network.tls`). */
+  readonly tls?: TlsGate | undefined
+  /** The figures of the disk, the transport and the Redis port, for `/metrics`. */
+  readonly surroundings?: () => Surroundings
+  /** Makes the key of an invite. Without it, this server gives out no invites. */
+  readonly newInvite?: () => NewInvite
+  /** Set if this process has an ipc channel, at whose other end `gokeydb local` may be. */
+  readonly lab?: Pick<LabRelay, 'isAvailable' | 'call'> | undefined
+}
+
+/** An invite that the cluster does not know yet. */
+export interface NewInvite {
+  readonly key: PeerId
+  /**
+   * What the new node is given. To be called once this node's map has the key. Undefined if this node knows no address
+   * of a member.
+   */
+  readonly text: (expiresAtMs: number) => string | undefined
+}
+
+export const httpOptionsDefault: HttpOptions = {
+  connectionsMax: 4096,
+  bodiesBytesMax: 64 * 1024 * 1024,
+  answersBytesMax: 64 * 1024 * 1024,
+  answerTimeoutMs: 30_000,
+  headersTimeoutMs: 10_000,
+  requestTimeoutMs: 30_000,
+  keepAliveTimeoutMs: 600_000,
+  checkIntervalMs: 5000,
+  headersBytesMax: 16 * 1024,
+  lingerMs: 1000,
+  timeoutMsDefault: TUNING.timeoutMsDefault.default
+}
+
+/** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
+export function assertHttpOptions({
+  timeMs: _clock,
+  tls: _tls,
+  surroundings: _surroundings,
+  newInvite: _newInvite,
+  lab: _lab,
+  ...options
+}: HttpOptions): void {
+  for (const [name, value] of Object.entries(options)) {
+    assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
+  }
+  assert(
+    options.headersTimeoutMs <= options.requestTimeoutMs,
+    'headersTimeoutMs must not exceed requestTimeoutMs, which includes the headers'
+  )
+  assert(
+    options.checkIntervalMs <= options.headersTimeoutMs,
+    'checkIntervalMs must not exceed headersTimeoutMs, or that timeout fires too late'
+  )
+}

@@ -1,0 +1,270 @@
+import type { Logger } from '../../base/index.js'
+import {
+  Elections,
+  type Facts,
+  HeardMasters,
+  type Overview,
+  informants,
+  isPlanActive,
+  overviewOf
+} from '../../overview/index.js'
+import type { ClusterState, NodeApi } from '../../ports/index.js'
+import { toJson } from './to-json.js'
+
+/**
+ * The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost
+ * does not.
+ */
+const POLL_MS = 100
+const POLL_MS_PER_PARTITION = 0.1
+/**
+ * The judgement is renewed this often, in ms, for what is not part of the state: readiness, certificates, the age of
+ * elections.
+ */
+const JUDGE_EVERY_MS = 1000
+const JUDGE_MS_PER_PARTITION = 3
+/** The members are asked about themselves this often, in ms. */
+const SURVEY_EVERY_MS = 2000
+const SURVEY_MS_PER_MEMBER = 200
+const SURVEY_MS_PER_PARTITION = 10
+/** Other members are asked this often, in ms, while they may know of masters that this node does not. */
+const MASTERS_EVERY_MS = 1000
+/** In the first seconds of a failover, the state is read and the others are asked this often, in ms. */
+const FAILOVER_EVERY_MS = 50
+/** While an election is under way, it is checked this often, in ms, whether it is overdue. */
+const ELECTION_CHECK_MS = 250
+/** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
+const PLAN_EVERY_MS = 1000
+
+/** An overview with its JSON, which all readers share. */
+export interface Edition {
+  readonly overview: Overview
+  readonly json: string
+}
+
+/**
+ * Called after each judgement, at least every few seconds. The edition is the same object until something changes, and
+ * undefined while the node starts.
+ * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome
+ * decides the judgement
+ */
+export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
+
+/** Computes the overview once for all readers, and does nothing while there is none (`src/overview/DESIGN.md`). */
+export class OverviewFeed {
+  readonly #api: NodeApi
+  readonly #certificate: () => Facts['certificate']
+  readonly #log: Logger
+  readonly #readers = new Set<OverviewReader>()
+  #observer: Observer | undefined
+
+  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
+    this.#api = api
+    this.#certificate = certificate
+    this.#log = log
+  }
+
+  /**
+   * The reader is first called within one poll, and never before this method returns.
+   * @returns a function that ends the subscription
+   */
+  subscribe(reader: OverviewReader): () => void {
+    this.#readers.add(reader)
+    this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => {
+      for (const each of this.#readers) each(edition, isSettled)
+    })
+    this.#observer.judgeSoon()
+    return () => {
+      this.#readers.delete(reader)
+      if (this.#readers.size > 0) return
+      this.#observer?.stop()
+      this.#observer = undefined
+    }
+  }
+}
+
+/** A question to other nodes that is repeated, but never while it is open. */
+class Repeated {
+  #isOpen = false
+  #answeredMs = -Infinity
+
+  get isAnswered(): boolean {
+    return this.#answeredMs > -Infinity
+  }
+
+  /** @param ask has to call `done` when it has the answer */
+  askIfOlder(ageMs: number, ask: (done: () => void) => void): void {
+    if (this.#isOpen || performance.now() - this.#answeredMs < ageMs) return
+    this.#isOpen = true
+    ask(() => {
+      this.#isOpen = false
+      this.#answeredMs = performance.now()
+    })
+  }
+}
+
+/** Gathers the facts from the first reader's arrival to the last one's departure. */
+class Observer {
+  readonly #api: NodeApi
+  readonly #certificate: () => Facts['certificate']
+  readonly #log: Logger
+  readonly #publish: OverviewReader
+  readonly #elections = new Elections()
+  readonly #survey = new Repeated()
+  readonly #plan = new Repeated()
+  readonly #masters = new Repeated()
+  readonly #heard = new HeardMasters()
+  #informants: readonly string[] = []
+  #isFailover = false
+  #surveyed: Facts['surveyed'] = []
+  #planWaitsFor = ''
+  #state: ClusterState | undefined
+  #newsJson = ''
+  #isElecting = false
+  /**
+   * The facts other than the state from which the edition was made. Empty if the state or the news have changed since.
+   */
+  #factsJson = ''
+  #edition: Edition | undefined
+  #judgeAtMs = 0
+  #timer: NodeJS.Timeout | undefined
+  #isStopped = false
+
+  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger, publish: OverviewReader) {
+    this.#api = api
+    this.#certificate = certificate
+    this.#log = log
+    this.#publish = publish
+    this.#pollIn(0)
+  }
+
+  judgeSoon(): void {
+    this.#judgeAtMs = 0
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+  }
+
+  #pollIn(delayMs: number): void {
+    clearTimeout(this.#timer)
+    if (!this.#isStopped)
+      this.#timer = setTimeout(() => {
+        this.#poll()
+      }, delayMs).unref()
+  }
+
+  #poll(): void {
+    const beganMs = performance.now()
+    try {
+      const state = this.#api.clusterState()
+      const partitionCount = state?.partitions.length ?? 0
+      if (state !== this.#state || beganMs >= this.#judgeAtMs) {
+        this.#judge(state, beganMs)
+        this.#judgeAtMs =
+          beganMs +
+          (this.#isElecting ? ELECTION_CHECK_MS : Math.max(JUDGE_EVERY_MS, JUDGE_MS_PER_PARTITION * partitionCount))
+      }
+      this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
+      this.#ask(state)
+    } catch (error) {
+      // A fault in a report must not stop a node that serves its keys.
+      this.#log.error('the overview cannot be computed', {
+        error: error instanceof Error ? error.stack : String(error)
+      })
+      this.#pollIn(JUDGE_EVERY_MS)
+      this.#publish(undefined, true)
+    }
+  }
+
+  #ask(state: ClusterState | undefined): void {
+    this.#survey.askIfOlder(
+      Math.max(
+        SURVEY_EVERY_MS,
+        SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0),
+        SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
+      ),
+      (done) => {
+        this.#api.surveyMembers((members) => {
+          this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({
+            name,
+            answer,
+            version,
+            ready,
+            room,
+            cannotReach
+          }))
+          this.#answered(done)
+        })
+      }
+    )
+    if (state !== undefined && this.#informants.length > 0) {
+      this.#masters.askIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
+        this.#api.surveyMasters(this.#informants, (news) => {
+          const newsJson = JSON.stringify(news)
+          if (newsJson === this.#newsJson) return done()
+          this.#newsJson = newsJson
+          this.#heard.hear(news, this.#state ?? state)
+          this.#factsJson = ''
+          this.#answered(done)
+        })
+      })
+    }
+    if (!isPlanActive(state?.plan)) {
+      this.#planWaitsFor = ''
+      return
+    }
+    this.#plan.askIfOlder(PLAN_EVERY_MS, (done) => {
+      this.#api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (answer) => {
+        this.#planWaitsFor = answer.kind === 'plan' ? answer.plan.waitingFor : ''
+        this.#answered(done)
+      })
+    })
+  }
+
+  /**
+   * Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits
+   * for a timer.
+   */
+  #answered(done: () => void): void {
+    done()
+    this.judgeSoon()
+    this.#pollIn(0)
+  }
+
+  #judge(known: ClusterState | undefined, nowMs: number): void {
+    if (known !== this.#state) this.#factsJson = ''
+    // News of a partition that the earlier state lacked was dropped, so it has to be heard again.
+    if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
+    this.#state = known
+    const state = known && this.#heard.complete(known)
+    const status = this.#api.status()
+    if (status === undefined) return this.#publish(undefined, true)
+    const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
+    this.#isElecting = isUnderWay
+    // The splits of a plan cause elections too, but may go on for minutes and are not worth the haste.
+    this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
+    this.#informants = state === undefined ? [] : informants(state)
+    const { name, version, clusterName, ready, reasons, failureTolerance, level } = status
+    const facts: Facts = {
+      status: { name, version, clusterName, ready, reasons, failureTolerance, level },
+      state,
+      overdue,
+      surveyed: this.#surveyed,
+      planWaitsFor: this.#planWaitsFor,
+      certificate: this.#certificate()
+    }
+    const factsJson = JSON.stringify({ ...facts, state: undefined, overdue: [...overdue] })
+    if (factsJson !== this.#factsJson) {
+      const overview = overviewOf(facts)
+      const json = toJson(overview)
+      if (json !== this.#edition?.json) this.#edition = { overview, json }
+      this.#factsJson = factsJson
+    }
+    this.#publish(
+      this.#edition,
+      this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan))
+    )
+  }
+}

@@ -1,0 +1,137 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { ELECTION_MS_MAX } from '../../overview/index.js'
+import { errorObject } from './error-status.js'
+import type { Exchange } from './exchange.js'
+import type { Edition } from './overview-feed.js'
+import { answersOverloaded } from './reply.js'
+import { AnswerStream, Piece, type StreamOwner } from './store/answer-stream.js'
+import { eventHeaders } from './store/watch-route.js'
+import { toJson } from './to-json.js'
+
+const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
+/**
+ * A single answer waits at most this many ms for a settled judgement. During a plan, one election may follow the other
+ * for longer.
+ */
+const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
+/**
+ * The first event waits at most this many ms for it, so that a stream rarely begins with a judgement that lacks the
+ * members' answers.
+ */
+const FIRST_EVENT_MS_MAX = 100
+const KEEP_ALIVE_EVERY_MS = 1000
+const KEEP_ALIVE = ': alive\n\n'
+
+/**
+ * `GET /v1/health`: 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of
+ * another.
+ */
+export function health(exchange: Exchange): void {
+  answerOnce(exchange, ({ overview }) => toJson(overview.health))
+}
+
+/** `GET /v1/overview`: as JSON, or as server-sent events. */
+export function overview(exchange: Exchange): void {
+  if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
+    new OverviewStream(exchange).start()
+  else answerOnce(exchange, ({ json }) => json)
+}
+
+function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): void {
+  const dueMs = performance.now() + SETTLE_MS_MAX
+  exchange.whenDisconnected(
+    () => {},
+    () => {}
+  )
+  exchange.whenSettled(
+    exchange.shared.overviews.subscribe((edition, isSettled) => {
+      if (edition !== undefined && !isSettled && !exchange.shared.stopping && performance.now() < dueMs) return
+      exchange.inTurn(() => {
+        if (edition === undefined) exchange.fail(STARTING)
+        else exchange.succeedJson(textOf(edition))
+      })
+    })
+  )
+}
+
+const events = new WeakMap<Edition, Piece>()
+
+/** An edition as an event, encoded once for all streams. */
+function eventOf(edition: Edition): Piece {
+  const event = events.get(edition) ?? new Piece(Buffer.from(`data: ${edition.json}\n\n`))
+  events.set(edition, event)
+  return event
+}
+
+/** One reader of events. If it is slow, it skips editions: nothing queues up for it. */
+class OverviewStream implements StreamOwner {
+  readonly #exchange: Exchange
+  /** Undefined until the first event. Until then, an error is an ordinary answer. */
+  #stream: AnswerStream | undefined
+  #newest: Edition | undefined
+  #sent: Edition | undefined
+
+  constructor(exchange: Exchange) {
+    this.#exchange = exchange
+  }
+
+  start(): void {
+    const exchange = this.#exchange
+    if (
+      !exchange.shared.lasting.enter(exchange, () => {
+        exchange.fail({ code: 'stopping' })
+      })
+    )
+      return
+    // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
+    exchange.whenDisconnected(
+      () => {},
+      () => {
+        exchange.request.socket.destroy()
+      }
+    )
+    let isDue = false
+    const first = setTimeout(() => {
+      isDue = true
+      exchange.run(() => {
+        this.#send()
+      })
+    }, FIRST_EVENT_MS_MAX)
+    const keepAlive = setInterval(() => {
+      this.#stream?.writeIfIdle(KEEP_ALIVE)
+    }, KEEP_ALIVE_EVERY_MS)
+    const unsubscribe = exchange.shared.overviews.subscribe((edition, isSettled) => {
+      this.#newest = edition
+      isDue ||= isSettled
+      exchange.run(() => {
+        if (edition === undefined) exchange.fail(STARTING)
+        else if (isDue) this.#send()
+      })
+    })
+    exchange.whenSettled(() => {
+      clearTimeout(first)
+      clearInterval(keepAlive)
+      unsubscribe()
+    })
+  }
+
+  onRoom(): void {
+    this.#send()
+  }
+
+  onFail(detail: KvErrorDetail): void {
+    this.#stream?.writeText(
+      `event: ended\ndata: ${Buffer.from(JSON.stringify({ error: errorObject(detail) })).toString('latin1')}\n\n`
+    )
+    this.#stream?.end('complete')
+  }
+
+  #send(): void {
+    const edition = this.#newest
+    if (edition === undefined || edition === this.#sent || this.#exchange.settled) return
+    const stream = (this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this))
+    if (!stream.hasRoom()) return
+    this.#sent = edition
+    if (!stream.write(eventOf(edition))) this.#exchange.fail(answersOverloaded)
+  }
+}

@@ -1,0 +1,25 @@
+import type { KvErrorDetail } from '../../base/index.js'
+
+/**
+ * Why a request is refused. Parsers return a `Refusal` instead of their result. They do not throw, because invalid
+ * input is not an exceptional case.
+ */
+export class Refusal {
+  readonly detail: KvErrorDetail
+
+  constructor(detail: KvErrorDetail) {
+    this.detail = detail
+  }
+}
+
+/** Maximum number of characters that an error message quotes from the client's text. */
+const QUOTED_LENGTH_MAX = 64
+
+/** Shortens a client's text for a message. */
+export function quote(text: string): string {
+  return text.length <= QUOTED_LENGTH_MAX ? text : `${text.slice(0, QUOTED_LENGTH_MAX)}…`
+}
+
+export function badRequest(field: string, reason: string): Refusal {
+  return new Refusal({ code: 'bad_request', field: quote(field), reason })
+}

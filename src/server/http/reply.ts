@@ -1,0 +1,121 @@
+import { withoutSecrets } from '../access/index.js'
+import type { KvErrorDetail, Logger } from '../../base/index.js'
+import { retryAfterSeconds } from './error-status.js'
+import { quote } from './refusal.js'
+
+/**
+ * An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list.
+ */
+export type Header = string | number
+
+/** The header lines of HTTP/1.1. */
+export function headerLines(headers: readonly Header[]): string {
+  let text = ''
+  for (let at = 0; at < headers.length; at += 2) text += `${headers[at]}: ${headers[at + 1]}\r\n`
+  return text
+}
+
+/**
+ * Makes a flat string. V8 keeps concatenated strings as a tree and flattens it each time the string is sent, which is
+ * half of the cost of sending the headers.
+ */
+export const flatten = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('latin1')
+
+/** Headers that many answers share. */
+export class CommonHeaders {
+  readonly pairs: readonly Header[]
+  readonly lines: string
+
+  constructor(...pairs: Header[]) {
+    this.pairs = pairs
+    this.lines = flatten(headerLines(pairs))
+  }
+}
+
+export const noHeaders = new CommonHeaders()
+export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
+/**
+ * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, a caching
+ * proxy may store the answer: Varnish, for example, caches every answer to a GET for two minutes.
+ */
+export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
+
+export interface FailOptions {
+  /** Replaces the usual body of the error. */
+  readonly text?: string
+  /** Additional headers. */
+  readonly more?: readonly Header[]
+}
+
+/**
+ * Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later
+ * calls do nothing.
+ */
+export interface Reply {
+  /** Answers with a body, by default with status 200. `common` has the content type. */
+  succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
+  /** Answers without a body, by default with status 204. */
+  succeedEmpty(headers: Header[], status?: number): void
+  /** Answers 200 with JSON. */
+  succeedJson(text: string): void
+  /** Answers with an error. */
+  fail(detail: KvErrorDetail, options?: FailOptions): void
+}
+
+/** The headers of an error whose body is `text`. */
+export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly Header[] = []): Header[] {
+  const headers: Header[] = [
+    'Content-Type',
+    'application/json',
+    'Content-Length',
+    Buffer.byteLength(text),
+    'Cache-Control',
+    'no-store'
+  ]
+  const seconds = retryAfterSeconds(detail)
+  if (seconds !== undefined) headers.push('Retry-After', seconds)
+  headers.push(...more)
+  if (detail.code === 'condition_failed' && detail.revision > 0) headers.push('ETag', `"${detail.revision}"`)
+  if (detail.code === 'unauthorized') headers.push('WWW-Authenticate', 'Bearer realm="gokeydb"')
+  if (detail.code === 'method_not_allowed') headers.push('Allow', detail.allowed.join(', '))
+  return headers
+}
+
+/** The error that a client gets if this program has a bug. */
+export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
+
+/** The error for when too many requests on keys have no answer yet. */
+export const requestsOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many requests are waiting',
+  retryAfterSeconds: 1
+}
+
+/** The error for when too many requests for reports have no answer yet. */
+export const reportsOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many reports are being asked for',
+  retryAfterSeconds: 1
+}
+
+/** The error for when the server already holds too many bytes of request bodies. */
+export const bodiesOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many bytes of request bodies at once',
+  retryAfterSeconds: 1
+}
+
+/** The error for when the server already holds too many bytes of large answers. */
+export const answersOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many bytes of answers at once',
+  retryAfterSeconds: 1
+}
+
+/**
+ * Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault.
+ */
+export function logUnexpected(log: Logger, thrown: unknown, method: string, url: string): void {
+  const error = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown)
+  log.error('an http request failed', { method, url: quote(withoutSecrets(url)), error })
+}

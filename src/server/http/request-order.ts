@@ -1,0 +1,154 @@
+import type { KvErrorDetail } from '../../base/index.js'
+
+/**
+ * An HTTP request, possibly pipelined with others on the same connection. Pipelined requests are allowed to run
+ * concurrently only if the client cannot tell (RFC 9112 section 9.3.2). That means that a read must see the writes
+ * before it, and that the later of two writes must win. Requests for different keys never wait for each other, so a
+ * burst of writes still shares one Raft log entry and one fsync.
+ */
+export interface OrderedRequest {
+  /** Whether the request changes nothing. */
+  readonly isSafe: boolean
+  /**
+   * The key that the request reads or writes. Undefined if the key is not known yet, or if there is none. `MANY_KEYS`
+   * for several.
+   */
+  key: Uint8Array | undefined
+  /** The request's deferred work. Set only while the request waits for earlier requests. */
+  waiting: (() => void) | undefined
+  /** The nearest earlier request that blocked this one when `RequestOrder` last checked. */
+  blocker: OrderedRequest | undefined
+  /** Whether the node may have begun to work on the request. */
+  isBegun: boolean
+  /** Whether the request is answered, or its client has disconnected. */
+  readonly settled: boolean
+  /**
+   * Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not
+   * affected.
+   */
+  run(step: () => void): void
+  fail(detail: KvErrorDetail): void
+}
+
+/**
+ * Maximum number of requests of one connection that run concurrently. This also bounds the search for runnable requests
+ * after each answer. A bound is needed because node:http accepts any number of pipelined requests.
+ */
+const CONCURRENT_MAX = 128
+
+/** Stands for the keys of a request that has more than one. */
+export const MANY_KEYS = new Uint8Array(0)
+
+/** The unanswered requests of one connection, in the order in which they arrived. */
+export class RequestOrder {
+  readonly #unanswered: OrderedRequest[] = []
+  #waitingCount = 0
+
+  /** Adds a request that has arrived. */
+  enter(request: OrderedRequest): void {
+    this.#unanswered.push(request)
+  }
+
+  /**
+   * Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately.
+   */
+  begin(request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
+    request.key = key
+    if (this.#mayBegin(request)) {
+      request.isBegun = true
+      step()
+    } else {
+      request.waiting = step
+      this.#waitingCount++
+    }
+    // While this request's body was being read, its key was unknown, so later requests had to wait. Some of them may
+    // now be able to begin.
+    if (this.#waitingCount > 0 && this.#unanswered.at(-1) !== request) this.#beginOthers()
+  }
+
+  /** Removes a request that is settled, and begins those that waited for it. */
+  leave(request: OrderedRequest): void {
+    if (this.#unanswered.at(-1) === request) this.#unanswered.pop()
+    else {
+      const index = this.#unanswered.indexOf(request)
+      if (index >= 0) this.#unanswered.splice(index, 1)
+    }
+    if (request.waiting !== undefined) {
+      request.waiting = undefined
+      this.#waitingCount--
+    }
+    if (this.#waitingCount > 0) this.#beginOthers()
+  }
+
+  /**
+   * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest,
+   * because failing an older request first would let the requests that wait for it begin.
+   */
+  giveUp(): void {
+    for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
+  }
+
+  #beginOthers(): void {
+    for (const request of this.#unanswered.slice(0, CONCURRENT_MAX)) {
+      const { waiting } = request
+      if (waiting === undefined || !this.#mayBegin(request)) continue
+      request.waiting = undefined
+      this.#waitingCount--
+      request.isBegun = true
+      request.run(waiting)
+    }
+  }
+
+  #mayBegin(request: OrderedRequest): boolean {
+    const { blocker } = request
+    // As long as the blocker found by the last check still blocks this request, no other requests need to be compared.
+    if (blocker !== undefined && !blocker.settled && mustWait(request, blocker)) return false
+    request.blocker = undefined
+    const place = this.#unanswered.lastIndexOf(request)
+    if (place >= CONCURRENT_MAX) return false
+    // The search begins with the newest earlier request, which is probably answered last. With that request as the
+    // blocker, the search rarely has to be repeated.
+    for (let index = place - 1; index >= 0; index--) {
+      const earlier = this.#unanswered[index]
+      if (earlier === undefined || !mustWait(request, earlier)) continue
+      request.blocker = earlier
+      return false
+    }
+    return true
+  }
+}
+
+/** The error for a request that a stopping node has not answered. */
+function errorAtStop({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
+  if (!isBegun || isSafe) return { code: 'stopping' }
+  return {
+    code: key === undefined ? 'change_unknown' : 'write_unknown',
+    reason: 'this node stopped before the request was answered'
+  }
+}
+
+/** Whether a request has to wait until `earlier` is settled. */
+function mustWait({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boolean {
+  if (isSafe && earlier.isSafe) return false
+  const earlierKey = earlier.key
+  return (
+    key === undefined ||
+    earlierKey === undefined ||
+    key === MANY_KEYS ||
+    earlierKey === MANY_KEYS ||
+    isSame(key, earlierKey)
+  )
+}
+
+/**
+ * Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper
+ * than `Buffer.compare`.
+ */
+const END_BYTES = 16
+
+function isSame(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false
+  const rest = Math.max(0, a.length - END_BYTES)
+  for (let at = a.length - 1; at >= rest; at--) if (a[at] !== b[at]) return false
+  return rest === 0 || Buffer.compare(a, b) === 0
+}

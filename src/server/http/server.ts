@@ -1,0 +1,286 @@
+import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
+import type { Socket } from 'node:net'
+import { ANONYMOUS, Gate, guardedApi, Limits, QuietLog, SPARE_CONNECTIONS } from '../access/index.js'
+import type { Logger } from '../../base/index.js'
+import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../../ports/index.js'
+import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../../net/sockets/index.js'
+import { BodyQueue } from './body-queue.js'
+import { Connections } from './connections.js'
+import { Exchange } from './exchange.js'
+import { FastFront } from './fast/front.js'
+import { LastingRequests } from './lasting-requests.js'
+import { type HttpOptions, assertHttpOptions } from './options.js'
+import { OverviewFeed } from './overview-feed.js'
+import { needOf, paths, route } from './router.js'
+import type { HttpShared } from './shared.js'
+import { answerSocketError, endWithError, EVICTED, plainRefusal } from './socket-errors.js'
+import { AccessControl } from './middleware/access-control.js'
+import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
+import { RequestCounts } from './middleware/request-counts.js'
+import { WebPages } from './middleware/web-pages.js'
+import { PageWriter } from './store/key-list.js'
+
+/**
+ * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were
+ * not a request, such as the line break that old clients send after a body.
+ */
+const STRAY_BYTES_MS = 500
+/**
+ * When its grace period ends, a stopping server answers all pending requests with an error. It allows this many ms for
+ * sending those errors.
+ */
+const LAST_ANSWERS_MS = 50
+/** How often a stopping server looks for idle connections, in ms. */
+const IDLE_CHECK_INTERVAL_MS = 50
+const NOTHING = Buffer.alloc(0)
+
+/** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
+export class HttpServer {
+  readonly #server: Server
+  readonly #shared: HttpShared
+  readonly #front: FastFront
+  /**
+   * Closes the connections that node:http considers idle, even those on which a request has arrived but has not been
+   * read yet.
+   */
+  readonly #closeIdle: () => void
+  #stopped: Promise<void> | undefined
+  #drainTimer: NodeJS.Timeout | undefined
+  /** How many connections were closed because there were too many. */
+  #closedCount = 0
+
+  constructor(
+    api: NodeApi,
+    options: HttpOptions,
+    log: Logger,
+    middleware: readonly Middleware[],
+    other: OtherProtocol | undefined,
+    gate: Gate
+  ) {
+    assertHttpOptions(options)
+    const counts = new RequestCounts(paths())
+    const shared: HttpShared = {
+      publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient, gate.limits.slice),
+      gate,
+      options,
+      log: new QuietLog(log),
+      bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
+      bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
+      answers: gate.limits.newBudget(RESOURCES.answerBytes, options.answersBytesMax),
+      pages: new PageWriter(options.answersBytesMax / 4),
+      connections: new Connections(gate.limits),
+      lasting: new LastingRequests(options.connectionsMax, gate),
+      overviews: new OverviewFeed(api, () => options.tls?.report(), log),
+      middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, needOf), counts]),
+      counts,
+      stopping: false
+    }
+    this.#shared = shared
+    const server = createServer({
+      headersTimeout: options.headersTimeoutMs,
+      requestTimeout: options.requestTimeoutMs,
+      keepAliveTimeout: options.keepAliveTimeoutMs,
+      connectionsCheckingInterval: options.checkIntervalMs,
+      maxHeaderSize: options.headersBytesMax,
+      noDelay: false, // `keepOpen` (connections.ts) turns it on later, for the connections that need it
+      requireHostHeader: false // the router answers a missing header with a JSON error
+    })
+    this.#server = server
+    // So that a client that closes its sending side, as `nc -N` does, still gets its answer.
+    Reflect.set(server, 'httpAllowHalfOpen', true)
+    this.#closeIdle = server.closeIdleConnections.bind(server)
+    // `server.close()` calls this method. It is disabled because it would also close connections whose request has not
+    // been read yet.
+    server.closeIdleConnections = () => {}
+    // No limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size.
+    server.maxHeadersCount = 0
+    const handle = (request: IncomingMessage, response: ServerResponse): void => {
+      const connection = shared.connections.of(request.socket)
+      if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
+      const exchange = new Exchange(request, response, connection, shared)
+      exchange.begin(() => {
+        exchange.inTurn(() => {
+          route(exchange)
+        })
+      })
+    }
+    // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when
+    // `FastFront` hands it over.
+    const listeners = server.listeners('connection')
+    server.removeAllListeners('connection')
+    this.#front = new FastFront(shared, other, (socket) => {
+      for (const listener of listeners) Reflect.apply(listener, server, [socket])
+    })
+    const destination: Destination = {
+      open: (socket, unread) => {
+        this.#front.open(shared.connections.open(socket, EVICTED), unread)
+      },
+      plainRefusal: (bytes) => plainRefusal(bytes, other)
+    }
+    server.on('connection', (socket) => {
+      this.admit(socket, destination)
+    })
+    server.on('request', handle)
+    server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
+    server.on('checkExpectation', (request) => {
+      endWithError(request.socket, { status: 417, field: 'Expect', reason: 'must be 100-continue' }, shared)
+    })
+    server.on('connect', (_request, socket) => {
+      endWithError(socket, { status: 405, field: 'request', reason: 'CONNECT is for proxies' }, shared)
+    })
+    server.on('clientError', (error, socket) => {
+      answerSocketError(error, socket, shared)
+    })
+    // A connection has been idle for too long. Without this listener, node:http would close it even if a request has
+    // arrived but is not read yet.
+    server.on('timeout', (socket: Socket) => {
+      const { bytesRead } = socket
+      setImmediate(() => {
+        if (socket.bytesRead === bytesRead) socket.destroy()
+      })
+    })
+  }
+
+  /** Resolves when the server accepts connections. @throws {ListenError} */
+  listen(host: string, port: number): Promise<ListenAddress> {
+    return listen(this.#server, 'HTTP', { host, port }, this.#shared.log)
+  }
+
+  /**
+   * From now on, each connection is closed after the answer to its last pending request. All requests are still
+   * answered. Clients with persistent connections thus move to other nodes before this server stops, and do not send
+   * requests on closing connections. Watches end with their position, and requests that wait for a change of a key are
+   * answered.
+   */
+  drain(): void {
+    clearTimeout(this.#drainTimer)
+    this.#shared.stopping = true
+    this.#shared.lasting.finishAll()
+  }
+
+  /**
+   * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs`
+   * has no other node to switch to. If draining went on, that client would reconnect for each request, and could fail
+   * to connect just as the port closes.
+   */
+  drainFor(forMs: number): void {
+    this.drain()
+    this.#drainTimer = setTimeout(() => {
+      this.#shared.stopping = false
+    }, forMs).unref()
+  }
+
+  /**
+   * Accepts no new connections, and answers the requests that have arrived. Closes idle connections after `idleMs`, and
+   * all others after `graceMs`, with an error for each unanswered request. Resolves when no connection is left. A
+   * second call returns the same promise.
+   */
+  stop(graceMs: number, idleMs = IDLE_CHECK_INTERVAL_MS): Promise<void> {
+    this.#stopped ??= new Promise((resolve) => {
+      this.drain()
+      const server = this.#server
+      const { connections } = this.#shared
+      let end = setTimeout(() => {
+        connections.giveUp()
+        end = setTimeout(() => {
+          connections.destroyAll()
+        }, LAST_ANSWERS_MS)
+      }, graceMs)
+      const idleFromMs = performance.now() + idleMs
+      const idle = setInterval(() => {
+        const idledMs = performance.now() - idleFromMs
+        this.#shared.lasting.finishAll()
+        if (idledMs >= 0) connections.endAllIdle()
+        if (idledMs >= STRAY_BYTES_MS) this.#closeIdle()
+      }, IDLE_CHECK_INTERVAL_MS)
+      // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the
+      // kernel's queue.
+      setImmediate(() => {
+        server.close(() => {
+          for (const log of [this.#shared.log, this.#shared.gate.log]) log.endPeriod()
+          clearTimeout(end)
+          clearInterval(idle)
+          connections.destroyAll() // handshakes on the other protocol's own port
+          resolve()
+        })
+      })
+    })
+    return this.#stopped
+  }
+
+  /**
+   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a
+   * TLS handshake it counts as one of this server's connections, so it is closed like them to make room, or when the
+   * server stops.
+   */
+  admit(socket: Socket, destination: Destination): void {
+    const {
+      connections,
+      options: { tls }
+    } = this.#shared
+    if (!this.#makeRoom()) return void socket.destroy()
+    if (tls === undefined) return destination.open(socket, NOTHING)
+    const arriving = connections.openAtGate(socket)
+    tls.admit(socket, {
+      open: (passed, unread) => {
+        connections.forget(arriving)
+        destination.open(passed, unread)
+      },
+      plainRefusal: (bytes) => destination.plainRefusal(bytes)
+    })
+  }
+
+  /**
+   * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of
+   * the reserve any anonymous one.
+   * @returns false if the new one has to be closed instead
+   */
+  #makeRoom(): boolean {
+    const {
+      connections,
+      gate: { limits },
+      options: { connectionsMax }
+    } = this.#shared
+    const countMax = connectionsMax - (this.#front.other?.connectionCount ?? 0)
+    const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
+    if (connections.count < countMax) return true
+    if (limits.anonymous.size < reserveCount) {
+      const closed = connections.makeRoom(countMax)
+      if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
+      if (connections.count < countMax + reserveCount) return true
+    }
+    const hasRoom = limits.evictAnonymous()
+    this.#logClosedConnections(
+      hasRoom
+        ? 'too many connections; those without an admitted client are closed for new ones'
+        : 'too many busy http connections; new ones are closed',
+      1
+    )
+    return hasRoom
+  }
+
+  #logClosedConnections(text: string, closed: number): void {
+    this.#closedCount += closed
+    this.#shared.log.warn(text, {
+      connectionsMax: this.#shared.options.connectionsMax,
+      closedSinceStart: this.#closedCount
+    })
+  }
+}
+
+/**
+ * An HTTP server for one node; it does not listen yet.
+ * @param middleware for every request, in this order
+ * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
+ * @param gate says who a client is
+ */
+export function createHttpServer(
+  api: NodeApi,
+  options: HttpOptions,
+  log: Logger,
+  middleware: readonly Middleware[] = [new WebPages([], [])],
+  other?: OtherProtocol,
+  gate = new Gate(api, log, { limits: new Limits({ connectionsMax: options.connectionsMax }) })
+): HttpServer {
+  return new HttpServer(api, options, log, middleware, other, gate)
+}

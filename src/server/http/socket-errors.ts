@@ -1,0 +1,182 @@
+import { STATUS_CODES } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../access/index.js'
+import type { OtherProtocol } from '../../net/sockets/index.js'
+import type { Connection } from './connections.js'
+import { errorText } from './error-status.js'
+import type { HttpShared } from './shared.js'
+
+/** What middleware is told about a request that could not be parsed. */
+const MALFORMED = {
+  method: '',
+  path: '',
+  principal: ANONYMOUS,
+  act: undefined,
+  outcome: 'bad_request',
+  bodyBytes: 0,
+  durationMs: 0
+}
+
+/** The answer to a malformed request: its error code is `bad_request`, its HTTP status is `status`. */
+export interface SocketError {
+  readonly status: number
+  readonly field: string
+  readonly reason: string
+}
+
+/** The request did not arrive in time. */
+export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'did not arrive in time' }
+
+/** The client closed its sending side before the request was complete. */
+export const cutShort: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
+
+/**
+ * The answers to errors that node:http reports before there is a request object, by error code. All other codes mean
+ * that the input is not HTTP.
+ */
+const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
+  ['HPE_HEADER_OVERFLOW', { status: 431, field: 'headers', reason: 'are larger than this node allows' }],
+  [
+    'HPE_CHUNK_EXTENSIONS_OVERFLOW',
+    { status: 413, field: 'body', reason: 'has chunk extensions larger than this node allows' }
+  ],
+  ['ERR_HTTP_REQUEST_TIMEOUT', tooSlow],
+  ['HPE_INVALID_EOF_STATE', cutShort],
+  [
+    'HPE_PAUSED_H2_UPGRADE',
+    { status: 400, field: 'request', reason: 'is HTTP/2, but this node only supports HTTP/1.1' }
+  ],
+  ['HPE_INVALID_URL', { status: 400, field: 'url', reason: 'has characters that must be escaped as %XX' }]
+])
+
+/** Answers a request that node:http refuses because it is malformed, too large or too slow. */
+export function answerSocketError(
+  error: Error & { readonly code?: unknown },
+  socket: Duplex,
+  shared: HttpShared
+): void {
+  if (error.code === 'ECONNRESET') {
+    socket.destroy()
+    return
+  }
+  // Input after a request with `Connection: close` is discarded. The answer to that request closes the connection.
+  if (error.code === 'HPE_CLOSED_CONNECTION') return
+  const known = errorByCode.get(error.code) ?? {
+    status: 400,
+    field: 'request',
+    reason: `is not HTTP: ${error.message}`
+  }
+  const connection = shared.connections.of(socket)
+  // Already handled: node:http also reports a timeout for a malformed request whose answer has to wait.
+  if (connection?.closing === true) return
+  if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection))
+    restartTimeout(connection, shared)
+  else endWithError(socket, known, shared)
+}
+
+/**
+ * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The
+ * request was not executed, so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the
+ * error is in the body of a request that was already answered, the connection ends without a second answer.
+ */
+export function endWithError(socket: Duplex, { status, field, reason }: SocketError, shared: HttpShared): void {
+  const connection = shared.connections.of(socket)
+  if (connection?.closing === true) return
+  if (connection === undefined) {
+    socket.destroy()
+    return
+  }
+  connection.closing = true
+  afterEarlierAnswers(connection, () => {
+    if (!socket.writable) {
+      socket.destroy()
+      return
+    }
+    const { newestRequest } = connection
+    const unfinished = newestRequest?.isComplete === false ? newestRequest : undefined
+    if (unfinished?.settled === true) {
+      connection.socket.destroySoon()
+      return
+    }
+    const { lingerMs, answerTimeoutMs } = shared.options
+    const timer = setTimeout(
+      () => {
+        socket.destroy()
+      },
+      socket.writableLength > 0 ? answerTimeoutMs : lingerMs
+    )
+    socket.once('close', () => {
+      clearTimeout(timer)
+    })
+    const body = errorText({ code: 'bad_request', field, reason })
+    const sizeBytes = Buffer.byteLength(body)
+    // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise
+    // it is reported here.
+    if (unfinished === undefined)
+      shared.middleware.answered({
+        ...MALFORMED,
+        client: shared.gate.limits.anonymousClient,
+        clientAddress: connection.socket.remoteAddress,
+        status,
+        answerBytes: sizeBytes
+      })
+    else unfinished.abandon(status)
+    socket.end(lastAnswer(status, body))
+  })
+}
+
+const lastAnswer = (status: number, json: string, moreLines = ''): string =>
+  `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
+  `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\n${moreLines}Connection: close\r\n\r\n${json}`
+
+/** The last answer on an anonymous connection that has to make room. */
+export const EVICTED = lastAnswer(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
+
+/**
+ * The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell
+ * yet.
+ */
+export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
+  const isOther = other === undefined ? false : other.claims(bytes)
+  if (isOther === undefined) return undefined
+  const reason =
+    'is not encrypted, but this port speaks TLS; use https:// (only clients on the same machine may do without)'
+  return isOther ? other?.plainRefusal() : lastAnswer(400, errorText({ code: 'bad_request', field: 'request', reason }))
+}
+
+/**
+ * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The client
+ * might not be to blame, because the server may have paused reading while the earlier requests were waiting. This
+ * function needs its own timer, because node:http reports each request's timeout only once.
+ */
+function restartTimeout(connection: Connection, shared: HttpShared): void {
+  const { socket, requestCount, newestRequest } = connection
+  const hasHead = newestRequest !== undefined && !newestRequest.isComplete
+  afterEarlierAnswers(connection, () => {
+    const timer = setTimeout(() => {
+      const hasArrived = hasHead ? newestRequest.isComplete : connection.requestCount > requestCount
+      if (!hasArrived) endWithError(socket, tooSlow, shared)
+    }, shared.options.requestTimeoutMs)
+    socket.once('close', () => {
+      clearTimeout(timer)
+    })
+  })
+}
+
+/** Calls `step` when all requests before the faulty one are answered. */
+function afterEarlierAnswers(connection: Connection, step: () => void): void {
+  if (!hasEarlierUnanswered(connection)) return step()
+  connection.afterAnswer = () => {
+    if (hasEarlierUnanswered(connection)) return
+    connection.afterAnswer = undefined
+    step()
+  }
+}
+
+/**
+ * Whether requests before the faulty one wait for their answers. If the error is in the body of the faulty request,
+ * `unansweredCount` includes that request too.
+ */
+function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
+  return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
+}

@@ -1,0 +1,204 @@
+import { toRevision } from '../../../base/index.js'
+import {
+  type Check,
+  type Expiry,
+  INTEGER_MAX,
+  INTEGER_MIN,
+  type Operation,
+  TIME_MS_MAX,
+  TRANSACTION_OPERATION_COUNT_MAX,
+  TRANSACTION_SIZE_BYTES_MAX,
+  type Transaction,
+  transactionBytes
+} from '../../../../protocols/kv/index.js'
+import { badValue, checkDatabase, checkTtl, checkWhole } from '../fields.js'
+import {
+  type JsonFields,
+  checkObject,
+  isMostlyStrings,
+  jsonKey,
+  jsonValue,
+  parseJson,
+  quoteLongIntegers,
+  refuseRepeatedName
+} from '../json-body.js'
+import { Refusal, badRequest } from '../refusal.js'
+import { revisionCheck } from './conditions.js'
+import { setOperation } from './one-key.js'
+
+/** Parses the body of `POST /v1/batch`. */
+
+/**
+ * The most bytes outside a batch's strings, for the reason given in `json-body.ts`: 256 for each operation and check,
+ * enough for any indentation.
+ */
+const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
+/**
+ * The limit for the body. The largest batch fits as base64, and as text in which all that is not ASCII is escaped, as
+ * Python does it.
+ */
+export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE_STRINGS_BYTES_MAX
+
+/** If a batch is not atomic, its `onFailure` is `continue`, it has no checks, and its keys may lie in any buckets. */
+export type Batch = Omit<Transaction, 'idempotencyKey'>
+
+const batchFields = ['db', 'atomic', 'checks', 'operations']
+const checkFields = ['key', 'keyEncoding', 'absent', 'present', 'revision', 'expiresAt', 'value', 'encoding']
+const keyFields = ['op', 'key', 'keyEncoding']
+const expiryFields = [...keyFields, 'ttl', 'expiresAt']
+const fieldsByOp: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['get', keyFields],
+  ['set', [...expiryFields, 'value', 'encoding']],
+  ['delete', keyFields],
+  ['add', [...expiryFields, 'by']],
+  ['expire', expiryFields],
+  ['persist', keyFields]
+])
+
+export function parseBatch(body: Buffer): Batch | Refusal {
+  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
+  const parsed = parseJson(body)
+  if (parsed instanceof Refusal) return parsed
+  const fields =
+    refuseRepeatedName(body) ??
+    checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, batchFields)
+  if (fields instanceof Refusal) return fields
+  const database = checkDatabase(fields.db)
+  if (database instanceof Refusal) return database
+  const { atomic = true } = fields
+  if (typeof atomic !== 'boolean') return badValue('atomic', 'true or false', atomic)
+  const checks = parseList('checks', fields.checks ?? [], parseCheck)
+  if (checks instanceof Refusal) return checks
+  const operations = parseList('operations', fields.operations ?? [], parseOperation)
+  if (operations instanceof Refusal) return operations
+  if (checks.length + operations.length === 0) return badRequest('operations', 'is empty, and so is checks')
+  if (!atomic && checks.length > 0) return badRequest('checks', 'need an atomic batch')
+  const batch: Batch = { database, checks, operations, onFailure: atomic ? 'abort' : 'continue' }
+  const count = transactionBytes(batch)
+  return count > TRANSACTION_SIZE_BYTES_MAX
+    ? new Refusal({ code: 'batch_too_large', what: 'bytes', count, countMax: TRANSACTION_SIZE_BYTES_MAX })
+    : batch
+}
+
+/**
+ * Refuses a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
+ * without parsing.
+ */
+function refuseStructure(body: Buffer): Refusal {
+  const countMax = TRANSACTION_OPERATION_COUNT_MAX
+  const count = body.toString('latin1').split('"op"', 1_000_000).length - 1
+  if (count > countMax) return new Refusal({ code: 'batch_too_large', what: 'operations', count, countMax })
+  return badRequest(
+    'body',
+    `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; a batch has at most ${countMax} operations and as many checks`
+  )
+}
+
+const fieldOf = (parsed: unknown, name: string): unknown =>
+  typeof parsed === 'object' && parsed !== null ? (parsed as JsonFields)[name] : undefined
+
+/** Whether `JSON.parse` may have rounded the `by` of an operation. */
+function hasRoundedInteger(parsed: unknown): boolean {
+  const operations = fieldOf(parsed, 'operations')
+  return (
+    Array.isArray(operations) &&
+    operations.some((operation) => {
+      const by = fieldOf(operation, 'by')
+      return typeof by === 'number' && !Number.isSafeInteger(by)
+    })
+  )
+}
+
+function parseList<Item>(
+  what: 'checks' | 'operations',
+  given: unknown,
+  parse: (item: unknown) => Item | Refusal
+): Item[] | Refusal {
+  if (!Array.isArray(given)) return badRequest(what, 'must be an array')
+  const countMax = TRANSACTION_OPERATION_COUNT_MAX
+  if (given.length > countMax) return new Refusal({ code: 'batch_too_large', what, count: given.length, countMax })
+  const items: Item[] = []
+  for (const each of given) {
+    const item = parse(each)
+    if (!(item instanceof Refusal)) items.push(item)
+    else if (item.detail.code !== 'bad_request') return item
+    else
+      return badRequest(
+        `${what}[${items.length}]${item.detail.field === '' ? '' : '.'}${item.detail.field}`,
+        item.detail.reason
+      )
+  }
+  return items
+}
+
+function parseCheck(given: unknown): Check | Refusal {
+  const fields = checkObject('', given, checkFields)
+  if (fields instanceof Refusal) return fields
+  const key = jsonKey(fields)
+  if (key instanceof Refusal) return key
+  const { absent, present, revision, value, expiresAt } = fields
+  if ([absent, present, revision, value].filter((field) => field !== undefined).length !== 1) {
+    return badRequest('', 'must have exactly one of absent, present, revision and value')
+  }
+  if (revision !== undefined) return parseRevisionCheck(key, revision, expiresAt)
+  if (expiresAt !== undefined) return badRequest('expiresAt', 'can only be checked together with a revision')
+  if (value !== undefined) {
+    const bytes = jsonValue(fields)
+    return bytes instanceof Refusal ? bytes : { kind: 'value', key, value: bytes }
+  }
+  const [name, flag] = absent === undefined ? ['present', present] : ['absent', absent]
+  if (typeof flag !== 'boolean') return badValue(name, 'true or false', flag)
+  return { kind: flag === (name === 'absent') ? 'absent' : 'present', key }
+}
+
+function parseRevisionCheck(key: Buffer, given: unknown, expiresAt: unknown): Check | Refusal {
+  const revision = checkWhole('revision', given, 0, Number.MAX_SAFE_INTEGER)
+  if (revision instanceof Refusal) return revision
+  if (expiresAt === undefined || revision === 0) return revisionCheck(key, revision)
+  const expiresAtMs = expiresAt === null ? 'never' : checkWhole('expiresAt', expiresAt, 0, 2 * TIME_MS_MAX)
+  return expiresAtMs instanceof Refusal
+    ? expiresAtMs
+    : { kind: 'revision', key, revision: toRevision(revision), expiresAtMs }
+}
+
+function parseOperation(given: unknown): Operation | Refusal {
+  if (typeof given !== 'object' || given === null) return badRequest('', 'must be one JSON object')
+  const op = fieldOf(given, 'op')
+  const known = fieldsByOp.get(op)
+  if (known === undefined) return badValue('op', `one of ${[...fieldsByOp.keys()].join(', ')}`, op)
+  const fields = checkObject('', given, known)
+  if (fields instanceof Refusal) return fields
+  const key = jsonKey(fields)
+  if (key instanceof Refusal) return key
+  if (op === 'get' || op === 'delete' || op === 'persist') return { op, key }
+  const expiry = parseExpiry(fields)
+  if (expiry instanceof Refusal) return expiry
+  if (op === 'set') {
+    const value = jsonValue(fields)
+    return value instanceof Refusal ? value : setOperation(key, value, expiry)
+  }
+  if (expiry === 'keep') return badRequest('ttl', 'can be "keep" only in a set')
+  if (op === 'expire')
+    return expiry === undefined
+      ? badRequest('ttl', 'is absent, and so is expiresAt; "persist" removes an expiry')
+      : { op, key, expiry }
+  const by = parseInteger(fields.by === undefined ? 1 : fields.by)
+  if (by instanceof Refusal) return by
+  return expiry === undefined ? { op: 'add', key, by } : { op: 'add', key, by, expiry }
+}
+
+function parseExpiry({ ttl, expiresAt }: JsonFields): Expiry | 'keep' | undefined | Refusal {
+  if (expiresAt === undefined) return checkTtl(ttl)
+  if (ttl !== undefined) return badValue('ttl', 'absent if there is expiresAt', ttl)
+  const ms = checkWhole('expiresAt', expiresAt, 0, TIME_MS_MAX)
+  return ms instanceof Refusal ? ms : { kind: 'at', ms }
+}
+
+/** Parses a signed 64-bit integer, given as a number or as a string of digits. */
+function parseInteger(given: unknown): bigint | Refusal {
+  if (typeof given === 'number' && Number.isSafeInteger(given)) return BigInt(given)
+  const integer = typeof given === 'string' && /^-?[0-9]{1,19}$/.test(given) ? BigInt(given) : undefined
+  return integer !== undefined && integer >= INTEGER_MIN && integer <= INTEGER_MAX
+    ? integer
+    : badValue('by', 'a signed 64-bit integer', given)
+}

@@ -1,0 +1,87 @@
+import { toRevision } from '../../../base/index.js'
+import { type Check, IDEMPOTENCY_KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { badValue } from '../fields.js'
+import { Refusal, badRequest } from '../refusal.js'
+
+/**
+ * The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its
+ * revision.
+ */
+
+/** `*` for any revision, or a list of revisions, in which 0 stands for an absent key. */
+export type Revisions = '*' | readonly number[]
+
+/**
+ * An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes.
+ * Neither changes the revision.
+ */
+const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
+
+/**
+ * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision,
+ * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it,
+ * because a client would answer a 412 by trying again for ever.
+ */
+export function revisionsIn(
+  exchange: BaseExchange,
+  name: 'If-Match' | 'If-None-Match'
+): Revisions | undefined | Refusal {
+  const text = exchange.header(name === 'If-Match' ? 'if-match' : 'if-none-match')
+  if (text === undefined || text === '*') return text
+  const revisions: number[] = []
+  let end = 0
+  do {
+    TAG.lastIndex = end
+    const found = TAG.exec(text)
+    const tag = found?.[1] ?? found?.[2] ?? ''
+    if (/^[0-9]+$/.test(tag) && Number.isSafeInteger(Number(tag))) revisions.push(Number(tag))
+    else if (found === null || name === 'If-Match')
+      return badValue(name, '* or a revision in quotes, such as "7"', text)
+    end = TAG.lastIndex
+  } while (end < text.length)
+  return revisions
+}
+
+/** @param revision 0 if the key is absent */
+export const matches = (revisions: Revisions, revision: number): boolean =>
+  revisions === '*' ? revision > 0 : revisions.includes(revision)
+
+/**
+ * The check that a key is at a revision. A failed check reports 0 for an absent key, so a client that tries again with
+ * 0 means "still absent".
+ */
+export const revisionCheck = (key: Uint8Array, revision: number): Check =>
+  revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
+
+/** The checks that the headers of a write ask for. */
+export function checksOf(exchange: BaseExchange, key: Uint8Array): Check[] | Refusal {
+  const checks: Check[] = []
+  const match = revisionsIn(exchange, 'If-Match')
+  if (match instanceof Refusal) return match
+  if (match === '*') checks.push({ kind: 'present', key })
+  else if (match !== undefined && match.length === 1) checks.push(revisionCheck(key, match[0] as number))
+  else if (match !== undefined) return badValue('If-Match', 'one revision in a write', exchange.header('if-match'))
+  const noneMatch = exchange.header('if-none-match')
+  if (noneMatch === '*') checks.push({ kind: 'absent', key })
+  else if (noneMatch !== undefined) return badValue('If-None-Match', '* in a write', noneMatch)
+  return checks
+}
+
+/** The bytes of the header `Idempotency-Key`, or undefined if the request does not have it. */
+export function idempotencyKeyOf(exchange: BaseExchange): Buffer | undefined | Refusal {
+  const text = exchange.header('idempotency-key')
+  if (text === undefined) return undefined
+  if (exchange.isRepeated('idempotency-key')) return badRequest('Idempotency-Key', 'comes twice')
+  if (text.length > 0 && text.length <= IDEMPOTENCY_KEY_SIZE_BYTES_MAX) return Buffer.from(text, 'latin1')
+  return badRequest('Idempotency-Key', `must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes, found ${text.length}`)
+}
+
+/** Refuses the conditional headers, for a route whose request is not about one key. */
+export function refuseConditions(exchange: BaseExchange, instead: string): Refusal | undefined {
+  if (!exchange.hasTerms) return undefined
+  if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)
+  return exchange.header('if-none-match') === undefined
+    ? undefined
+    : badRequest('If-None-Match', `has no meaning here; ${instead}`)
+}

@@ -1,0 +1,50 @@
+import type { KeyChange } from '../../../ports/index.js'
+import { JsonWriter } from '../json-writer.js'
+import { Piece } from './answer-stream.js'
+
+/**
+ * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a
+ * transaction the same objects for its changes, in the same turn, so an event is encoded once however many readers it
+ * has.
+ */
+const encoded = new Map<KeyChange | undefined, { readonly changes: readonly KeyChange[]; readonly piece: Piece }>()
+
+/** The `data:` line of a server-sent event with these changes, and the empty line that ends the event. */
+export function changesData(changes: readonly KeyChange[]): Piece {
+  const known = encoded.get(changes[0])
+  if (known !== undefined && areSame(known.changes, changes)) return known.piece
+  if (encoded.size === 0)
+    setImmediate(() => {
+      encoded.clear()
+    })
+  const piece = new Piece(encode(changes))
+  encoded.set(changes[0], { changes, piece })
+  return piece
+}
+
+const areSame = (a: readonly KeyChange[], b: readonly KeyChange[]): boolean =>
+  a === b || (a.length === b.length && a.every((change, index) => change === b[index]))
+
+function encode(changes: readonly KeyChange[]): Buffer {
+  let sizeBytes = 32
+  for (const { key, value, previous } of changes)
+    sizeBytes += key.length + (value?.length ?? 0) + (previous?.length ?? 0) + 96
+  const json = new JsonWriter(sizeBytes).ascii('data: {"changes":[')
+  for (const [
+    index,
+    { database, key, kind, value, revision, expiresAtMs, previous, isPreviousOmitted, buckets }
+  ] of changes.entries()) {
+    json
+      .ascii(index === 0 ? '{' : ',{')
+      .key(key)
+      .ascii(`,"kind":"${kind}"`)
+    if (value !== undefined) json.ascii(',').value(value)
+    json.ascii(',"revision":').whole(revision).expiresAt(expiresAtMs)
+    if (previous !== undefined) json.ascii(',"previous":').string(previous, 'previousEncoding')
+    if (isPreviousOmitted === true) json.ascii(',"previousOmitted":true')
+    if (buckets !== undefined) json.ascii(`,"buckets":{"first":${buckets.first},"last":${buckets.last}}`)
+    if (database > 0) json.ascii(',"db":').whole(database)
+    json.ascii('}')
+  }
+  return json.ascii(']}\n\n').bytes
+}

@@ -1,0 +1,139 @@
+/**
+ * The keys of a scan as JSON. A page has up to 10,000, so writing them is most of what a listing costs once its keys
+ * are in memory.
+ */
+import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
+import type { ScannedKey } from '../../../ports/index.js'
+import { JsonWriter, Literal } from '../json-writer.js'
+
+const KEY = new Literal('{"key":')
+const REVISION = new Literal(',"revision":')
+const VALUE = new Literal(',"value":')
+const EXPIRES_AT = new Literal(',"expiresAt":')
+const END_OF_ITEM = new Literal('},')
+const END_OF_LINE = new Literal('}\n')
+const PAGE_START = '{"keys":['
+/** What an object has besides its key and value, if it has no escapes and its revision has up to 12 digits. */
+const OBJECT_BYTES = 46
+const EXPIRY_BYTES = 26
+
+/** Shorter pages are written quickly enough. */
+const KEPT_KEY_COUNT_MIN = 100
+const KEPT_PAGE_COUNT_MAX = 16
+/**
+ * After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written
+ * anew.
+ */
+const GAP_KEY_COUNT_MAX = 128
+
+function sizeGuess(keys: readonly ScannedKey[]): number {
+  let sizeBytes = 256
+  for (const { key, value, expiresAtMs } of keys)
+    sizeBytes += OBJECT_BYTES + key.length + (value?.length ?? 0) + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES)
+  return sizeBytes
+}
+
+function writeKey(json: JsonWriter, { key, revision, value, expiresAtMs }: ScannedKey, end: Literal): void {
+  json.literal(KEY).string(key, 'keyEncoding').literal(REVISION).whole(revision)
+  if (value !== undefined) json.literal(VALUE).string(value, 'encoding')
+  if (expiresAtMs !== undefined) json.literal(EXPIRES_AT).whole(expiresAtMs)
+  json.literal(end)
+}
+
+/** A line for each key. */
+export function keyLines(keys: readonly ScannedKey[]): Buffer {
+  const json = new JsonWriter(sizeGuess(keys))
+  for (const found of keys) writeKey(json, found, END_OF_LINE)
+  return json.bytes
+}
+
+interface WrittenPage {
+  readonly keys: readonly ScannedKey[]
+  readonly bytes: Buffer
+  /** Where each key's object begins in `bytes`, and where the list ends. */
+  readonly starts: Uint32Array
+}
+
+/** The keys hold about as many bytes again as their JSON has. */
+const memoryOf = ({ keys, bytes }: WrittenPage): number =>
+  SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
+
+/**
+ * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key
+ * until that key changes. So the JSON of such a page is kept, and the next time only the changed keys are written. The
+ * others are copied.
+ */
+export class PageWriter {
+  readonly #bytesMax: number
+  /** The one that was used last comes first. */
+  #kept: WrittenPage[] = []
+  /** One key of each page. A page is only kept once that key has come again, so a long scan displaces nothing. */
+  readonly #seen = new WeakSet<ScannedKey>()
+
+  /** @param bytesMax the most memory for kept pages */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  /** The caller must not change the result, nor `keys` afterwards. */
+  write(keys: readonly ScannedKey[], cursor: string | undefined): Buffer {
+    const sample = keys.length < KEPT_KEY_COUNT_MIN ? undefined : keys[keys.length >> 1]
+    const before = sample && this.#kept.find((page) => page.keys.includes(sample))
+    const page = writePage(keys, cursor, before)
+    if (sample === undefined) return page.bytes
+    if (before !== undefined || this.#seen.has(sample)) this.#keep(page, before)
+    else this.#seen.add(sample)
+    return page.bytes
+  }
+
+  #keep(page: WrittenPage, replaced: WrittenPage | undefined): void {
+    if (memoryOf(page) > this.#bytesMax) return
+    let sizeBytes = 0
+    this.#kept = [page, ...this.#kept.filter((other) => other !== replaced)].filter(
+      (each, at) => at < KEPT_PAGE_COUNT_MAX && (sizeBytes += memoryOf(each)) <= this.#bytesMax
+    )
+  }
+}
+
+/** @param before an earlier page, from which the keys that both have are copied */
+function writePage(
+  keys: readonly ScannedKey[],
+  cursor: string | undefined,
+  before: WrittenPage | undefined
+): WrittenPage {
+  const end = cursor === undefined ? '}' : `,"cursor":${JSON.stringify(cursor)}}`
+  const json = new JsonWriter(
+    before === undefined ? sizeGuess(keys) + end.length : Math.ceil(before.bytes.length * 1.02)
+  ).ascii(PAGE_START)
+  const starts = new Uint32Array(keys.length + 1)
+  for (let at = 0, oldAt = 0; at < keys.length;) {
+    const found = keys[at] as ScannedKey
+    const first = before === undefined ? -1 : indexNear(before.keys, found, oldAt)
+    if (before === undefined || first === -1) {
+      starts[at++] = json.size
+      writeKey(json, found, END_OF_ITEM)
+      continue
+    }
+    const from = before.starts[first] as number
+    const shift = json.size - from
+    for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
+      starts[at++] = (before.starts[oldAt++] as number) + shift
+    // The last key has a bracket in place of its comma.
+    json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',')
+  }
+  starts[keys.length] = json.size
+  return {
+    keys,
+    starts,
+    bytes: json
+      .back(keys.length === 0 ? 0 : 1)
+      .ascii(']')
+      .text(end).bytes
+  }
+}
+
+function indexNear(keys: readonly ScannedKey[], wanted: ScannedKey, from: number): number {
+  for (let at = from, end = Math.min(keys.length, from + GAP_KEY_COUNT_MAX); at < end; at++)
+    if (keys[at] === wanted) return at
+  return -1
+}

@@ -1,0 +1,100 @@
+import { assert } from '../../../base/index.js'
+import {
+  type AnswerCallback,
+  type KvAnswer,
+  type NodeApi,
+  type StoreOptions,
+  type TransactionAnswer,
+  isTextKey
+} from '../../../ports/index.js'
+import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { JsonWriter } from '../json-writer.js'
+import { Refusal } from '../refusal.js'
+import { type Header, jsonHeaders } from '../reply.js'
+import { checksOf, idempotencyKeyOf } from './conditions.js'
+import { ANSWER_LOST, errorOf } from './outcomes.js'
+
+/** Reads and writes of one key, for `/v1/kv/{key}` as well as `/get`, `/set` and `/delete`. */
+
+const NO_CHECKS: readonly Check[] = []
+
+export type ReadOptions = StoreOptions & Required<Pick<StoreOptions, 'consistency'>>
+
+/** Reads a key, by the node's short way if that is possible. */
+export function readKey(
+  api: NodeApi,
+  database: number,
+  key: Uint8Array,
+  options: ReadOptions,
+  answer: AnswerCallback
+): void {
+  if (database === 0 && options.onTrace === undefined && isTextKey(key)) api.get(key, options, answer)
+  else
+    api.store.transact(
+      { database, checks: NO_CHECKS, operations: [{ op: 'get', key }], onFailure: 'abort' },
+      options,
+      (given) => {
+        answer(asRead(given))
+      }
+    )
+}
+
+function asRead(answer: TransactionAnswer): KvAnswer {
+  if (answer.kind !== 'committed') return { kind: 'failed', detail: errorOf({ checks: NO_CHECKS }, answer) }
+  const result = answer.results?.[0]
+  assert(result?.kind === 'value' || result?.kind === 'missing', `the node answered a get with "${result?.kind}"`)
+  return { ...result, ageMsMax: answer.ageMsMax }
+}
+
+export function setOperation(key: Uint8Array, value: Uint8Array, expiry: Expiry | 'keep' | undefined): Operation {
+  return expiry === undefined ? { op: 'set', key, value } : { op: 'set', key, value, expiry }
+}
+
+/** Sets or deletes a key under the conditions in the request's headers, and answers the request. */
+export function writeKey(exchange: BaseExchange, database: number, operation: Operation, timeoutMs: number): void {
+  const checks = exchange.hasTerms ? checksOf(exchange, operation.key) : NO_CHECKS
+  if (checks instanceof Refusal) return exchange.fail(checks.detail)
+  const idempotencyKey = exchange.hasTerms ? idempotencyKeyOf(exchange) : undefined
+  if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
+  const plain: Transaction = { database, checks, operations: [operation], onFailure: 'abort' }
+  const transaction = idempotencyKey === undefined ? plain : { ...plain, idempotencyKey }
+  const options = { timeoutMs, onTrace: exchange.onTrace }
+  exchange.runInOrder(operation.key, () => {
+    exchange.api.store.transact(
+      transaction,
+      options,
+      exchange.awaitAnswer((answer) => {
+        if (answer.kind !== 'committed') exchange.fail(errorOf(transaction, answer))
+        else if (operation.op === 'set') answerSet(exchange, operation.key, answer)
+        else answerDelete(exchange, answer)
+      })
+    )
+  })
+}
+
+type Committed = Extract<TransactionAnswer, { kind: 'committed' }>
+
+function answerSet(exchange: BaseExchange, key: Uint8Array, { revision, results }: Committed): void {
+  const result = results?.find((each) => each.kind === 'set')
+  const headers: Header[] = ['ETag', `"${revision}"`]
+  if (result?.expiresAtMs !== undefined) headers.push('X-Expires-At', result.expiresAtMs)
+  const json = new JsonWriter(key.length + 128)
+    .ascii('{')
+    .key(key)
+    .ascii(',"revision":')
+    .whole(revision)
+    .expiresAt(result?.expiresAtMs)
+  json.ascii(result === undefined ? `,${ANSWER_LOST}}` : '}')
+  // `POST /set` has always answered 200.
+  exchange.succeed(json.bytes, jsonHeaders, headers, exchange.method === 'PUT' && result?.created === true ? 201 : 200)
+}
+
+function answerDelete(exchange: BaseExchange, { revision, results }: Committed): void {
+  const result = results?.find((each) => each.kind === 'delete')
+  exchange.succeedJson(
+    result === undefined
+      ? `{"revision":${revision},${ANSWER_LOST}}`
+      : `{"deleted":${result.deleted},"revision":${revision}}`
+  )
+}

@@ -1,0 +1,176 @@
+import type { AnswerCallback, KvAnswer, WatchEvent, WatchHandle } from '../../../ports/index.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { type Revisions, matches } from './conditions.js'
+import { type ReadOptions, readKey } from './one-key.js'
+
+/** The longest `?wait=`, in ms. */
+export const WAIT_MS_MAX = 600_000
+/**
+ * The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might
+ * still read, or might be gone.
+ */
+const HALF_CLOSED_MS_MAX = 1000
+/** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
+const WATCH_AGAIN_MS = 250
+/**
+ * A key is read again this many ms after its end by this node's estimate of the time, which may be a little ahead of
+ * the master's.
+ */
+const END_MARGIN_MS = 20
+
+export interface Wait {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly options: ReadOptions
+  readonly waitMs: number
+  /** The revisions that are no news to the client. */
+  readonly known: Revisions
+}
+
+/**
+ * Whether what a local read has found differs from what the client knows, but may only do so because the replica lags.
+ */
+function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
+  if (found.kind === 'missing') return !matches(known, 0)
+  return (
+    found.kind === 'value' &&
+    known !== '*' &&
+    !known.includes(found.revision) &&
+    known.some((revision) => revision > found.revision)
+  )
+}
+
+/**
+ * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when
+ * the time is over. Each answer comes from a read. The watch only says when to read again: once it has begun, since the
+ * key may have changed just before, and at each change. The key is also read again when it ends, because a watch learns
+ * of that up to two seconds later.
+ */
+export class WaitingRead {
+  readonly #exchange: BaseExchange
+  readonly #wait: Wait
+  readonly #answer: AnswerCallback
+  /** What the newest read found, if that was no news. */
+  #found: KvAnswer | undefined
+  #isReading = false
+  /** Whether the key may have changed since the read in progress began. */
+  #isOutdated = false
+  #isOver = false
+  #watch: WatchHandle | undefined
+  #hasWatchBegun = false
+  readonly #timers = new Set<NodeJS.Timeout>()
+  #endTimer: NodeJS.Timeout | undefined
+
+  constructor(exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
+    this.#exchange = exchange
+    this.#wait = wait
+    this.#answer = answer
+  }
+
+  start(): void {
+    const exchange = this.#exchange
+    if (!exchange.shared.lasting.enter(exchange, this.#finish)) return
+    this.#after(this.#wait.waitMs, this.#finish)
+    exchange.whenSettled(() => {
+      for (const timer of this.#timers) clearTimeout(timer)
+      clearTimeout(this.#endTimer)
+      this.#watch?.cancel()
+    })
+    exchange.whenDisconnected(
+      () => {},
+      () => {
+        this.#after(HALF_CLOSED_MS_MAX, this.#finish)
+      }
+    )
+    this.#read(this.#wait.options)
+  }
+
+  readonly #finish = (): void => {
+    this.#isOver = true
+    if (this.#found !== undefined && !this.#isReading) this.#answer(this.#found)
+  }
+
+  #after(ms: number, step: () => void): void {
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer)
+      this.#exchange.run(step)
+    }, ms)
+    this.#timers.add(timer)
+  }
+
+  /**
+   * Only the first read may be local. One after a change might not see that change yet, and nothing would make this
+   * class read again.
+   */
+  #read(options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
+    if (this.#exchange.settled) return
+    this.#isOutdated = this.#isReading
+    if (this.#isReading) return
+    this.#isReading = true
+    const { database, key, known } = this.#wait
+    const isFirst = this.#found === undefined
+    readKey(
+      this.#exchange.api,
+      database,
+      key,
+      options,
+      this.#exchange.awaitAnswer((found) => {
+        this.#isReading = false
+        if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
+        if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0))
+          return this.#answer(found)
+        this.#found = found
+        this.#readAtEnd(found.kind === 'value' ? found.expiresAtMs : undefined)
+        if (isFirst) this.#beginWatch()
+        else if (this.#isOutdated) this.#read()
+      })
+    )
+  }
+
+  /** If the estimate is wrong, the read comes too early or too late, and the watch tells of the end. */
+  #readAtEnd(expiresAtMs = Infinity): void {
+    clearTimeout(this.#endTimer)
+    const { timeMs } = this.#exchange.shared.options
+    if (timeMs === undefined) return
+    const ms = expiresAtMs + END_MARGIN_MS - timeMs()
+    if (ms <= 0 || ms > this.#wait.waitMs || this.#exchange.settled) return
+    this.#endTimer = setTimeout(() => {
+      this.#exchange.run(() => {
+        this.#read()
+      })
+    }, ms)
+  }
+
+  #beginWatch(): void {
+    const exchange = this.#exchange
+    if (exchange.settled) return
+    const { database, key } = this.#wait
+    this.#hasWatchBegun = false
+    const watch = exchange.api.store.watch(
+      { targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true },
+      {
+        event: (event) => {
+          exchange.run(() => {
+            this.#onEvent(event)
+          })
+          return true
+        }
+      }
+    )
+    if (exchange.settled) watch.cancel()
+    else this.#watch = watch
+  }
+
+  #onEvent(event: WatchEvent): void {
+    if (event.kind !== 'ended') {
+      if (event.kind === 'mark' && this.#hasWatchBegun) return
+      this.#hasWatchBegun = true
+      this.#read()
+    } else if (event.detail.code === 'stopping') this.#finish()
+    else if (!this.#hasWatchBegun) this.#exchange.fail(event.detail)
+    else
+      this.#after(WATCH_AGAIN_MS, () => {
+        this.#beginWatch()
+      })
+  }
+}

@@ -1,0 +1,107 @@
+/** The metrics as sections of Redis' `INFO`. */
+import type { Histogram } from '../../base/index.js'
+import { REQUEST_OUTCOMES } from '../../ports/index.js'
+import { PREFIX } from './families.js'
+import type { Family, Labels } from './families.js'
+import type { Readings } from './readings.js'
+import { TOPICS } from './topics.js'
+
+export type InfoSection = Readonly<Record<string, string | number>>
+
+const shown = (value: number): number => (Number.isInteger(value) ? value : Number(value.toFixed(6)))
+/** Clients split a line at `:`, and its value at `,` and `=`. */
+const word = (text: string | number): string => String(text).replace(/[\s:,=]/g, '_')
+const pairs = (entries: ReadonlyArray<readonly [string | number, string | number]>): string =>
+  entries.map(([name, value]) => `${word(name)}=${word(value)}`).join(',')
+const quantile = (histogram: Histogram, share: number, divisor: number): number =>
+  shown((histogram.quantile(share) ?? 0) / divisor)
+
+/**
+ * A field has the metric's name without `gokeydb_`. The values of the last label become a list, as in
+ * `members:alive=3,dead=0`, and those of other labels become part of the name. A histogram is summed up by its count,
+ * its sum and two quantiles.
+ */
+function fieldsOf(family: Family): Array<readonly [string, string | number]> {
+  const name = family.name.replace(PREFIX, '')
+  const nameWith = (values: ReadonlyArray<Labels[string]>): string => [name, ...values.map(word)].join('_')
+  if (family.type === 'histogram') {
+    const { divisor } = family
+    return family.samples.map(([labels, values]) => [
+      nameWith(Object.values(labels)),
+      pairs([
+        ['count', values.count],
+        ['sum', shown(values.sum / divisor)],
+        ['p50', quantile(values, 0.5, divisor)],
+        ['p99', quantile(values, 0.99, divisor)]
+      ])
+    ])
+  }
+  // In these, the labels are the information.
+  if (name === 'build_info') return family.samples.map(([labels]) => [name, pairs(Object.entries(labels))])
+  if (name === 'partition_role' && family.samples.length > 0)
+    return [[name, pairs(family.samples.map(([{ partition = '', role = '' }]) => [partition, role]))]]
+  const fields = new Map<string, string | number>()
+  for (const [labels, value] of family.samples) {
+    const values = Object.values(labels)
+    const last = values.pop()
+    const field = nameWith(values)
+    const before = fields.get(field)
+    fields.set(
+      field,
+      last === undefined ? shown(value) : `${before === undefined ? '' : `${before},`}${pairs([[last, shown(value)]])}`
+    )
+  }
+  return [...fields]
+}
+
+const topic =
+  (familiesOf: (readings: Readings) => Family[]) =>
+  (readings: Readings): InfoSection =>
+    Object.fromEntries(familiesOf(readings).flatMap(fieldsOf))
+const usedKinds = ({ node }: Readings): NonNullable<Readings['node']>['requests'] =>
+  node?.requests.filter(({ latencyMs }) => latencyMs.count > 0) ?? []
+
+/** Redis' format, but for the kinds of requests to the store rather than for commands. */
+function commandStats(readings: Readings): InfoSection {
+  return Object.fromEntries(
+    usedKinds(readings).map(({ kind, outcomes, latencyMs: { count, sum } }) => {
+      const countOf = (...names: Array<(typeof REQUEST_OUTCOMES)[number]>): number =>
+        names.reduce((total, name) => total + (outcomes[REQUEST_OUTCOMES.indexOf(name)] ?? 0), 0)
+      return [
+        `cmdstat_${kind}`,
+        pairs([
+          ['calls', count],
+          ['usec', Math.round(sum * 1000)],
+          ['usec_per_call', ((sum * 1000) / count).toFixed(2)],
+          ['rejected_calls', countOf('overloaded')],
+          ['failed_calls', countOf('invalid', 'unavailable', 'unknown')]
+        ])
+      ]
+    })
+  )
+}
+
+function latencyStats(readings: Readings): InfoSection {
+  return Object.fromEntries(
+    usedKinds(readings).map(({ kind, latencyMs }) => [
+      `latency_percentiles_usec_${kind}`,
+      pairs(
+        [50, 99, 99.9].map((percent) => [`p${percent}`, (1000 * (latencyMs.quantile(percent / 100) ?? 0)).toFixed(3)])
+      )
+    ])
+  )
+}
+
+/** Like Redis' own `Commandstats`, these are not in a plain `INFO`, which clients send each time they connect. */
+export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => InfoSection>> = {
+  Commandstats: commandStats,
+  Latencystats: latencyStats,
+  Node: topic(TOPICS.node),
+  Requests: topic(TOPICS.requests),
+  Partitions: topic(TOPICS.partitions),
+  Disk: topic(TOPICS.disk),
+  Queues: topic(TOPICS.queues),
+  Gossip: topic(TOPICS.gossip),
+  Runtime: topic(TOPICS.runtime),
+  TLS: topic(TOPICS.tls)
+}

@@ -1,0 +1,46 @@
+import type { CertificateReport } from '../../net/certificates/index.js'
+import type { DiskMeasurement, Measurements, QueueUse, StatusReport } from '../../ports/index.js'
+
+/** Counters for the answers (HTTP responses) to requests for one route, since the server started. */
+export interface RouteCounts {
+  '2xx': number
+  '4xx': number
+  '5xx': number
+  answerBytes: number
+  /** Milliseconds from each request to its answer, added up. */
+  totalMs: number
+}
+
+/** What the adapters and front ends around a node have counted since its start. */
+export interface Surroundings {
+  readonly disk?: DiskMeasurement
+  /** The connections to other nodes. */
+  readonly peers?: Readonly<
+    Record<
+      | 'bytesSent'
+      | 'bytesReceived'
+      | 'framesDropped'
+      | 'dialsFailed'
+      | 'snapshotsSent'
+      | 'snapshotsReceived'
+      | 'snapshotsFailed',
+      number
+    >
+  >
+  /** The fullest queue of frames for another node. */
+  readonly sendQueue?: QueueUse
+  readonly redis?: Readonly<Record<'commandCount' | 'connectionCount' | 'rejectedCount', number>>
+  /** Undefined without `network.tls`. */
+  readonly certificate?: CertificateReport | undefined
+}
+
+/** What a node knows of itself at the moment of a scrape. */
+export interface Readings extends Surroundings {
+  /** Both are undefined while the node starts. */
+  readonly status: StatusReport | undefined
+  readonly node: Measurements | undefined
+  /** The limits of the front ends. */
+  readonly budgets: readonly QueueUse[]
+  /** By the route's path. */
+  readonly routes?: ReadonlyMap<string, Readonly<RouteCounts>>
+}

@@ -1,0 +1,340 @@
+/**
+ * Every metric, by topic. A topic is also a section of Redis' `INFO`. Series that are still 0 are listed too:
+ * Prometheus misses the first increase of a new one.
+ */
+import { performance } from 'node:perf_hooks'
+import { REQUEST_OUTCOMES } from '../../ports/index.js'
+import type { QueueUse, ReplicaMeasurement } from '../../ports/index.js'
+import { anonymousMemoryBytes } from './anonymous-memory.js'
+import { eventLoopDelayMs } from './event-loop.js'
+import { by, counter, durations, gauge, histogram, standard } from './families.js'
+import type { Family, Sample } from './families.js'
+import type { Readings } from './readings.js'
+
+/** At most this many of a node's replicas have series of their own. */
+const DETAILED_REPLICAS_MAX = 64
+const REQUEST_BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000]
+const ROLES = ['master', 'slave', 'candidate', 'installing', 'failed'] as const
+const STATUS_CLASSES = ['2xx', '4xx', '5xx'] as const
+
+function node({ status, node }: Readings): Family[] {
+  if (status === undefined || node === undefined) return [gauge('ready', 'Whether /readyz answers 200.', 0)]
+  return [
+    gauge('ready', 'Whether /readyz answers 200.', status.ready),
+    gauge('build_info', 'Always 1. The labels name the node, its cluster and its version.', [
+      [{ node: status.name, cluster_name: status.clusterName, version: status.version, nodejs: process.version }, 1]
+    ]),
+    gauge('uptime_seconds', 'Time since the node started.', status.uptimeMs / 1000),
+    gauge('fit', 'Whether the disk and the event loop keep up. If not, masterships move to other nodes.', node.isFit),
+    gauge(
+      'failure_tolerance',
+      'How many more nodes can fail while all keys can be read and written. Absent while it is not known.',
+      status.failureTolerance
+    ),
+    gauge('map_epoch', 'The version of the cluster map that this node has.', status.epoch),
+    gauge('coordinator', 'Whether this node is the coordinator.', status.coordinator === status.name),
+    gauge('scaling', 'Whether a plan is changing the number of partitions.', node.isScaling),
+    gauge(
+      'clock_offset_seconds',
+      "By how much this node's clock is ahead of the cluster's time.",
+      status.time.ownClockAheadMs / 1000
+    )
+  ]
+}
+
+function requests({ status, node, redis }: Readings): Family[] {
+  if (status === undefined || node === undefined) return []
+  return [
+    counter(
+      'requests_total',
+      'Requests of clients, over any protocol. Each operation of a batch or transaction counts.',
+      node.requests.flatMap(({ kind, outcomes }) =>
+        REQUEST_OUTCOMES.map((outcome, at): Sample => [{ kind, outcome }, outcomes[at] ?? 0])
+      )
+    ),
+    durations(
+      'request_duration_seconds',
+      'Time from the arrival of those requests at the store to their answers.',
+      node.requests.map(({ kind, latencyMs }) => [{ kind }, latencyMs]),
+      REQUEST_BOUNDS_MS
+    ),
+    gauge(
+      'requests_waiting',
+      "Requests to partitions, including the node's own, that wait for their answer.",
+      status.requests.waiting
+    ),
+    counter(
+      'requests_succeeded_total',
+      "Requests to partitions, including the node's own, that succeeded.",
+      status.requests.answered
+    ),
+    counter(
+      'requests_failed_total',
+      "Requests to partitions, including the node's own, that failed.",
+      status.requests.failed
+    ),
+    gauge('watches', "Open watches of this node's clients.", status.remembered.underWay['watches'] ?? 0),
+    counter('redis_commands_total', 'Commands of Redis clients.', redis?.commandCount),
+    counter('redis_connections_total', 'Connections that Redis clients have opened.', redis?.connectionCount),
+    counter(
+      'redis_connections_rejected_total',
+      'Connections of Redis clients that were refused because there were too many.',
+      redis?.rejectedCount
+    )
+  ]
+}
+
+function http({ routes = new Map() }: Readings): Family[] {
+  const all = [...routes]
+  return [
+    counter(
+      'http_requests_total',
+      'Answered HTTP requests, by route and class of status. 304 counts as 2xx.',
+      all.flatMap(([route, counts]) => STATUS_CLASSES.map((status): Sample => [{ route, status }, counts[status]]))
+    ),
+    counter(
+      'http_request_seconds_total',
+      'Time from HTTP requests to their answers, added up.',
+      all.map(([route, { totalMs }]) => [{ route }, totalMs / 1000])
+    ),
+    counter(
+      'http_response_bytes_total',
+      'Size of the bodies of HTTP answers, added up.',
+      all.map(([route, { answerBytes }]) => [{ route }, answerBytes])
+    )
+  ]
+}
+
+const isTroubled = ({ role, slavesBehind }: ReplicaMeasurement): boolean =>
+  (role !== 'master' && role !== 'slave') || slavesBehind > 0
+
+function partitions({ status, node }: Readings): Family[] {
+  if (status === undefined || node === undefined) return []
+  const replicas = node.replicas()
+  const sum = (valueOf: (replica: ReplicaMeasurement) => number): number =>
+    replicas.reduce((total, replica) => total + valueOf(replica), 0)
+  const most = (valueOf: (replica: ReplicaMeasurement) => number): number =>
+    replicas.reduce((max, replica) => Math.max(max, valueOf(replica)), 0)
+  const byRole = (roles: readonly string[], valueOf: (replica: ReplicaMeasurement) => number): Sample[] =>
+    roles.map((role) => [{ role }, sum((replica) => (replica.role === role ? valueOf(replica) : 0))])
+  // The choice does not change while all is well, so Prometheus gets no new series then.
+  const detailed = [...replicas.filter(isTroubled), ...replicas.filter((replica) => !isTroubled(replica))].slice(
+    0,
+    DETAILED_REPLICAS_MAX
+  )
+  return [
+    gauge('partitions', 'Partitions of the cluster.', status.partitions.count),
+    gauge(
+      'partitions_masterless',
+      'Partitions without a master, as far as this node knows.',
+      status.partitions.masterless
+    ),
+    gauge(
+      'replicas',
+      'Replicas on this node, by role.',
+      byRole(ROLES, () => 1)
+    ),
+    gauge(
+      'keys',
+      'Keys in the replicas on this node, by role. The masters of all nodes add up to the keys of the cluster.',
+      byRole(['master', 'slave'], ({ keyCount }) => keyCount)
+    ),
+    gauge(
+      'data_bytes',
+      'Size of those keys and their values.',
+      byRole(['master', 'slave'], ({ storedBytes }) => storedBytes)
+    ),
+    counter(
+      'elections_won_total',
+      'How often a replica on this node has become a master, by election or hand-over.',
+      node.masterships.won
+    ),
+    counter(
+      'masterships_lost_total',
+      'How often a replica on this node has ceased to be a master.',
+      node.masterships.lost
+    ),
+    gauge(
+      'replication_lag_entries',
+      'The most committed log entries that a slave of a master on this node lacks.',
+      most(({ lagEntries }) => lagEntries)
+    ),
+    gauge(
+      'apply_lag_entries',
+      'The most committed log entries that a replica on this node has not applied.',
+      most(({ unappliedEntries }) => unappliedEntries)
+    ),
+    gauge(
+      'slaves_behind',
+      'Voting slaves of masters on this node that do not answer or have not caught up.',
+      sum(({ slavesBehind }) => slavesBehind)
+    ),
+    gauge(
+      'slaves_filling',
+      'Slaves to which masters on this node are sending a snapshot.',
+      sum(({ slavesFilling }) => slavesFilling)
+    ),
+    gauge(
+      'partition_role',
+      `Always 1. For at most ${DETAILED_REPLICAS_MAX} replicas on this node, those in trouble first.`,
+      detailed.map(({ partition, role }) => [{ partition, role }, 1])
+    ),
+    gauge(
+      'partition_term',
+      'The Raft term of those replicas.',
+      detailed.map(({ partition, term }) => [{ partition }, term])
+    ),
+    gauge(
+      'partition_keys',
+      'The keys of those replicas.',
+      detailed.map(({ partition, keyCount }) => [{ partition }, keyCount])
+    ),
+    gauge(
+      'partition_lag_entries',
+      'For the masters among those replicas: the committed log entries that the slowest slave lacks.',
+      detailed.filter(({ role }) => role === 'master').map(({ partition, lagEntries }) => [{ partition }, lagEntries])
+    )
+  ]
+}
+
+function disk({ status, node, disk }: Readings): Family[] {
+  if (status === undefined || node === undefined || disk === undefined) return []
+  return [
+    durations(
+      'fsync_duration_seconds',
+      'Time to write a batch and sync it. One batch has the records of all partitions.',
+      [[{}, disk.durationMs]]
+    ),
+    histogram('batch_records', 'Records in a batch.', disk.records),
+    histogram('batch_bytes', 'Size of a batch.', disk.bytes),
+    gauge(
+      'fsync_pending_seconds',
+      'For how long the present batch has been under way. It grows while the disk hangs.',
+      node.flushingMs / 1000
+    ),
+    gauge('disk_free_bytes', "Free space of the data directory, beyond the node's reserve.", status.storage.freeBytes),
+    gauge('disk_capacity_bytes', 'Size of the file system of the data directory.', disk.capacityBytes),
+    gauge('disk_full', 'Whether the disk has too little room for new values.', status.storage.room !== 'ample'),
+    gauge(
+      'disk_compaction_behind',
+      "Whether LevelDB's compaction is so far behind that incoming snapshots wait.",
+      disk.isBehind
+    ),
+    gauge(
+      'unstored_bytes',
+      'Applied keys and values that are on the disk only in the Raft logs so far, or have just been stored.',
+      status.storage.unstoredBytes
+    )
+  ]
+}
+
+function queues({ node, budgets, sendQueue }: Readings): Family[] {
+  const of = (unit: QueueUse['unit'], field: 'used' | 'limit'): Sample[] =>
+    [...(node?.queues ?? []), ...budgets, ...(sendQueue === undefined ? [] : [sendQueue])]
+      .filter((queue) => queue.unit === unit)
+      .map((queue) => [{ queue: queue.name }, queue[field]])
+  return [
+    gauge('queue_length', 'Requests or connections that count against a limit.', of('items', 'used')),
+    gauge('queue_length_limit', 'That limit.', of('items', 'limit')),
+    gauge('queue_bytes', 'Bytes that count against a limit.', of('bytes', 'used')),
+    gauge('queue_limit_bytes', 'That limit.', of('bytes', 'limit'))
+  ]
+}
+
+function gossip({ node, peers }: Readings): Family[] {
+  if (node === undefined) return []
+  const { members, separated, connectedPeers, localHealth, rttMsMax, events } = node.gossip()
+  return [
+    gauge('members', 'Members of the cluster, by their health as this node sees it.', by('health', members)),
+    gauge('members_separated', 'Members that answer others, but that this node cannot connect to.', separated),
+    counter('member_events_total', "Changes of members' health that this node has seen.", by('event', events)),
+    gauge(
+      'gossip_local_health',
+      "From 0 (healthy) to 8 (this node's event loop is busy, or its network is bad).",
+      localHealth
+    ),
+    gauge('gossip_rtt_max_seconds', 'The longest smoothed round trip to a member that is alive.', rttMsMax / 1000),
+    gauge('peers_connected', 'Nodes to which this node has a connection.', connectedPeers),
+    counter(
+      'peer_bytes_total',
+      'Bytes of frames that were exchanged with other nodes.',
+      peers && by('direction', { sent: peers.bytesSent, received: peers.bytesReceived })
+    ),
+    counter(
+      'peer_frames_dropped_total',
+      'Frames that were not sent, because of a full queue, a failed dial or a lost connection.',
+      peers?.framesDropped
+    ),
+    counter('peer_dials_failed_total', 'Failed attempts to connect to another node.', peers?.dialsFailed),
+    counter(
+      'snapshots_total',
+      "Transfers of a partition's state from or to this node.",
+      peers &&
+        by('outcome', { sent: peers.snapshotsSent, received: peers.snapshotsReceived, failed: peers.snapshotsFailed })
+    )
+  ]
+}
+
+function runtime({ status }: Readings): Family[] {
+  const { rss, heapUsed, external } = process.memoryUsage()
+  const { user, system } = process.cpuUsage()
+  return [
+    durations(
+      'event_loop_delay_seconds',
+      'By how much a timer is late that is set ten times a second, since the first scrape.',
+      [[{}, eventLoopDelayMs()]]
+    ),
+    counter(
+      'event_loop_busy_seconds_total',
+      'Time in which the event loop was not waiting. A rate near 1 means that the node is at its limit.',
+      performance.eventLoopUtilization().active / 1000
+    ),
+    gauge(
+      'memory_limit_bytes',
+      'The limit of the container or of --memory. Absent if there is none.',
+      status?.limits.memoryBytes
+    ),
+    gauge(
+      'memory_anonymous_bytes',
+      'Resident memory without mapped files, which has to stay below the limit. Only on Linux.',
+      anonymousMemoryBytes()
+    ),
+    standard(
+      'counter',
+      'process_cpu_seconds_total',
+      'Processor time of all threads, in user and system mode.',
+      (user + system) / 1e6
+    ),
+    standard('gauge', 'process_resident_memory_bytes', 'Resident memory.', rss),
+    standard('gauge', 'nodejs_heap_size_used_bytes', 'Objects in the JavaScript heap, including garbage.', heapUsed),
+    standard('gauge', 'nodejs_external_memory_bytes', 'Buffers outside that heap, including garbage.', external)
+  ]
+}
+
+function tls({ certificate }: Readings): Family[] {
+  if (certificate === undefined) return []
+  return [
+    gauge(
+      'tls_certificate_expiry_timestamp_seconds',
+      'The earliest expiry in the chain of certificates that new connections get, in seconds since 1970.',
+      certificate.expiresAtMs / 1000
+    ),
+    gauge(
+      'tls_reload_failed',
+      '1 if the TLS files have changed but cannot be used, else 0.',
+      certificate.reloadProblem !== undefined
+    )
+  ]
+}
+
+export const TOPICS = {
+  node,
+  requests,
+  http,
+  partitions,
+  disk,
+  queues,
+  gossip,
+  runtime,
+  tls
+} as const satisfies Record<string, (readings: Readings) => Family[]>

@@ -1,0 +1,185 @@
+/** The commands about the connection itself. */
+import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
+import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
+import { copies } from '../resp/copies.js'
+import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { REDIS_VERSION } from '../server-state.js'
+import type { Session } from '../session.js'
+import { integerOf } from '../../../../protocols/kv/index.js'
+import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
+import { control, local } from './command.js'
+import type { Args, Command, Context } from './command.js'
+import { anyToken } from './needs.js'
+
+const PONG = new Status('PONG')
+const LABEL_BYTES_MAX = 256
+const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled'
+
+/**
+ * Takes a token as the password. A client that is admitted without one may still be configured with some password. It
+ * gets what Redis does without a password: the user `default` gets in with any, and there is no other. With a client
+ * certificate, so does the user that it names. Such a password does not replace a token. If this throws, the dispatcher
+ * ends the connection's rights.
+ */
+function authenticate(
+  user: Buffer | undefined,
+  password: Buffer | undefined,
+  { session, server: { gate } }: Context
+): void {
+  const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
+  const found = gate.identify(session.caller, { secret, user: name })
+  if (!(found instanceof Principal)) {
+    session.refuseToken(
+      found.code === 'unauthorized' ? found.reason : 'the token could not be checked yet; send AUTH again'
+    )
+    if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
+    gate.noteRefusal(session.caller.address)
+    throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
+  }
+  if (!isOwnSecret(secret) && name !== found.name) {
+    if (name === undefined)
+      throw new CommandError(
+        'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?'
+      )
+    if (name !== 'default' || (session.principal !== ANONYMOUS && session.principal !== found))
+      throw new CommandError(`${WRONG_PASSWORD}.`)
+  }
+  const problem = session.admit(found)
+  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+}
+
+/**
+ * Whether a command tries to authenticate, however wrong its arguments are.
+ * @param args undefined if they were not kept
+ */
+export const isSignIn = (name: string, args: Args | undefined): boolean =>
+  name === 'auth' || (name === 'hello' && (args?.some((arg) => word(arg) === 'auth') ?? true))
+
+function label(arg: Buffer | undefined, what: string): string {
+  const text = required(arg).toString('latin1')
+  if (text.length > LABEL_BYTES_MAX)
+    throw new CommandError(`ERR ${what} cannot be longer than ${LABEL_BYTES_MAX} bytes.`)
+  if (/[^!-~]/.test(text)) throw new CommandError(`ERR ${what} cannot contain spaces, newlines or special characters.`)
+  return text
+}
+
+function hello([version, ...options]: Args, context: Context): Reply {
+  const { session } = context
+  const protocol = version === undefined ? session.protocol : Number(integerOf(version))
+  if (Number.isNaN(protocol)) throw new CommandError('ERR Protocol version is not an integer or out of range')
+  if (protocol !== 2 && protocol !== 3) throw new CommandError('NOPROTO unsupported protocol version')
+  let { name } = session
+  for (let at = 0; at < options.length; at += 2) {
+    const option = word(options[at])
+    if (option === 'auth' && at + 2 < options.length) authenticate(options[++at], options[at + 1], context)
+    else if (option === 'setname' && at + 1 < options.length) name = label(options[at + 1], 'Client names')
+    else throw new CommandError(`ERR Syntax error in HELLO option '${shown(options[at])}'`)
+  }
+  const problem = session.admissionProblem()
+  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+  session.protocol = protocol
+  session.name = name
+  return new MapReply({
+    server: 'redis',
+    version: REDIS_VERSION,
+    proto: protocol,
+    id: session.id,
+    mode: 'standalone',
+    role: 'master',
+    modules: []
+  })
+}
+
+function auth(args: Args, context: Context): Reply {
+  if (args.length > 2) throw new CommandError(SYNTAX)
+  authenticate(args.length === 2 ? args[0] : undefined, args.at(-1), context)
+  return OK
+}
+
+function describe({ id, address, name, sinceMs, database, queued, protocol, library, principal }: Session): string {
+  const age = Math.floor((performance.now() - sinceMs) / 1000)
+  return (
+    `id=${id} addr=${address} name=${name} age=${age} flags=${queued === undefined ? 'N' : 'x'} db=${database} multi=${queued?.entries.length ?? -1} ` +
+    `user=${/^\w/.test(principal.name) ? principal.name : 'default'} resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
+  )
+}
+
+const client = subcommands('client', {
+  id: [0, 0, (_args, { session }) => session.id],
+  getname: [0, 0, (_args, { session }) => (session.name === '' ? null : session.name)],
+  setname: [
+    1,
+    1,
+    ([name], { session }) => {
+      session.name = label(name, 'Client names')
+      return OK
+    }
+  ],
+  setinfo: [
+    2,
+    2,
+    ([what, text], { session }) => {
+      const attribute = word(what)
+      if (attribute !== 'lib-name' && attribute !== 'lib-ver')
+        throw new CommandError(`ERR Unrecognized option '${shown(what)}'`)
+      session.library[attribute === 'lib-name' ? 'name' : 'version'] = label(text, attribute)
+      return OK
+    }
+  ],
+  info: [0, 0, (_args, { session }) => new TextReply(describe(session))],
+  list: [0, 0, (_args, { server }) => new TextReply([...server.sessions].map(describe).join(''))]
+})
+
+export const CONNECTION_COMMANDS: readonly Command[] = [
+  {
+    ...local(
+      'HELLO [2|3 [AUTH username password] [SETNAME name]]',
+      -1,
+      'Chooses the version of the protocol',
+      'nothing',
+      hello
+    ),
+    changesConnection: true
+  },
+  { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
+  local('PING [message]', -1, 'Answers PONG, or the message', anyToken, (args) => {
+    if (args.length > 1) throw new CommandError(wrongArity('ping'))
+    return args.length === 0 ? PONG : required(copies(args)[0])
+  }),
+  // As for PING, a copy keeps no other input alive while it waits.
+  local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])),
+  control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
+    session.isEnding = true
+    return OK
+  }),
+  control('RESET', 1, 'Makes the connection as it was at first', 'nothing', (_args, { session }) => {
+    session.reset()
+    return new Status('RESET')
+  }),
+  {
+    // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and
+    // never shows why its `HELLO` failed.
+    ...local(
+      'SELECT index',
+      2,
+      'Changes the database; one above 0 lies in a single partition',
+      'nothing',
+      ([index], { session }) => {
+        session.database = databaseNumber(index)
+        return OK
+      }
+    ),
+    changesConnection: true
+  },
+  {
+    ...local(
+      'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST',
+      -2,
+      'Names and lists the connections of this node',
+      (principal, [subcommand]) => (word(subcommand) === 'list' ? principal.adminProblem() : undefined),
+      client
+    ),
+    isCostly: ([subcommand]) => word(subcommand) === 'list'
+  }
+]

@@ -1,0 +1,229 @@
+/** The commands on whole databases: they list, count and clear keys. */
+import { randomInt } from 'node:crypto'
+import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
+import { CommandError, failureReply, NO_REPLY_ROOM, SYNTAX } from '../errors.js'
+import { ErrorReply, OK } from '../resp/reply.js'
+import { integer, required, word } from './arguments.js'
+import { exclusive } from './command.js'
+import type { Args, Command, Exclusive } from './command.js'
+import { Glob } from './glob.js'
+import { anyToken, wholeDatabase } from './needs.js'
+
+/** The most keys in one page. */
+const PAGE_KEY_COUNT_MAX = 1000
+/** `RANDOMKEY` picks from a page of this many keys. */
+const SAMPLE_KEY_COUNT = 100
+/** What a listed key takes in memory besides its bytes. */
+const LISTED_KEY_BYTES = 100
+const INVALID_CURSOR = 'ERR invalid cursor'
+
+/**
+ * Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's
+ * reply.
+ */
+function page(
+  command: Exclusive,
+  request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
+  use: (keys: readonly ScannedKey[], cursor: string | undefined) => void
+): void {
+  const { principal, database } = command.session
+  const problem = principal.lapse?.() ?? principal.prefixProblem('read', database, request.prefix)
+  if (problem !== undefined) return command.done(failureReply(problem))
+  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
+    if (answer.kind === 'page')
+      withoutEnded(command, answer.keys, (keys) => {
+        use(keys, answer.cursor)
+      })
+    else
+      command.done(
+        answer.detail.code === 'bad_request' && answer.detail.field === 'cursor'
+          ? new ErrorReply(INVALID_CURSOR)
+          : failureReply(answer.detail)
+      )
+  })
+}
+
+/**
+ * The store's scans show a key for up to two seconds after its end. Redis' do not, and keyv's iterator throws if a
+ * listed key has no value. So the keys that have ended by this node's time are read, one by one: the master decides,
+ * and a wrong clock here hides nothing.
+ */
+function withoutEnded(
+  command: Exclusive,
+  keys: readonly ScannedKey[],
+  use: (keys: readonly ScannedKey[]) => void
+): void {
+  const timeMs = command.store.timeMs()
+  const doubtful = keys.filter(({ expiresAtMs = Infinity }) => expiresAtMs <= timeMs)
+  const ended = new Set<ScannedKey>()
+  const readNext = (): void => {
+    const found = doubtful.pop()
+    if (found === undefined) return use(keys.filter((each) => !ended.has(each)))
+    command.store.transact(
+      {
+        database: command.session.database,
+        checks: [{ kind: 'absent', key: found.key }],
+        operations: [],
+        onFailure: 'abort'
+      },
+      (answer) => {
+        if (answer.kind === 'failed') return command.done(failureReply(answer.detail))
+        if (answer.kind === 'committed') ended.add(found)
+        readNext()
+      }
+    )
+  }
+  readNext()
+}
+
+/**
+ * Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when
+ * the slice is over.
+ */
+function match(
+  { server, session }: Exclusive,
+  keys: readonly ScannedKey[],
+  glob: Glob,
+  use: (found: readonly Buffer[]) => void
+): void {
+  const { slice } = server.gate.limits
+  const found: Buffer[] = []
+  let at = 0
+  const proceed = (): void => {
+    for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
+      if (slice.isOver) return session.slot.awaitSlice(proceed, 'wait')
+      const { key } = keys[at++] as ScannedKey
+      if (glob.matches(key)) found.push(Buffer.from(key))
+    }
+    use(found)
+  }
+  proceed()
+}
+
+function scan(args: Args, command: Exclusive): void {
+  const cursor = word(args[0])
+  if (!/^\d+$/.test(cursor)) throw new CommandError(INVALID_CURSOR)
+  let [pattern, limit, isString]: [Buffer, number, boolean] = [Buffer.from('*'), 10, true]
+  for (let at = 1; at < args.length; at += 2) {
+    const [option, value] = [word(args[at]), required(args[at + 1])]
+    if (option === 'match') pattern = value
+    else if (option === 'type') isString = word(value) === 'string'
+    else if (option === 'count' && integer(value) > 0) limit = Math.min(PAGE_KEY_COUNT_MAX, Number(integer(value)))
+    else throw new CommandError(SYNTAX)
+  }
+  if (!isString) return command.done(['0', []])
+  const glob = new Glob(pattern)
+  const ask = (): void => {
+    page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
+      if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
+      else
+        match(command, keys, glob, (found) => {
+          command.done([next ?? '0', found])
+        })
+    })
+  }
+  ask()
+}
+
+function allKeys(args: Args, command: Exclusive): void {
+  const glob = new Glob(required(args[0]))
+  const found: Buffer[] = []
+  const ask = (cursor: string | undefined): void => {
+    page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
+      match(command, keys, glob, (more) => {
+        if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0)))
+          return command.done(NO_REPLY_ROOM)
+        found.push(...more)
+        // A client that has gone needs no more.
+        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found)
+        else ask(next)
+      })
+    })
+  }
+  ask(undefined)
+}
+
+/**
+ * In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place
+ * between the first and the last.
+ */
+function randomKey(_args: Args, command: Exclusive): void {
+  const pick = (keys: readonly ScannedKey[]): void => {
+    command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)
+  }
+  const sample = (cursor: string | undefined): void => {
+    page(command, { order: 'bytes', limit: SAMPLE_KEY_COUNT, cursor }, (first, next) => {
+      const [lowest] = first
+      if (next === undefined) return pick(first)
+      if (lowest === undefined) return sample(next)
+      page(command, { order: 'bytes', reverse: true, limit: 1 }, ([highest = lowest]) => {
+        page(
+          command,
+          {
+            order: 'bytes',
+            lower: { key: placeBetween(lowest.key, highest.key), isIncluded: true },
+            limit: SAMPLE_KEY_COUNT
+          },
+          (keys) => {
+            pick(keys.length > 0 ? keys : first)
+          }
+        )
+      })
+    })
+  }
+  sample(undefined)
+}
+
+/** The bytes that both keys begin with, and a random byte between the first two in which they differ. */
+function placeBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
+  const at = highest.findIndex((byte, index) => byte !== lowest[index])
+  if (at < 0) return lowest
+  const [from, to] = [lowest[at] ?? 0, highest[at] as number]
+  return Uint8Array.of(...highest.subarray(0, at), randomInt(Math.min(from, to), to + 1))
+}
+
+function flush(usage: string, summary: string, cleared: (selected: number) => number | 'all'): Command {
+  const act = (_args: Args, selected: number): string =>
+    cleared(selected) === 'all' ? 'clear all databases' : `clear database ${selected}`
+  const run = (args: Args, command: Exclusive): void => {
+    if (args.length > 1 || !args.every((arg) => word(arg) === 'sync' || word(arg) === 'async'))
+      throw new CommandError(SYNTAX)
+    const { session } = command
+    const [database, asked] = [cleared(session.database), act(args, session.database)]
+    command.store.clear(database === 'all' ? { database: 'all' } : { database }, (answer) => {
+      session.audit(asked, answer.kind === 'failed' ? answer.detail.code : 'done')
+      command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK)
+    })
+  }
+  return {
+    ...exclusive(
+      usage,
+      -1,
+      summary,
+      (principal, _args, selected) => principal.prefixProblem('write', cleared(selected)),
+      true,
+      run
+    ),
+    act
+  }
+}
+
+export const DATABASE_COMMANDS: readonly Command[] = [
+  exclusive(
+    'SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]',
+    -2,
+    'Lists the keys page by page',
+    anyToken,
+    false,
+    scan
+  ),
+  exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', anyToken, false, allKeys),
+  exclusive('RANDOMKEY', 1, 'Returns some key', wholeDatabase('read'), false, randomKey),
+  exclusive('DBSIZE', 1, 'Counts the keys of the database', wholeDatabase('read'), false, (_args, command) => {
+    command.store.count(command.session.database, (answer) => {
+      command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount)
+    })
+  }),
+  flush('FLUSHDB [ASYNC|SYNC]', 'Deletes all keys of the database', (selected) => selected),
+  flush('FLUSHALL [ASYNC|SYNC]', 'Deletes all keys of all databases', () => 'all')
+]

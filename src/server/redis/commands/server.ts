@@ -1,0 +1,98 @@
+/** The commands with which clients and tools ask about the server. Each answer is about the node that is asked. */
+import { VALUE_BYTES_MAX } from '../../../ports/index.js'
+import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
+import { CommandError } from '../errors.js'
+import { MapReply, OK } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
+import type { ServerState } from '../server-state.js'
+import { integer, subcommands, word } from './arguments.js'
+import { exclusive, local } from './command.js'
+import type { Args, Command } from './command.js'
+import { Glob } from './glob.js'
+import { info } from './info.js'
+import { admin, anyToken } from './needs.js'
+
+/** The settings of Redis that have a counterpart here. None can be changed. */
+function configGet(patterns: Args, { options }: ServerState): Reply {
+  const settings = {
+    appendonly: 'yes',
+    appendfsync: 'always',
+    save: '',
+    databases: DATABASE_MAX + 1,
+    maxmemory: 0,
+    'maxmemory-policy': 'noeviction',
+    maxclients: options.connectionsMax,
+    timeout: 0,
+    'proto-max-bulk-len': VALUE_BYTES_MAX,
+    'notify-keyspace-events': '',
+    'slowlog-log-slower-than': SLOW_MS * 1000,
+    'slowlog-max-len': SLOW_COUNT_MAX,
+    'latency-monitor-threshold': 0,
+    'cluster-enabled': 'no'
+  }
+  const found: Record<string, string> = {}
+  for (const pattern of patterns) {
+    const glob = new Glob(Buffer.from(word(pattern), 'latin1'))
+    for (const [name, value] of Object.entries(settings))
+      if (glob.matches(Buffer.from(name))) found[name] = String(value)
+  }
+  return new MapReply(found)
+}
+
+const SLOW_LOG_RESET = 'reset the slow log'
+
+const slowLog = subcommands('slowlog', {
+  get: [
+    0,
+    1,
+    ([given], { server }) => {
+      const count = given === undefined ? 10 : Number(integer(given))
+      if (count < -1) throw new CommandError('ERR count should be greater than or equal to -1')
+      return server.slowCommands.slice(0, count < 0 ? undefined : count)
+    }
+  ],
+  len: [0, 0, (_args, { server }) => server.slowCommands.length],
+  reset: [
+    0,
+    0,
+    (_args, { server, session }) => {
+      server.slowCommands.length = 0
+      session.audit(SLOW_LOG_RESET, 'done')
+      return OK
+    }
+  ]
+})
+
+export const SERVER_COMMANDS: readonly Command[] = [
+  exclusive('INFO [section ...]', -1, 'Describes this node', anyToken, false, info),
+  local(
+    'CONFIG GET pattern [pattern ...]',
+    -2,
+    'Returns the settings that tools ask for',
+    anyToken,
+    subcommands('config', { get: [1, 64, (patterns, { server }) => configGet(patterns, server)] })
+  ),
+  local('TIME', 1, "Returns the cluster's time, by which keys end", anyToken, (_args, { server }) => {
+    const ms = server.node.timeMs()
+    return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
+  }),
+  {
+    ...local(
+      'SLOWLOG GET [count]|LEN|RESET',
+      -2,
+      `Lists the commands that took ${SLOW_MS} ms or longer`,
+      admin,
+      slowLog
+    ),
+    act: ([subcommand]) => (word(subcommand) === 'reset' ? SLOW_LOG_RESET : undefined)
+  },
+  local(
+    'LATENCY LATEST',
+    -2,
+    'Answers as Redis does with its latency monitor off',
+    anyToken,
+    subcommands('latency', { latest: [0, 0, () => []] })
+  ),
+  local('MODULE LIST', -2, 'There are no modules', anyToken, subcommands('module', { list: [0, 0, () => []] }))
+]

@@ -1,0 +1,92 @@
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import { describeKvError } from '../../../base/index.js'
+import { keyProblem } from '../../../ports/index.js'
+import { CommandError, failureReply, notAtomic } from '../errors.js'
+import { unchanged } from '../execution/draft.js'
+import { OK } from '../resp/reply.js'
+import type { ErrorReply } from '../resp/reply.js'
+import { latin1 } from '../resp/reply-writer.js'
+import { control, exclusive, local } from './command.js'
+import type { Args, Command, Exclusive } from './command.js'
+import { anyToken, rightsProblem } from './needs.js'
+
+/** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
+const READ_COUNT_MAX = 4
+/** What a watched key takes in memory besides two copies of its bytes. */
+const WATCHED_KEY_BYTES = 100
+
+/** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
+function watch(args: Args, command: Exclusive): void {
+  const { session, store } = command
+  const watched = session.beginWatching()
+  const { hasFailed } = watched
+  watched.hasFailed = true
+  if (watched.database !== session.database)
+    throw new CommandError(notAtomic('keys of another database are being watched'))
+  const keys = [...new Map(args.map((key) => [latin1(key), key])).entries()].filter(
+    ([text]) => !watched.checks.has(text)
+  )
+  if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX)
+    throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
+  for (const [, key] of keys) {
+    const problem = keyProblem(key)
+    if (problem !== undefined) throw new CommandError(`ERR ${describeKvError(problem)}`)
+  }
+  let failure: ErrorReply | undefined
+  let readerCount = READ_COUNT_MAX
+  const readNext = (): void => {
+    const [text, key] = (failure === undefined ? keys.pop() : undefined) ?? []
+    if (text !== undefined && key !== undefined) {
+      watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
+      return store.transact(
+        { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+        (answer) => {
+          if (answer.kind === 'committed')
+            watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
+          else if (answer.kind === 'failed') failure = failureReply(answer.detail)
+          readNext()
+        }
+      )
+    }
+    if (--readerCount > 0) return
+    watched.hasFailed = hasFailed || failure !== undefined
+    command.done(failure ?? OK)
+  }
+  for (let reader = 0; reader < READ_COUNT_MAX; reader++) readNext()
+}
+
+export const TRANSACTION_COMMANDS: readonly Command[] = [
+  control('MULTI', 1, 'Begins a transaction', anyToken, (_args, { session }) => {
+    if (session.queued !== undefined) throw new CommandError('ERR MULTI calls can not be nested')
+    session.queued = { entries: [], localCount: 0, sizeBytes: 0, isAborted: false }
+    return OK
+  }),
+  {
+    name: 'exec',
+    arity: 1,
+    syntax: '',
+    summary: 'Carries out the queued commands as one transaction',
+    kind: 'exec',
+    need: anyToken
+  },
+  control('DISCARD', 1, 'Drops the queued commands', anyToken, (_args, { session }) => {
+    if (session.queued === undefined) throw new CommandError('ERR DISCARD without MULTI')
+    session.endTransaction()
+    return OK
+  }),
+  {
+    ...exclusive(
+      'WATCH key [key ...]',
+      -2,
+      'Makes the next EXEC fail if one of the keys changes',
+      (principal, keys, database) => rightsProblem(principal, 'read', database, keys),
+      false,
+      watch
+    ),
+    keys: [1, -1, 1]
+  },
+  local('UNWATCH', 1, 'Forgets the watched keys', anyToken, (_args, { session, isQueued }) => {
+    if (isQueued !== true) session.watched = undefined
+    return OK
+  })
+]

@@ -1,0 +1,404 @@
+import type { Socket } from 'node:net'
+import { ANONYMOUS, callerOf, Slot } from '../access/index.js'
+import { Incoming, restOfWriteBytes, writeDirectly } from '../../net/sockets/index.js'
+import { Dispatcher } from './dispatcher.js'
+import { TOO_MANY_CLIENTS } from './errors.js'
+import { BURST_COUNT_MAX } from './execution/get-burst.js'
+import { SET_BURST_COUNT_MAX } from './execution/set-burst.js'
+import { ReadAhead } from './read-ahead.js'
+import { ReplyQueue } from './reply-queue.js'
+import type { ReplyListener } from './reply-queue.js'
+import { CommandReader } from './resp/command-reader.js'
+import type { CommandRoom, GetRun, Input } from './resp/command-reader.js'
+import { ErrorReply } from './resp/reply.js'
+import { ReplyWriter } from './resp/reply-writer.js'
+import type { ServerState } from './server-state.js'
+import { Session } from './session.js'
+
+/**
+ * A connection is not read while it has this many commands whose replies are not sent, or this many bytes of commands
+ * without a reply.
+ */
+const PIPELINE_COUNT_MAX = 1024
+const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
+/** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
+const ALLOWANCE_BYTES = 16 * 1024
+/**
+ * Until a client is admitted, it has room for the longest `HELLO`, and for this many replies. So outsiders cannot use
+ * up the budgets of the others.
+ */
+const OUTSIDER_BYTES_MAX = 2048
+const OUTSIDER_COUNT_MAX = 8
+/** How often a command that waits for room looks whether there is some, in ms. */
+const RECHECK_MS = 20
+/**
+ * After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and
+ * the client could lose replies.
+ */
+const LINGER_MS = 1000
+/** How long a connection is silent before the kernel probes it, in ms. */
+const TCP_KEEPALIVE_DELAY_MS = 120_000
+/**
+ * `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the
+ * node is not held against it.
+ */
+export const STALLED_CHECK_COUNT = 8
+const STOPPED = new ErrorReply(
+  'UNKNOWN this node stopped before the command was answered; it may or may not take effect'
+)
+
+/** Used by one connection at a time. */
+const writer = new ReplyWriter()
+/** The connections that have got replies in this tick of the event loop. Each writes them together afterwards. */
+let changed: Connection[] = []
+
+function flushChanged(): void {
+  const connections = changed
+  changed = []
+  const nowMs = performance.now()
+  for (const connection of connections) connection.flush(nowMs)
+}
+
+/**
+ * Where in the client's input a stopping node ends the connection: once all that has arrived is taken, or after any
+ * command. Never in a transaction.
+ */
+export type EndPoint = 'pause' | 'command'
+
+/** A client's socket: reads commands while there is room for them, and writes their replies in order. */
+export class Connection implements ReplyListener {
+  readonly #socket: Socket
+  readonly #server: ServerState
+  readonly #session: Session
+  readonly #replies: ReplyQueue
+  readonly #dispatcher: Dispatcher
+  readonly #ahead: ReadAhead
+  #onGone: (() => void) | undefined
+  readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
+  /**
+   * What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read
+   * ahead, and of replies in the socket's buffer.
+   */
+  #arrivingBytes = 0
+  #aheadBytes = 0
+  #unsentBytes = 0
+  /** Since when the client has been sending a large command. Infinity if it is not. */
+  #arrivingSinceMs = Infinity
+  /** What `isStalled` saw last time, and how often in a row it has seen the same. */
+  #progress = ''
+  #sameCount = 0
+  /** Since when the command that is arriving has had to wait for room. Infinity if it has not. */
+  #crampedSinceMs = Infinity
+  /** Whether `#onWaited` is going to be called. */
+  #isWaiting = false
+  #endPoint: EndPoint | undefined
+  /** Whether input has arrived that could not be taken yet. */
+  #isBehind = false
+  #isChanged = false
+  #isPaused = false
+  #isHalfClosed = false
+  #isClosed = false
+
+  /**
+   * @param unread the input that was read before the protocol was known
+   * @param onGone is called once the socket is closed and all its commands have ended
+   */
+  constructor(socket: Socket, server: ServerState, unread: Buffer, onGone: () => void) {
+    this.#onGone = onGone
+    this.#socket = socket
+    this.#server = server
+    const caller = callerOf(socket)
+    const slot = new Slot(server.gate.limits, caller, this.#onEvicted, server.connections)
+    this.#session = new Session(
+      ++server.connectionCount,
+      `${socket.remoteAddress}:${socket.remotePort}`,
+      caller,
+      slot,
+      server
+    )
+    this.#replies = new ReplyQueue(server, this.#session, this)
+    this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
+    this.#ahead = new ReadAhead(server.readAhead)
+    server.sessions.add(this.#session)
+    socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS).on('end', this.#onEnd).on('close', this.#onClose)
+    void new Incoming(socket, this.#onData)
+    this.#onData(unread)
+  }
+
+  get isDrained(): boolean {
+    return this.#unsentBytes === 0
+  }
+
+  changed(): void {
+    if (this.#isChanged) return
+    this.#isChanged = true
+    if (changed.push(this) === 1) process.nextTick(flushChanged)
+  }
+
+  /** Sends the replies that are next, and goes on with the commands that waited for them. */
+  flush(nowMs: number): void {
+    const socket = this.#socket
+    this.#isChanged = false
+    this.#replies.take(socket.writable ? writer : undefined, nowMs)
+    for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
+    this.#countUnsent()
+    this.#replies.room.wake()
+    this.#read(nowMs)
+    if (!this.#isClosed || this.#replies.length > 0) return
+    this.#session.slot.release()
+    this.#onGone?.()
+    this.#onGone = undefined
+  }
+
+  /**
+   * Reads no commands beyond the next such point, and closes the connection once those that were read have their
+   * replies. The client can safely send the others elsewhere. ioredis does so, but not with the rest of a pipeline or
+   * `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
+   */
+  endAt(point: EndPoint): void {
+    this.#endPoint = point
+    this.changed()
+  }
+
+  /** Reads no more commands, and answers all now. */
+  giveUp(): void {
+    this.#end()
+    this.#dispatcher.giveUp(STOPPED)
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+
+  /**
+   * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a
+   * connection without a token. A client that reads slowly is not stalled, nor is one that reads later while its
+   * commands are still taken: that ends when its replies have no room.
+   */
+  isStalled(nowMs: number): boolean {
+    const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
+    this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
+    this.#progress = progress
+    return (
+      this.#sameCount >= STALLED_CHECK_COUNT ||
+      Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
+    )
+  }
+
+  readonly #onData = (chunk: Buffer): void => {
+    if (this.#session.isEnding) return
+    if (this.#isBehind) this.#ahead.add(chunk)
+    else this.#reader.push(chunk)
+    this.#read(performance.now())
+  }
+
+  readonly #onEvicted = (): void => {
+    this.#server.rejectedCount++
+    if (this.#socket.writable && this.isDrained) writeDirectly(this.#socket, `-${TOO_MANY_CLIENTS}\r\n`)
+    this.destroy()
+  }
+
+  readonly #onWritten = (): void => {
+    this.changed()
+  }
+
+  readonly #onEnd = (): void => {
+    this.#isHalfClosed = true
+    this.changed()
+  }
+
+  /** Commands that were read go on: a client may leave without waiting for its replies. */
+  readonly #onClose = (): void => {
+    this.#isClosed = true
+    this.#server.sessions.delete(this.#session)
+    this.#replies.room.close()
+    this.#end()
+  }
+
+  #end(): void {
+    this.#session.isEnding = true
+    this.changed()
+  }
+
+  /** @param needsInput whether all that has arrived is taken */
+  #isAtEndPoint(needsInput: boolean): boolean {
+    if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
+    return (
+      this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand && this.#socket.readableLength === 0)
+    )
+  }
+
+  readonly #onWaited = (): void => {
+    this.#isWaiting = false
+    this.#read(performance.now())
+  }
+
+  #read(nowMs: number): void {
+    const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
+    let needsInput = !reader.hasUnread || this.#takeCommands()
+    while (needsInput && this.#ahead.heldBytes > 0) {
+      reader.push(this.#ahead.take() as Buffer)
+      needsInput = this.#takeCommands()
+    }
+    this.#isBehind = !needsInput
+    this.#dispatcher.proceed()
+    if ((needsInput && this.#isHalfClosed) || this.#isAtEndPoint(needsInput)) session.isEnding = true
+    if (session.isEnding) this.#ahead.clear()
+    this.#countArriving(nowMs)
+    if (session.isEnding && this.#replies.length === 0 && socket.writable) {
+      socket.end(() => {
+        setTimeout(() => {
+          socket.destroy()
+        }, LINGER_MS).unref()
+      })
+    }
+    const pauses = !needsInput && !session.isEnding && !this.#readsAhead
+    if (pauses === this.#isPaused) return
+    this.#isPaused = pauses
+    if (pauses) socket.pause()
+    else socket.resume()
+  }
+
+  /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
+  get #readsAhead(): boolean {
+    const { room, nextOrder } = this.#replies
+    return (
+      !this.isDrained &&
+      this.#session.principal !== ANONYMOUS &&
+      this.#ahead.hasRoom &&
+      (room.hasWaiting || !room.admits(nextOrder, 0))
+    )
+  }
+
+  /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
+  #takeCommands(): boolean {
+    const { slice } = this.#server.gate.limits
+    let [needsInput, nowMs] = [false, performance.now()]
+    while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#hasRoom) {
+      if (slice.isOver) {
+        this.#isWaiting = true
+        this.#session.slot.awaitSlice(this.#onWaited, 'wait')
+        break
+      }
+      needsInput = this.#dispatcher.takesBurst ? this.#takeRun(nowMs) : this.#takeCommand(nowMs)
+      nowMs = slice.spend(nowMs)
+    }
+    return needsInput
+  }
+
+  /** Takes a run of `GET`s or `SET`s, or else one command. @returns whether the input is used up */
+  #takeRun(nowMs: number): boolean {
+    const gets = this.#reader.nextGets(BURST_COUNT_MAX)
+    if (gets !== undefined) return this.#takeGets(gets, nowMs)
+    const maySet = this.#replies.length === 0 && this.#session.database === 0 && this.#session.principal !== ANONYMOUS
+    const sets = maySet ? this.#reader.nextSets(SET_BURST_COUNT_MAX, this.#hasRoomFor) : undefined
+    if (sets === undefined) return this.#takeCommand(nowMs)
+    const shareBytes = Math.ceil(sets.sizeBytes / sets.keys.length)
+    this.#dispatcher.takeSets(
+      sets,
+      sets.keys.map(() => this.#replies.open(nowMs, shareBytes))
+    )
+    return true
+  }
+
+  /** @returns whether the input is used up */
+  #takeGets({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
+    if (keys.length > 0) this.#dispatcher.takeGets(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
+    return keys.length === 0 || !this.#reader.hasUnread
+  }
+
+  /** @returns whether the input is used up */
+  #takeCommand(nowMs: number): boolean {
+    const input = this.#reader.next()
+    if (input !== undefined) this.#take(input, nowMs)
+    else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) {
+      // an inline command, which cannot be passed over
+      this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
+      this.#session.isEnding = true
+    }
+    if (!this.#reader.awaitsRoom) return input === undefined || !this.#reader.hasUnread
+    this.#isWaiting = true
+    setTimeout(this.#onWaited, RECHECK_MS)
+    return false
+  }
+
+  /** Whenever this is false, something is under way that calls `changed` in the end. */
+  get #hasRoom(): boolean {
+    const replies = this.#replies
+    if (this.#isWaiting || this.#dispatcher.isBlocked) return false
+    if (replies.length === 0 && this.isDrained) return true
+    const { principal } = this.#session
+    if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
+    if (
+      replies.length >= PIPELINE_COUNT_MAX ||
+      replies.unansweredBytes >= PIPELINE_BYTES_MAX ||
+      !replies.room.admits(replies.nextOrder, 0)
+    )
+      return false
+    return replies.unansweredCount === 0 || this.#hasRoomFor(1, 1)
+  }
+
+  /** Whether the node has room for more commands than the one that a connection may always have. */
+  readonly #hasRoomFor = (count: number, sizeBytes: number): boolean => {
+    const { gate, options, commandBytes } = this.#server
+    const { client } = this.#session.slot
+    return (
+      gate.limits.requests.hasRoom(client, count, options.commandsMax) &&
+      commandBytes.hasRoom(client, sizeBytes, commandBytes.max / 2)
+    )
+  }
+
+  #take(input: Input, nowMs: number): void {
+    this.#crampedSinceMs = Infinity
+    const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
+    if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
+    else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)
+    else {
+      this.#session.isEnding = true
+      pending.done(new ErrorReply(`ERR Protocol error: ${input.reason}`))
+    }
+    if (this.#arrivingBytes === 0) return
+    if (this.#session.transactionBytes <= ALLOWANCE_BYTES) this.#arrivingSinceMs = Infinity
+    this.#countArriving(nowMs)
+  }
+
+  #isTooLargeForOutsider(sizeBytes: number): boolean {
+    return (
+      sizeBytes > OUTSIDER_BYTES_MAX &&
+      this.#session.principal === ANONYMOUS &&
+      this.#session.admissionProblem() !== undefined
+    )
+  }
+
+  #commandProblem(sizeBytes: number): ReturnType<CommandRoom> {
+    if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
+    const ownBytes = sizeBytes + this.#session.transactionBytes
+    if (ownBytes <= ALLOWANCE_BYTES) return undefined
+    const {
+      commandBytes,
+      options: { commandsBytesMax, timeoutMs }
+    } = this.#server
+    if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
+    if (commandBytes.hasRoom(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
+    const nowMs = performance.now()
+    this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
+    return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'no_room'
+  }
+
+  #countArriving(nowMs: number): void {
+    const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
+    this.#session.slot.hold(
+      this.#server.commandBytes,
+      bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes
+    )
+    this.#arrivingBytes = bytes
+    this.#aheadBytes = this.#ahead.heldBytes
+    this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)
+  }
+
+  #countUnsent(): void {
+    const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
+    this.#replies.room.hold(bytes - this.#unsentBytes)
+    this.#unsentBytes = bytes
+  }
+}

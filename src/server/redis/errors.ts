@@ -1,0 +1,93 @@
+/** The errors that more than one command gives. `docs/reference/redis.md`, "Errors", lists the codes. */
+import { NO_CONNECTIONS_LEFT } from '../access/index.js'
+import { describeKvError, outcomeByCode } from '../../base/index.js'
+import type { KvErrorCode, KvErrorDetail } from '../../base/index.js'
+import { readableKey } from '../../ports/index.js'
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { InvalidReason } from '../../../protocols/kv/index.js'
+import { ErrorReply } from './resp/reply.js'
+
+/** Thrown while a command's arguments are read. The client gets the message as an error reply. */
+export class CommandError extends Error {
+  override readonly name = 'CommandError'
+}
+
+/** Anything but a `CommandError` is a bug, and is thrown again. */
+export function errorOf(thrown: unknown): ErrorReply {
+  if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
+  throw thrown
+}
+
+export function attempt<Result>(work: () => Result): Result | ErrorReply {
+  try {
+    return work()
+  } catch (thrown) {
+    return errorOf(thrown)
+  }
+}
+
+export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
+export const SYNTAX = 'ERR syntax error'
+export const wrongArity = (name: string): string => `ERR wrong number of arguments for '${name}' command`
+
+export const ANSWER_LOST = new ErrorReply(
+  'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
+)
+export const tryAgain = (reason: string): ErrorReply => new ErrorReply(`TRYAGAIN ${reason}; nothing was changed`)
+export const NO_REPLY_ROOM = tryAgain(
+  'the reply does not fit into the memory that this node has for replies; ask for fewer keys at once'
+)
+
+/** Whether an error leaves open that a command has changed something. */
+export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
+
+/** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
+export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|UNKNOWN)/.test(error.text)
+
+export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
+  not_an_integer: new ErrorReply(NOT_AN_INTEGER),
+  overflow: new ErrorReply('ERR increment or decrement would overflow'),
+  answer_too_large: new ErrorReply(
+    'ERR one transaction may read at most 4 MiB of values, and change the expiry of another 4 MiB'
+  )
+}
+
+/** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
+export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
+
+export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
+  notAtomic(
+    `give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0 (SELECT 1, or network.redis_database)`
+  )
+
+const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
+  'no_quorum',
+  'not_ready',
+  'stopping',
+  'read_timeout',
+  'storage_failed'
+])
+
+/** Redis' own words, which clients know. */
+export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
+
+/**
+ * The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if
+ * nothing was written.
+ */
+export function failureReply(detail: KvErrorDetail): ErrorReply {
+  if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (detail === NO_CONNECTIONS_LEFT) return new ErrorReply(TOO_MANY_CLIENTS)
+  if (detail.code === 'unauthorized') return new ErrorReply(`NOAUTH Authentication required: ${detail.reason}`)
+  if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)
+  if (detail.code === 'overloaded' || detail.code === 'client_limited')
+    return new ErrorReply(`BUSY ${describeKvError(detail)}`)
+  if (detail.code === 'batch_too_large') {
+    const limit =
+      detail.what === 'bytes' ? `${detail.countMax} bytes` : `${TRANSACTION_OPERATION_COUNT_MAX} ${detail.what}`
+    return new ErrorReply(
+      `ERR the transaction has ${detail.count} ${detail.what}, but at most ${limit} are atomic; nothing was changed, divide it`
+    )
+  }
+  return new ErrorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${describeKvError(detail)}`)
+}

@@ -1,0 +1,87 @@
+import type { NearbyValue } from '../../../ports/index.js'
+import type { RedisNode } from '../options.js'
+import { encodedSize, encodeValues } from '../resp/runs.js'
+import { EncodedReply } from '../resp/reply.js'
+import type { Protocol } from '../resp/reply.js'
+import type { Job } from './batch.js'
+import type { ReplyRoom } from './reply-room.js'
+
+/** The most keys in a burst. */
+export const BURST_COUNT_MAX = 256
+/**
+ * A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for
+ * room.
+ */
+export const BURST_BYTES_MAX = 128 * 1024
+/**
+ * The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not answer
+ * are left to the lanes.
+ */
+const BURST_MS_MAX = 100
+
+/** The connection of a burst. */
+export interface BurstHost<Get> {
+  readonly room: ReplyRoom
+  /** Makes the command that has stood for `count` `GET`s the first of as many commands. */
+  divide(whole: Get, count: number): readonly Get[]
+  /** Carries out a `GET` the usual way. It is called in their order. */
+  fallBack(get: Get, key: Buffer, database: number): void
+  ended(): void
+}
+
+/**
+ * The short way for a run of `GET`s while nothing else of their connection is under way: one call of
+ * `NodeApi.getNearby`. If that reads all keys, the whole run is one command with one reply. Otherwise it is divided
+ * into its `GET`s.
+ */
+export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
+  readonly #host: BurstHost<Get>
+  readonly #whole: Get
+  readonly #database: number
+  readonly #keys: readonly Buffer[]
+  #gets: readonly Get[] | undefined
+
+  constructor(host: BurstHost<Get>, whole: Get, database: number, keys: readonly Buffer[]) {
+    this.#host = host
+    this.#whole = whole
+    this.#database = database
+    this.#keys = keys
+  }
+
+  begin(node: Pick<RedisNode, 'getNearby'>): void {
+    const host = this.#host
+    host.room.hold(BURST_BYTES_MAX)
+    const { requester } = this.#whole.store
+    node.getNearby(
+      { database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester },
+      (values) => {
+        host.room.hold(-BURST_BYTES_MAX)
+        const { order, protocol } = this.#whole
+        const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity
+        if (size <= BURST_BYTES_MAX && host.room.admits(order, size) && host.room.hasRoom(size))
+          this.#whole.done(new EncodedReply(encodeValues(values, protocol, size)))
+        else this.#answerEach(values)
+        host.ended()
+      }
+    )
+  }
+
+  /** Returns one command for each key. */
+  divide(): readonly Get[] {
+    return (this.#gets ??= this.#host.divide(this.#whole, this.#keys.length))
+  }
+
+  /**
+   * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that
+   * partition. And once a value has no room, all later keys are read again with it.
+   */
+  #answerEach(values: readonly NearbyValue[]): void {
+    let hasRoom = true
+    for (const [at, get] of this.divide().entries()) {
+      const found = values[at]
+      hasRoom &&= this.#host.room.admits(get.order, found?.value.length ?? 0)
+      if (found === undefined || !hasRoom) this.#host.fallBack(get, this.#keys[at] as Buffer, this.#database)
+      else get.done(found === null ? null : found.value)
+    }
+  }
+}

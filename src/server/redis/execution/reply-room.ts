@@ -1,0 +1,150 @@
+import type { Slot } from '../../access/index.js'
+import type { Budget } from '../../../ports/index.js'
+
+/** Each connection may hold this many bytes of replies, whatever the others hold. */
+const ALLOWANCE_BYTES = 16 * 1024
+/** A reply of up to this size is always kept. Its command has been counted with more. */
+const SMALL_REPLY_BYTES = 256
+/**
+ * Up to this share of the limit, any read goes on. Up to the second, each connection's oldest does, if its client has
+ * read all before it.
+ */
+const ANY_SHARE = 1 / 2
+const OLDEST_SHARE = 3 / 4
+/** How often waiting reads look whether other connections have made room, in ms. */
+const RECHECK_MS = 20
+
+/** The order of a connection's replies. */
+export interface ReplyOrder {
+  /** Whether nothing has to be sent before the reply to this command. */
+  isNext(order: number): boolean
+  /**
+   * Tells the connection that `hasWaiting` has become true. It may have to read ahead now, or its client would never
+   * get to reading.
+   */
+  changed(): void
+}
+
+interface Waiter {
+  resume(): void
+}
+
+/**
+ * Bounds the memory of one connection's replies. The size of a reply is not known before the key is read, and replies
+ * come in any order but leave in that of their commands. So a read whose reply has no room is dropped, and done again
+ * when there is room for that size. Part of the limit is reserved for the replies that can be sent at once, without
+ * which no room would ever be made.
+ */
+export class ReplyRoom {
+  readonly #budget: Budget
+  readonly #slot: Slot
+  readonly #waitMsMax: number
+  readonly #replies: ReplyOrder
+  #heldBytes = 0
+  #waiting: Array<{
+    readonly order: number
+    readonly bytes: number
+    readonly waiter: Waiter
+    readonly sinceMs: number
+  }> = []
+  /** The place of the last command that has waited for too long. */
+  #overdueOrder = -1
+  /** The room that is set aside for reads that are being done again. */
+  readonly #promised = new Map<Waiter, number>()
+  #timer: NodeJS.Timeout | undefined
+  #isClosed = false
+
+  /**
+   * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what room
+   * is left, or an error
+   */
+  constructor(budget: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
+    this.#slot = slot
+    this.#waitMsMax = waitMsMax
+    this.#budget = budget
+    this.#replies = replies
+  }
+
+  /** Whether a read waits for room. */
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0
+  }
+
+  /** Whether there is room for this many more bytes of the reply to a command. */
+  admits(order: number, bytes: number): boolean {
+    const { held: heldBytes, max: bytesMax } = this.#budget
+    if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
+      return true
+    if (this.#budget.hasReserve(this.#slot.client, bytes)) return true
+    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A
+    // few small replies are no such room.
+    return (
+      this.#replies.isNext(order) &&
+      (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
+    )
+  }
+
+  /** The hard limit, for a reply that cannot be put off. */
+  hasRoom(bytes: number): boolean {
+    return (
+      bytes <= SMALL_REPLY_BYTES ||
+      this.#heldBytes + bytes <= ALLOWANCE_BYTES ||
+      this.#budget.held < this.#budget.max ||
+      this.#budget.hasReserve(this.#slot.client, bytes)
+    )
+  }
+
+  /** Counts bytes, or stops counting them if the number is negative. */
+  hold(bytes: number): void {
+    this.#heldBytes += bytes
+    this.#slot.hold(this.#budget, bytes)
+  }
+
+  /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
+  wait(order: number, bytes: number, waiter: Waiter): void {
+    if (this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() }) === 1) this.#replies.changed()
+    this.#recheckLater()
+  }
+
+  tried(waiter: Waiter): void {
+    if (this.#promised.size === 0) return
+    this.hold(-(this.#promised.get(waiter) ?? 0))
+    this.#promised.delete(waiter)
+  }
+
+  /** To be called when replies have left. Resumes the reads that have room now, oldest first. */
+  wake(): void {
+    if (this.#waiting.length === 0) return
+    const waiting = this.#waiting.sort((a, b) => a.order - b.order)
+    this.#waiting = []
+    for (const [at, { order, bytes, waiter, sinceMs }] of waiting.entries()) {
+      if (at === 0 && performance.now() - sinceMs >= this.#waitMsMax) this.#overdueOrder = order
+      if (!this.admits(order, bytes)) {
+        this.#waiting.push(...waiting.slice(at))
+        return this.#recheckLater()
+      }
+      this.#promised.set(waiter, bytes)
+      this.hold(bytes)
+      waiter.resume()
+    }
+  }
+
+  /** Whether this read was resumed, and so has its room. */
+  isPromised(waiter: Waiter): boolean {
+    return this.#promised.has(waiter)
+  }
+
+  /** The client is gone. Its commands go on, and their replies are dropped at once. */
+  close(): void {
+    this.#isClosed = true
+    this.wake()
+  }
+
+  #recheckLater(): void {
+    if (this.#timer !== undefined) return
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined
+      this.wake()
+    }, RECHECK_MS)
+  }
+}

@@ -1,0 +1,89 @@
+import type { Bucket } from '../../../base/index.js'
+import { bucketOf, tagOf } from '../../../core/placement/index.js'
+import { isTextKey } from '../../../ports/index.js'
+import type { KvAnswer } from '../../../ports/index.js'
+import { failureReply, isTransient } from '../errors.js'
+import { OK } from '../resp/reply.js'
+import type { ErrorReply } from '../resp/reply.js'
+import type { Job } from './batch.js'
+import type { Lane } from './lane.js'
+
+/** The most `SET`s in a burst. */
+export const SET_BURST_COUNT_MAX = 128
+/** Stands for the bucket of a `SET` that has its reply. */
+const ANSWERED = -1
+
+/**
+ * The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep
+ * their order.
+ */
+export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefined {
+  const buckets: Bucket[] = []
+  for (const key of keys) {
+    if (!isTextKey(key)) return undefined
+    const bucket = bucketOf(key)
+    const other = buckets.indexOf(bucket)
+    // A third key in one bucket is rare. Giving up there spares comparing each key with each.
+    if (other >= 0 && (buckets.includes(bucket, other + 1) || shareTag(key, keys[other] as Buffer))) return undefined
+    buckets.push(bucket)
+  }
+  return buckets
+}
+
+const shareTag = (a: Buffer, b: Buffer): boolean => Buffer.compare(tagOf(a) ?? a, tagOf(b) ?? b) === 0
+
+/**
+ * The short way for a run of plain `SET`s while nothing else of their connection is under way: each is one call of
+ * `NodeApi.write`, without an action, a lane or a batch. A later command waits only for the `SET`s in its bucket, as it
+ * would in their lane.
+ */
+export class SetBurst {
+  readonly #buckets: number[]
+  readonly #ended: (failure: ErrorReply | undefined) => void
+  #openCount: number
+  /** The lanes of later commands, by their ids, which are buckets. */
+  #waiting: Map<Lane['id'], Lane> | undefined
+  #failure: ErrorReply | undefined
+
+  /**
+   * @param buckets from `independentBuckets`, at least one. The burst changes the list
+   * @param ended is called when all have their replies, with one of the errors if there were any: a transient one if
+   * possible
+   */
+  constructor(buckets: Bucket[], ended: (failure: ErrorReply | undefined) => void) {
+    this.#buckets = buckets
+    this.#openCount = buckets.length
+    this.#ended = ended
+  }
+
+  /** All lists are in the order of the buckets. */
+  begin(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
+    const { store } = jobs[0] as Job
+    for (let at = 0; at < jobs.length; at++) {
+      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (answer) => {
+        this.#answered(at, jobs[at] as Job, answer)
+      })
+    }
+  }
+
+  /** Whether a new lane has to wait. If so, the burst resumes it. */
+  holdsBack(lane: Lane): boolean {
+    if (typeof lane.id !== 'number' || !this.#buckets.includes(lane.id)) return false
+    this.#waiting ??= new Map()
+    this.#waiting.set(lane.id, lane)
+    return true
+  }
+
+  #answered(at: number, job: Job, answer: KvAnswer): void {
+    const bucket = this.#buckets[at] as number
+    const failure = answer.kind === 'failed' ? failureReply(answer.detail) : undefined
+    this.#buckets[at] = ANSWERED
+    if (failure !== undefined && (this.#failure === undefined || isTransient(failure))) this.#failure = failure
+    job.done(failure ?? OK)
+    if (--this.#openCount === 0) this.#ended(this.#failure)
+    const lane = this.#waiting?.get(bucket)
+    if (lane === undefined || this.#buckets.includes(bucket)) return
+    if (failure === undefined) lane.resume()
+    else lane.resumeAfter(failure, 0)
+  }
+}

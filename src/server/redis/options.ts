@@ -1,0 +1,57 @@
+import type { Surroundings } from '../metrics/index.js'
+import { TUNING } from '../../ports/index.js'
+import type { NodeApi } from '../../ports/index.js'
+
+/** What the Redis port needs from its node. */
+export interface RedisNode extends Pick<
+  NodeApi,
+  'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList'
+> {
+  /** The node's estimate of the cluster's time, in ms since 1970. */
+  timeMs(): number
+  /** The figures of the disk and the transport, for `INFO`. */
+  surroundings?(): Surroundings
+}
+
+/** Limits and times of the Redis port. Start from `redisOptionsDefault`. */
+export interface RedisOptions {
+  /** The database in which a connection begins (`network.redis_database`). */
+  readonly database: number
+  /**
+   * Further connections get an error at their first command, and are closed, unless their client has few (`Budget`).
+   * HTTP shares the node's limit.
+   */
+  readonly connectionsMax: number
+  /**
+   * Above this many unanswered requests in all, a connection is read only once it has none. Below the node's limit, so
+   * that clients wait rather than fail.
+   */
+  readonly commandsMax: number
+  /**
+   * Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until
+   * `timeoutMs`.
+   */
+  readonly commandsBytesMax: number
+  /** Total bytes of the replies that clients have not read yet (`ReplyRoom`). No reply can be larger. */
+  readonly repliesBytesMax: number
+  /** How long a command waits for a master or for room, in ms. */
+  readonly timeoutMs: number
+  /**
+   * A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or
+   * shows no valid token, for as long.
+   */
+  readonly stalledMsMax: number
+  /** Whether each command is logged, without its arguments (`network.access_log`). */
+  readonly hasAccessLog: boolean
+}
+
+export const redisOptionsDefault: RedisOptions = {
+  database: 0,
+  connectionsMax: 3584,
+  commandsMax: 5000,
+  commandsBytesMax: 64 * 1024 * 1024,
+  repliesBytesMax: 64 * 1024 * 1024,
+  timeoutMs: TUNING.timeoutMsDefault.default,
+  stalledMsMax: 60_000,
+  hasAccessLog: false
+}

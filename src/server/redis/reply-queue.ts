@@ -1,0 +1,205 @@
+import { ANONYMOUS } from '../access/index.js'
+import { assert } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import type { Check } from '../../../protocols/kv/index.js'
+import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
+import type { Action } from './execution/action.js'
+import type { PatientStore } from './execution/patient-store.js'
+import { ReplyRoom } from './execution/reply-room.js'
+import type { ReplyOrder } from './execution/reply-room.js'
+import type { WholeJob } from './execution/spread.js'
+import { ErrorReply, replyBytes } from './resp/reply.js'
+import type { Protocol, Reply } from './resp/reply.js'
+import type { ReplyWriter } from './resp/reply-writer.js'
+import { SLOW_MS } from './server-state.js'
+import type { ServerState } from './server-state.js'
+import type { Session } from './session.js'
+
+const NO_ACTIONS: readonly Action[] = []
+
+/** A command from when it is read until its reply is sent. If it is a job, the dispatcher fills in the job's fields. */
+export class PendingCommand implements WholeJob {
+  readonly order: number
+  readonly sinceMs: number
+  /** The memory that the command takes until it has its reply. */
+  sizeBytes: number
+  store: PatientStore
+  name = ''
+  /** Whether it is an `AUTH`, or a `HELLO` with one. */
+  isSignIn = false
+  /** Whether it has been counted against its client's rate. */
+  isCounted = false
+  /** Whether it has got an error without being tried. */
+  isRefused = false
+  protocol: Protocol = 2
+  actions = NO_ACTIONS
+  watched: readonly Check[] | undefined
+  /** Turns the job's reply into the command's. */
+  finish: ((reply: Reply) => Reply) | undefined
+  /** Undefined until it has one. */
+  reply: Reply | undefined
+  /** The bytes of the reply, or of its parts so far. */
+  heldBytes = 0
+  readonly #queue: ReplyQueue
+
+  constructor(queue: ReplyQueue, store: PatientStore, order: number, sinceMs: number, sizeBytes: number) {
+    this.#queue = queue
+    this.store = store
+    this.order = order
+    this.sinceMs = sinceMs
+    this.sizeBytes = sizeBytes
+  }
+
+  /** Counts more bytes as the command's own. */
+  charge(bytes: number): void {
+    this.sizeBytes += bytes
+    this.#queue.count(0, bytes)
+  }
+
+  /** Counts bytes of the reply. @returns false if there is no room for them */
+  reserve(bytes: number): boolean {
+    if (!this.#queue.room.hasRoom(bytes)) return false
+    this.#queue.room.hold(bytes)
+    this.heldBytes += bytes
+    return true
+  }
+
+  keep(part: Reply): Reply {
+    if (this.reserve(replyBytes(part)) || part instanceof ErrorReply) return part
+    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : NO_REPLY_ROOM
+  }
+
+  done(given: Reply): void {
+    if (this.reply !== undefined) return // the node is stopping, and has not waited for this
+    this.answer(this.finish === undefined ? given : this.finish(given))
+    // The command may wait behind a slow one, and its arguments are no longer counted.
+    this.actions = NO_ACTIONS
+    this.watched = this.finish = undefined
+  }
+
+  /** Gives the command its reply, whether its job has ended or not. */
+  answer(reply: Reply): void {
+    this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
+    this.#queue.answered(this)
+  }
+}
+
+export interface ReplyListener {
+  /** Whether the client has taken all that was written. */
+  readonly isDrained: boolean
+  /** A command has got its reply, or something else has changed that decides whether the connection is read. */
+  changed(): void
+}
+
+/** The commands of one connection whose replies are not sent yet, in their order. */
+export class ReplyQueue implements ReplyOrder {
+  readonly room: ReplyRoom
+  /** How many commands have no reply yet, and their bytes. */
+  unansweredCount = 0
+  unansweredBytes = 0
+  readonly #server: ServerState
+  readonly #session: Session
+  readonly #listener: ReplyListener
+  readonly #commands: PendingCommand[] = []
+  #nextOrder = 0
+
+  constructor(server: ServerState, session: Session, listener: ReplyListener) {
+    this.#server = server
+    this.#session = session
+    this.#listener = listener
+    this.room = new ReplyRoom(server.replies, session.slot, server.options.timeoutMs, this)
+  }
+
+  get length(): number {
+    return this.#commands.length
+  }
+
+  /** The place that the next command gets. */
+  get nextOrder(): number {
+    return this.#nextOrder
+  }
+
+  isNext(order: number): boolean {
+    return order === this.#nextOrder - this.#commands.length && this.#listener.isDrained
+  }
+
+  changed(): void {
+    this.#listener.changed()
+  }
+
+  /** @param count how many of the client's commands this one stands for */
+  open(sinceMs: number, sizeBytes: number, count = 1): PendingCommand {
+    const command = new PendingCommand(this, this.#session.store, this.#nextOrder++, sinceMs, sizeBytes)
+    command.protocol = this.#session.protocol
+    this.#commands.push(command)
+    this.#server.commandCount += count
+    this.count(1, sizeBytes)
+    return command
+  }
+
+  /**
+   * Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of
+   * them.
+   */
+  divide(whole: PendingCommand, count: number): PendingCommand[] {
+    assert(whole === this.#commands.at(-1), 'no command is taken behind one that may be divided')
+    const shareBytes = Math.floor(whole.sizeBytes / count)
+    whole.charge(-shareBytes * (count - 1))
+    return Array.from({ length: count }, (_, at) =>
+      at === 0 ? whole : Object.assign(this.open(whole.sinceMs, shareBytes, 0), { name: whole.name })
+    )
+  }
+
+  answered({ sizeBytes }: PendingCommand): void {
+    this.count(-1, -sizeBytes)
+    this.#listener.changed()
+  }
+
+  /** Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one. */
+  take(writer: ReplyWriter | undefined, nowMs: number): void {
+    const { accessLog } = this.#server
+    let count = 0
+    for (const command of this.#commands) {
+      const { reply, protocol, heldBytes, name, sinceMs } = command
+      if (reply === undefined) break
+      count++
+      writer?.add(reply, protocol)
+      this.room.hold(-heldBytes)
+      if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
+      if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
+      if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
+    }
+    if (count > 0) this.#commands.splice(0, count)
+  }
+
+  /**
+   * Of an error only the code is logged, because its text may quote arguments. Lines that no rate limits are summed up.
+   */
+  #logAccess(log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
+    const { principal, caller, slot } = this.#session
+    const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'
+    const fields = {
+      command,
+      who: principal.name,
+      clientAddress: caller.address,
+      outcome,
+      durationMs: Math.round(ms * 1000) / 1000
+    }
+    if (principal === ANONYMOUS || isRefused || (slot.client.hasRates && !isCounted))
+      this.#server.gate.log.write('info', 'redis command', fields, `${principal.name} ${outcome}`)
+    else log.info('redis command', fields)
+  }
+
+  /** Gives this reply to all commands that have none. */
+  giveUp(reply: Reply): void {
+    for (const command of this.#commands) if (command.reply === undefined) command.answer(reply)
+  }
+
+  /** Changes the number of commands without a reply, and their bytes. */
+  count(commands: number, bytes: number): void {
+    this.unansweredCount += commands
+    this.unansweredBytes += bytes
+    this.#session.slot.hold(this.#server.gate.limits.requests, commands)
+    this.#session.slot.hold(this.#server.commandBytes, bytes)
+  }
+}

@@ -1,0 +1,324 @@
+import { VALUE_BYTES_MAX } from '../../../ports/index.js'
+import { copies } from './copies.js'
+import { isHttpLine, splitInline } from './inline-command.js'
+import { scanGets, scanSets } from './runs.js'
+
+const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
+const NOTHING = Buffer.alloc(0)
+
+/** Redis' limits. Beyond them, input is a protocol error. */
+const INLINE_BYTES_MAX = 64 * 1024
+const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
+const BULK_BYTES_MAX = 512 * 1024 * 1024
+/**
+ * A command with more arguments than this after its name is passed over: it is taken apart in one go, while the node
+ * does nothing else.
+ */
+export const KEPT_ARGUMENT_COUNT_MAX = 100_000
+/** The longest line with a count or a length, without its line break. */
+const HEADER_BYTES_MAX = 21
+/** What each argument is assumed to take in memory besides its bytes. */
+const ARGUMENT_OVERHEAD_BYTES = 100
+/**
+ * A command may keep a chunk of this size alive, however small it is itself: that is a slab of `Incoming`. It may also
+ * keep four times its own size.
+ */
+const SMALL_CHUNK_BYTES_MAX = 16 * 1024
+/** No command has a longer name. */
+const NAME_BYTES_MAX = 28
+
+/** What the reader found. After `broken`, it must not be used any more. */
+export type Input =
+  /** `sizeBytes` is about the memory that the command takes. */
+  | { readonly kind: 'command'; readonly args: readonly Buffer[]; readonly sizeBytes: number }
+  /**
+   * A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if
+   * that was passed over too.
+   */
+  | { readonly kind: 'skipped'; readonly reason: SkipReason; readonly name: string }
+  | { readonly kind: 'broken'; readonly reason: string }
+
+/** The keys of consecutive `GET`s, and about the memory that they take. */
+export interface GetRun {
+  readonly keys: readonly Buffer[]
+  readonly sizeBytes: number
+}
+
+/** The same for `SET`s, with one value for each key. */
+export interface SetRun extends GetRun {
+  readonly values: readonly Buffer[]
+}
+
+/** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
+export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
+
+/**
+ * Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and
+ * asks again at the next call.
+ */
+export type CommandRoom = (sizeBytes: number) => SkipReason | 'wait' | undefined
+
+const broken = (reason: string): Input => ({ kind: 'broken', reason })
+const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 0, NAME_BYTES_MAX) ?? ''
+
+/**
+ * Parses a stream of commands: arrays of bulk strings, and inline commands. Its work is linear in the input, however
+ * that is divided.
+ */
+export class CommandReader {
+  readonly #room: CommandRoom
+  #bytes: Buffer = NOTHING
+  #at = 0
+  /** The arguments of the present command so far, and how many are still to come. */
+  #args: Buffer[] = []
+  #missingCount = 0
+  #sizeBytes = 0
+  #skipReason: SkipReason | undefined
+  #skippedName = ''
+  /**
+   * An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing,
+   * its line break included.
+   */
+  #bulk: Buffer | undefined
+  #missingBytes = 0
+  /** The beginning of an inline command that did not arrive in one piece. */
+  #line = ''
+  #awaitsRoom = false
+
+  constructor(room: CommandRoom) {
+    this.#room = room
+  }
+
+  /** Adds input. The reader and its commands refer to these bytes, so they must not change. */
+  push(chunk: Buffer): void {
+    this.#bytes = this.#at === this.#bytes.length ? chunk : Buffer.concat([this.#bytes.subarray(this.#at), chunk])
+    this.#at = 0
+  }
+
+  /** Whether input is left that `next` has not consumed. */
+  get hasUnread(): boolean {
+    return this.#at < this.#bytes.length
+  }
+
+  /** Whether a command has begun to arrive, and is not complete. */
+  get isInCommand(): boolean {
+    return this.hasUnread || this.#hasBegun
+  }
+
+  get #hasBegun(): boolean {
+    return this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
+  }
+
+  /** Whether the last call of `next` stopped because it was told to wait for room. */
+  get awaitsRoom(): boolean {
+    return this.#awaitsRoom
+  }
+
+  /** The memory of the command that has begun to arrive, in bytes. */
+  get unfinishedBytes(): number {
+    return this.#sizeBytes + this.#line.length
+  }
+
+  /**
+   * Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in
+   * Redis.
+   */
+  next(): Input | undefined {
+    this.#awaitsRoom = false
+    while (this.hasUnread) {
+      const from = this.#at
+      const found = this.#step()
+      // An idle connection does not call again, and would keep its last chunk alive.
+      if (found !== undefined && !this.hasUnread) this.push(NOTHING)
+      if (found !== undefined || this.awaitsRoom) return found
+      if (this.#at === from) break
+    }
+    this.#keepOnlyRest()
+    return undefined
+  }
+
+  /**
+   * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns
+   * undefined, and consumes nothing. A run without keys means that more input is needed.
+   */
+  nextGets(countMax: number): GetRun | undefined {
+    if (this.#hasBegun) return undefined
+    const keys: Buffer[] = []
+    const end = scanGets(this.#bytes, this.#at, countMax, keys)
+    if (end < 0) return undefined
+    const sizeBytes = end - this.#at + keys.length * ARGUMENT_OVERHEAD_BYTES
+    this.#at = end
+    const run = { keys: keys.length > 0 && this.#isChunkTooLargeFor(sizeBytes) ? copies(keys) : keys, sizeBytes }
+    if (keys.length === 0 || !this.hasUnread) this.#keepOnlyRest()
+    return run
+  }
+
+  /**
+   * Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined,
+   * and consumes nothing.
+   */
+  nextSets(countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
+    const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)
+    if (sets === undefined) return undefined
+    const { keys, values } = sets
+    const sizeBytes = this.#bytes.length - this.#at + 3 * keys.length * ARGUMENT_OVERHEAD_BYTES
+    if (this.#isChunkTooLargeFor(sizeBytes) || !hasRoom(keys.length, sizeBytes)) return undefined
+    this.#bytes = NOTHING
+    this.#at = 0
+    return { keys, values, sizeBytes }
+  }
+
+  #isChunkTooLargeFor(commandBytes: number): boolean {
+    return this.#bytes.buffer.byteLength > Math.max(SMALL_CHUNK_BYTES_MAX, 4 * commandBytes)
+  }
+
+  /** An idle connection keeps no chunk alive. */
+  #keepOnlyRest(): void {
+    this.#releaseChunk()
+    this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING
+    this.#at = 0
+  }
+
+  /** Copies the arguments of the present command if they would keep far more input alive than they are counted with. */
+  #releaseChunk(): void {
+    if (this.#args.length === 0) return
+    const [args, { buffer }] = [this.#args, this.#bytes]
+    let [from, bytes] = [args.length, 0]
+    while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4)
+      bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
+    if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copies(args.splice(from)))
+  }
+
+  #step(): Input | undefined {
+    if (this.#missingBytes > 0) return this.#continueBulk()
+    if (this.#missingCount > 0) return this.#readBulk()
+    if (this.#line !== '' || this.#bytes[this.#at] !== STAR) return this.#readInline()
+    const count = this.#readNumber()
+    if (count === undefined) return undefined
+    if (!(count <= ARGUMENT_COUNT_MAX)) return broken('invalid multibulk length')
+    this.#missingCount = Math.max(0, count)
+    return undefined
+  }
+
+  /**
+   * Consumes a line with a type byte and a whole number.
+   * @returns undefined if the line is not complete, and NaN if it is something else
+   */
+  #readNumber(): number | undefined {
+    const bytes = this.#bytes
+    const isNegative = bytes[this.#at + 1] === MINUS
+    const first = this.#at + (isNegative ? 2 : 1)
+    let number = 0
+    for (let at = first; at < bytes.length; at++) {
+      const digit = (bytes[at] as number) - ZERO
+      if (digit >= 0 && digit <= 9 && at - this.#at < HEADER_BYTES_MAX) number = number * 10 + digit
+      else if (bytes[at] !== CR || at === first) return NaN
+      else if (at + 1 < bytes.length) {
+        this.#at = at + 2
+        return bytes[at + 1] !== LF ? NaN : isNegative ? -number : number
+      }
+    }
+    return undefined
+  }
+
+  #readBulk(): Input | undefined {
+    const bytes = this.#bytes
+    const from = this.#at
+    const type = bytes[from] as number
+    if (type !== DOLLAR) return broken(`expected '$', got '${String.fromCharCode(type)}'`)
+    const size = this.#readNumber()
+    if (size === undefined) return undefined
+    if (!(size >= 0 && size <= BULK_BYTES_MAX)) return broken('invalid bulk length')
+    if (this.#skipReason === undefined) this.#grow(size)
+    if (this.#awaitsRoom) {
+      this.#at = from
+      return undefined
+    }
+    const end = this.#at + size
+    if (end + 2 > bytes.length) {
+      this.#bulk = this.#skipReason === undefined ? Buffer.allocUnsafeSlow(size + 2) : undefined
+      this.#missingBytes = size + 2
+      return undefined
+    }
+    if (bytes[end] !== CR || bytes[end + 1] !== LF) return broken('a bulk string is longer than its length says')
+    if (this.#skipReason === undefined) this.#args.push(bytes.subarray(this.#at, end))
+    this.#at = end + 2
+    return this.#endArgument()
+  }
+
+  #grow(size: number): void {
+    const sizeBytes = this.#sizeBytes + size + ARGUMENT_OVERHEAD_BYTES
+    const problem = this.#problem(size, sizeBytes)
+    if (problem === undefined) this.#sizeBytes = sizeBytes
+    else if (problem === 'wait') this.#awaitsRoom = true
+    else {
+      this.#skipReason = problem
+      this.#skippedName = nameOf(this.#args)
+      this.#args = []
+      this.#sizeBytes = 0
+    }
+  }
+
+  #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
+    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its
+    // transaction.
+    if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
+    if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
+    return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
+      ? 'too_many_arguments'
+      : this.#room(commandBytes)
+  }
+
+  #continueBulk(): Input | undefined {
+    const bulk = this.#bulk
+    const size = Math.min(this.#missingBytes, this.#bytes.length - this.#at)
+    if (bulk !== undefined) this.#bytes.copy(bulk, bulk.length - this.#missingBytes, this.#at, this.#at + size)
+    this.#at += size
+    this.#missingBytes -= size
+    if (this.#missingBytes > 0) return undefined
+    this.#bulk = undefined
+    if (bulk !== undefined) {
+      if (bulk.at(-2) !== CR || bulk.at(-1) !== LF) return broken('a bulk string is longer than its length says')
+      this.#args.push(bulk.subarray(0, -2))
+    }
+    return this.#endArgument()
+  }
+
+  #endArgument(): Input | undefined {
+    if (--this.#missingCount > 0) return undefined
+    if (this.#isChunkTooLargeFor(0)) this.#releaseChunk()
+    const reason = this.#skipReason
+    const found: Input =
+      reason === undefined
+        ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes }
+        : { kind: 'skipped', reason, name: this.#skippedName }
+    this.#args = []
+    this.#sizeBytes = 0
+    this.#skipReason = undefined
+    return found
+  }
+
+  #readInline(): Input | undefined {
+    const bytes = this.#bytes
+    const first = bytes[this.#at] as number
+    // A TLS handshake, for one, begins like this, and a web page can influence what follows in it.
+    if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB)))
+      return broken('this is neither RESP nor an inline command')
+    const end = bytes.indexOf(LF, this.#at)
+    this.#line += bytes.toString('latin1', this.#at, end < 0 ? bytes.length : end)
+    this.#at = end < 0 ? bytes.length : end + 1
+    if (this.#line.length > INLINE_BYTES_MAX) return broken('too big inline request')
+    if (end < 0) return undefined
+    const line = this.#line
+    this.#line = ''
+    if (isHttpLine(line)) return broken('this is HTTP, and the connection speaks the Redis protocol')
+    const args = splitInline(line)
+    if (args === undefined) return broken('unbalanced quotes in request')
+    if (args.length === 0) return undefined
+    const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
+    const reason = args.length === 1 ? undefined : this.#room(sizeBytes)
+    return reason === undefined
+      ? { kind: 'command', args, sizeBytes }
+      : { kind: 'skipped', reason: reason === 'wait' ? 'no_room' : reason, name: nameOf(args) }
+  }
+}

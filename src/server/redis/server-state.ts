@@ -1,0 +1,79 @@
+import type { Gate } from '../access/index.js'
+import type { Logger } from '../../base/index.js'
+import { RESOURCES } from '../../ports/index.js'
+import type { Budget } from '../../ports/index.js'
+import { ComposingRoom } from './execution/composing-room.js'
+import { HotKeys } from './execution/hot-keys.js'
+import { WriteBudget } from './execution/write-window.js'
+import type { RedisNode, RedisOptions } from './options.js'
+import type { ReadAheadBudget } from './read-ahead.js'
+import type { Reply } from './resp/reply.js'
+import type { Session } from './session.js'
+
+/** The version whose commands and replies these are. Clients choose by it what they send. */
+export const REDIS_VERSION = '7.0.15'
+/**
+ * `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any
+ * write on a slow disk.
+ */
+export const SLOW_COUNT_MAX = 128
+export const SLOW_MS = 100
+/** Composed values may take this share of `commandsBytesMax`, in addition to the commands. */
+const COMPOSED_SHARE = 1 / 8
+/**
+ * Input that is read ahead may take this share of it, as part of the commands. From one half on, pipelines are slowed
+ * down.
+ */
+const READ_AHEAD_SHARE = 3 / 8
+
+/** What all connections of a node share. */
+export class ServerState {
+  readonly node: RedisNode
+  readonly options: RedisOptions
+  readonly gate: Gate
+  /** Undefined unless each command is logged. */
+  readonly accessLog: Logger | undefined
+  readonly hotKeys: HotKeys
+  readonly writes: WriteBudget
+  /** Connections whose client has been admitted. */
+  readonly connections: Budget
+  /** The bytes of commands that have no reply yet, or are arriving or queued. */
+  readonly commandBytes: Budget
+  /** The bytes of replies that are neither sent nor dropped. */
+  readonly replies: Budget
+  readonly readAhead: ReadAheadBudget
+  readonly sessions = new Set<Session>()
+  /** The entries of `SLOWLOG GET`, newest first. */
+  readonly slowCommands: Reply[] = []
+  /** Since the start. */
+  connectionCount = 0
+  rejectedCount = 0
+  commandCount = 0
+  #slowCount = 0
+
+  constructor(node: RedisNode, options: RedisOptions, gate: Gate, log: Logger) {
+    this.gate = gate
+    this.accessLog = options.hasAccessLog ? log : undefined
+    this.node = node
+    this.options = options
+    this.hotKeys = new HotKeys(new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
+    this.writes = new WriteBudget(options.timeoutMs)
+    this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
+    this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)
+    this.commandBytes = gate.limits.newBudget(RESOURCES.commandBytes, options.commandsBytesMax)
+    this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)
+  }
+
+  /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
+  noteSlow(name: string, ms: number, session: Session): void {
+    this.slowCommands.unshift([
+      this.#slowCount++,
+      Math.floor(this.node.timeMs() / 1000),
+      Math.round(ms * 1000),
+      [name],
+      session.address,
+      session.name
+    ])
+    this.slowCommands.length = Math.min(SLOW_COUNT_MAX, this.slowCommands.length)
+  }
+}

@@ -1,0 +1,165 @@
+import { createServer } from 'node:net'
+import type { Server, Socket } from 'node:net'
+import { Gate } from '../access/index.js'
+import type { Logger } from '../../base/index.js'
+import { listen, writeDirectly } from '../../net/sockets/index.js'
+import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
+import { Connection, STALLED_CHECK_COUNT } from './connection.js'
+import { beginsCommand, beginsRedis } from './first-bytes.js'
+import type { RedisNode, RedisOptions } from './options.js'
+import { ServerState } from './server-state.js'
+
+/** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
+const PIPELINE_SHARE = 1 / 4
+/**
+ * A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own.
+ */
+const LAST_REPLIES_MS = 100
+/** Further refused clients are disconnected at once: without free file descriptors the database fails. */
+const REFUSED_COUNT_MAX = 16
+const NOTHING = Buffer.alloc(0)
+
+/**
+ * A node's front end for Redis clients (`docs/reference/redis.md`). It gets its connections from the HTTP port, and
+ * from a port of its own if it has one.
+ */
+export class RedisServer implements OtherProtocol {
+  readonly #state: ServerState
+  readonly #log: Logger
+  /**
+   * One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those
+   * of clients that come and go.
+   */
+  readonly #connections = new Set<Connection>()
+  /** The refused clients that may still read their error. */
+  #refusedCount = 0
+  #listener: Server | undefined
+  #checkTimer: NodeJS.Timeout | undefined
+  #stopped: Promise<void> | undefined
+  #onEmpty: (() => void) | undefined
+
+  /** @param gate says who a client is */
+  constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
+    this.#state = new ServerState(node, options, gate, log)
+    this.#log = log
+  }
+
+  get connectionCount(): number {
+    return this.#connections.size + this.#refusedCount
+  }
+
+  /**
+   * What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has
+   * answered.
+   */
+  get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
+    const { gate, commandBytes, replies } = this.#state
+    return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
+  }
+
+  /** Since the start. */
+  get counts(): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
+    return this.#state
+  }
+
+  claims(bytes: Buffer): boolean | undefined {
+    return beginsRedis(bytes)
+  }
+
+  open(socket: Socket, unread: Buffer): void {
+    const { options } = this.#state
+    socket.on('error', () => {}) // 'close' follows
+    if (this.#stopped !== undefined) return void socket.destroy()
+    if (unread.length > 0 && !beginsCommand(unread))
+      return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
+    const connection: Connection = new Connection(socket, this.#state, unread, () => {
+      this.#forget(connection)
+    })
+    this.#connections.add(connection)
+    this.#checkTimer ??= setInterval(() => {
+      this.#closeStalled()
+    }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
+  }
+
+  plainRefusal(): string {
+    return '-ERR this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
+  }
+
+  /**
+   * Opens a port for Redis clients alone.
+   * @param admit passes a new connection on, after its TLS handshake, unless the node has too many together with those
+   * of its HTTP clients
+   * @returns the port's number
+   * @throws {ListenError}
+   */
+  async listen(
+    host: string,
+    port: number,
+    admit = (socket: Socket, to: Destination): void => {
+      to.open(socket, NOTHING)
+    }
+  ): Promise<number> {
+    this.#listener = createServer({ allowHalfOpen: true }, (socket) => {
+      admit(socket, this)
+    })
+    return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
+  }
+
+  /**
+   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered
+   * all commands that were read. After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send
+   * them again if the connection were just closed. A second call returns the same promise.
+   */
+  stop(graceMs: number): Promise<void> {
+    this.#stopped ??= new Promise((resolve) => {
+      this.#listener?.close()
+      if (this.#connections.size === 0) return resolve()
+      const hurry = setTimeout(() => {
+        for (const connection of this.#connections) connection.endAt('command')
+      }, PIPELINE_SHARE * graceMs)
+      let timer = setTimeout(() => {
+        for (const connection of this.#connections) connection.giveUp()
+        timer = setTimeout(() => {
+          for (const connection of this.#connections) connection.destroy()
+        }, LAST_REPLIES_MS)
+      }, graceMs)
+      this.#onEmpty = () => {
+        clearTimeout(hurry)
+        clearTimeout(timer)
+        resolve()
+      }
+      for (const connection of this.#connections) connection.endAt('pause')
+    })
+    return this.#stopped
+  }
+
+  #refuse(socket: Socket, error: string): void {
+    writeDirectly(socket, `-${error}\r\n`)
+    if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
+    this.#refusedCount++
+    socket.end()
+    setTimeout(() => {
+      this.#refusedCount--
+      socket.destroy()
+    }, LAST_REPLIES_MS)
+  }
+
+  #forget(connection: Connection): void {
+    this.#connections.delete(connection)
+    if (this.#connections.size > 0) return
+    clearInterval(this.#checkTimer)
+    this.#checkTimer = undefined
+    this.#onEmpty?.()
+  }
+
+  #closeStalled(): void {
+    const nowMs = performance.now()
+    const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
+    if (stalled.length > 0)
+      this.#log.warn(
+        'redis clients that read no replies, did not finish a large command, or have no valid token are disconnected',
+        { count: stalled.length }
+      )
+    for (const connection of stalled) connection.destroy()
+  }
+}

@@ -1,0 +1,153 @@
+import { ANONYMOUS, Principal } from '../access/index.js'
+import type { Caller, Gate, Slot } from '../access/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import type { Check } from '../../../protocols/kv/index.js'
+import type { Action } from './execution/action.js'
+import { PatientStore } from './execution/patient-store.js'
+import type { RedisNode, RedisOptions } from './options.js'
+import type { Protocol, Reply } from './resp/reply.js'
+
+/** The commands since `MULTI`. */
+export interface Queued {
+  /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
+  readonly entries: Array<Action | (() => Reply)>
+  /** How many of the commands have no keys. */
+  localCount: number
+  sizeBytes: number
+  /** Whether a command was refused, so that `EXEC` will be too. */
+  isAborted: boolean
+}
+
+/** The keys since `WATCH`. */
+export interface Watched {
+  readonly database: number
+  /** By key, in Latin-1. */
+  readonly checks: Map<string, Check>
+  /** About the memory of `checks`. */
+  sizeBytes: number
+  hasFailed: boolean
+}
+
+/** What a session needs of its server. `ServerState` implements it. */
+interface SessionHost {
+  readonly node: RedisNode
+  readonly options: RedisOptions
+  readonly gate: Gate
+}
+
+/** What a connection's commands have set for its later ones. */
+export class Session {
+  readonly id: number
+  /** The client's `HOST:PORT`. */
+  readonly address: string
+  /** By `performance.now()`. */
+  readonly sinceMs = performance.now()
+  readonly library = { name: '', version: '' }
+  readonly caller: Caller
+  readonly slot: Slot
+  readonly #server: SessionHost
+  /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
+  store: PatientStore
+  /**
+   * `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it
+   * could do without a token.
+   */
+  principal = ANONYMOUS
+  /** Why the last token was refused. */
+  #refusal: KvErrorDetail | undefined
+  #admittedMs = this.sinceMs
+  protocol: Protocol = 2
+  database: number
+  name = ''
+  queued: Queued | undefined
+  watched: Watched | undefined
+  /** No further command is read. The connection is closed after the last reply. */
+  isEnding = false
+
+  constructor(id: number, address: string, caller: Caller, slot: Slot, server: SessionHost) {
+    this.slot = slot
+    this.caller = caller
+    this.#server = server
+    this.store = new PatientStore(server.node, server.options.timeoutMs, slot.requester)
+    this.id = id
+    this.address = address
+    this.database = server.options.database
+  }
+
+  /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
+  admissionProblem(): KvErrorDetail | undefined {
+    if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
+    const found = this.#refusal ?? this.#server.gate.identify(this.caller, {})
+    return found instanceof Principal ? this.admit(found) : found
+  }
+
+  /** @returns the error if the client may not have another connection. That ends the rights that the connection had */
+  admit(principal: Principal): KvErrorDetail | undefined {
+    const problem = this.slot.assign(principal)
+    this.principal = problem === undefined ? principal : ANONYMOUS
+    this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester)
+    if (problem !== undefined) this.#refusal = problem
+    return problem
+  }
+
+  /** Whether the client was refused because it has too many connections. */
+  get isSurplus(): boolean {
+    return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
+  }
+
+  /**
+   * The client has shown a token that does not count. What it has pipelined behind that must not run with the rights
+   * that it had before, or without one.
+   */
+  refuseToken(reason: string): void {
+    this.principal = ANONYMOUS
+    this.#refusal = { code: 'unauthorized', reason }
+  }
+
+  /** An `AUTH` has failed, for whichever reason. */
+  signInFailed(): void {
+    if (this.principal !== ANONYMOUS || this.#refusal === undefined)
+      this.refuseToken(
+        'the last AUTH on this connection was refused; send one with a valid token, or connect without a password'
+      )
+  }
+
+  /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
+  audit(act: string, outcome: string): void {
+    this.#server.gate.audit(this.principal, this.caller.address, act, outcome)
+  }
+
+  /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
+  anonymousMs(nowMs: number): number {
+    if (this.admissionProblem() === undefined) this.#admittedMs = nowMs
+    return nowMs - this.#admittedMs
+  }
+
+  /** The memory of the watched keys and the queued commands, in bytes. */
+  get transactionBytes(): number {
+    return (this.watched?.sizeBytes ?? 0) + (this.queued?.sizeBytes ?? 0)
+  }
+
+  /** Whether `WATCH` or `MULTI` has begun something that `EXEC` has not ended. */
+  get isInTransaction(): boolean {
+    return this.queued !== undefined || this.watched !== undefined
+  }
+
+  beginWatching(): Watched {
+    return (this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false })
+  }
+
+  endTransaction(): void {
+    this.queued = undefined
+    this.watched = undefined
+  }
+
+  reset(): void {
+    this.endTransaction()
+    this.principal = ANONYMOUS
+    this.#refusal = undefined
+    this.protocol = 2
+    this.database = this.#server.options.database
+    this.name = ''
+  }
+}

@@ -1,0 +1,621 @@
+/**
+ * `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run suite -- backup` has the cases
+ * in which nodes are killed.
+ */
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
+} from 'node:fs'
+import { createServer, request as forward } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { Readable, Writable } from 'node:stream'
+import { backUp, restore } from '../../../src/client/backup/index.js'
+import { survey, walk } from '../../../src/client/backup/cluster.js'
+import { noKeys } from '../../../src/client/backup/key-streams.js'
+import { parseCommandLine, runBackupCommand } from '../../../src/cli/index.js'
+import { Client, ClientError } from '../../../src/client/http/index.js'
+import type { RunningNode } from '../../../src/index.js'
+import { expect, suite } from '../../harness.js'
+import { startRealNode } from '../../server/http/real-node.js'
+import { eventually, json, temporaryDirectory } from '../../process/processes.js'
+import { batch, isLaterPage, isPage, meddled, scanLines } from './helpers.js'
+import type { Meddler } from './helpers.js'
+
+const DATABASES = [0, 1, 7, 9, 1025, 65_535]
+const LATER_MS = 2 ** 42
+const directory = temporaryDirectory()
+const at = (name: string): string => join(directory, name)
+const base64 = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('base64')
+const set = (key: string, value = key, more = {}): object => ({
+  op: 'set',
+  key: base64(key),
+  keyEncoding: 'base64',
+  value: base64(value),
+  encoding: 'base64',
+  ...more
+})
+
+interface Side {
+  readonly node: RunningNode
+  readonly client: Client
+  readonly url: string
+}
+let source: Side
+let target: Side
+
+async function start(name: string, partitions: number): Promise<Side> {
+  const node = await startRealNode(name, `--partitions=${partitions}`)
+  return { node, client: new Client({ urls: [node.http], timeoutMs: 60_000 }), url: node.http }
+}
+
+async function contents({ client }: Side): Promise<string> {
+  const lines: string[] = []
+  await scanLines(client, DATABASES, (line) => {
+    lines.push(line)
+  })
+  return lines.sort().join('\n')
+}
+
+async function run(
+  argv: readonly string[],
+  side?: Side,
+  { stdin = Buffer.alloc(0), token, isTTY = false }: { stdin?: Buffer; token?: string; isTTY?: boolean } = {}
+): Promise<{ code: number; out: Buffer; text: string }> {
+  const command = parseCommandLine([...argv, ...(side === undefined ? [] : [`--url=${side.url}`])], {})
+  if (command.kind !== 'backup') return { code: 2, out: Buffer.alloc(0), text: JSON.stringify(command) }
+  const [out, err]: [Buffer[], Buffer[]] = [[], []]
+  const sink = (chunks: Buffer[]): Writable =>
+    new Writable({
+      write(chunk: Buffer, _encoding, done) {
+        done(void chunks.push(chunk))
+      }
+    })
+  const code = await runBackupCommand(
+    command,
+    { stdin: Readable.from([stdin]), stdout: sink(out), stderr: Object.assign(sink(err), { isTTY }) },
+    { token: token === undefined ? undefined : () => token }
+  )
+  return {
+    code,
+    out: Buffer.concat(out),
+    text: Buffer.concat(argv[0] === 'backup' && argv[1] === '-' ? err : [...out, ...err]).toString()
+  }
+}
+
+async function ends(code: number, expected: string | RegExp, ...given: Parameters<typeof run>): Promise<Buffer> {
+  const ran = await run(...given)
+  expect.is(ran.code, code, ran.text)
+  expect.match(ran.text, expected, ran.text)
+  return ran.out
+}
+
+async function restoresTo(wanted: string, ...names: string[]): Promise<void> {
+  await ends(0, 'restored', ['restore', '--replace', ...names.map(at)], target)
+  expect.ok((await contents(target)) === wanted, `${names.join(' + ')} gives the keys that were saved`)
+}
+
+const failure = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'it succeeded',
+    (error: unknown) => (error as Error).message
+  )
+const backUpWith = (
+  meddler: Meddler,
+  to: Parameters<typeof backUp>[2]['to'],
+  bases: string[] = [],
+  notes: string[] = []
+): ReturnType<typeof backUp> =>
+  meddled(
+    [source.url],
+    meddler,
+    (cluster, files, observer) => backUp(cluster, files, { to, bases, resume: false }, observer),
+    notes
+  )
+const restoreWith = (meddler: Meddler, notes: string[] = []): Promise<unknown> =>
+  meddled(
+    [target.url],
+    meddler,
+    (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer),
+    notes
+  )
+
+suite('backups of a node', ({ test, before, after }) => {
+  let original = ''
+
+  before(async () => {
+    ;[source, target] = await Promise.all([start('source', 2), start('target', 1)])
+    const { client } = source
+    for (const db of [0, 1, 9]) await batch(client, db, [set('cleared')])
+    for (const db of [0, 1, 9]) await client.clear(db, Buffer.alloc(0))
+    await Promise.all(Array.from({ length: 40 }, (_, index) => batch(client, 0, [set(`key${index}`)])))
+    for (const db of [0, 1, 1025, 65_535])
+      for (const key of ['\0', '\xff', '\xff\x01', '\xff\x02a', '\xff'.repeat(1024)])
+        await batch(client, db, [set(key, `${db}\xfe`)])
+    await batch(client, 1, [
+      set('empty', ''),
+      set('renewed', 'r', { expiresAt: LATER_MS }),
+      set('persisted', 'p', { expiresAt: LATER_MS }),
+      set('lasting')
+    ])
+    await batch(client, 1025, [set('large', '\x01'.repeat(1024 * 1024))])
+    // More than one page in one bucket, which is in the second partition.
+    await Promise.all(
+      Array.from({ length: 20 }, (_, group) =>
+        batch(
+          client,
+          7,
+          Array.from({ length: 110 }, (_unused, index) => set(`n${1000 + 110 * group + index}`, '0'))
+        )
+      )
+    )
+    original = await contents(source)
+  })
+
+  after(async () => {
+    for (const { client, node } of [source, target]) {
+      client.close()
+      await node.stop()
+    }
+  })
+
+  test('come back in a cluster with other partitions: all databases, any bytes, expiries, and nothing that was cleared', async () => {
+    await ends(0, /^saved 2265 keys of 2 partitions/, ['backup', at('full')], source)
+    expect.is(statSync(at('full')).mode & 0o777, 0o600)
+    expect.not.ok(existsSync(at('full.partial')))
+    await ends(0, /full is intact: 2265 keys \(full\), 2 partitions/, ['verify', at('full')])
+    await ends(0, /^restored 2265 keys.*\n[█░]{24} \d+ %, checking/, ['restore', at('full')], target, { isTTY: true })
+    expect.ok((await contents(target)) === original)
+  })
+
+  // Data directories may change without a migration, so these files are the way from one version to the next. Never
+  // write them anew.
+  test('restore also if commit 1724f00f has written them, full and incremental', async () => {
+    const [full, incremental] = [
+      'test/client/backup/fixtures/format-1-full.backup',
+      'test/client/backup/fixtures/format-1-incremental.backup'
+    ]
+    const both = ['0 kept never 1', '0 \xff\0 never \0\xfe', '7 empty never ', `7 expiring ${LATER_MS} e`]
+    await ends(0, 'restored', ['restore', '--replace', full], target)
+    expect.is(await contents(target), [...both, '0 changed never old', '0 deleted never x'].sort().join('\n'))
+    await ends(0, 'restored', ['restore', '--replace', full, incremental], target)
+    expect.is(await contents(target), [...both, '0 changed never new', '0 added never 2'].sort().join('\n'))
+    await restoresTo(original, 'full')
+  })
+
+  test('change nothing without --replace, nor with it if the file is damaged', async () => {
+    await batch(target.client, 9, [set('own')])
+    const own = await contents(target)
+    await ends(1, 'the cluster has 2266 keys already; nothing was changed', ['restore', at('full')], target)
+    await ends(1, /stdin is incomplete: it ends at byte \d+, after partition/, ['restore', '-', '--replace'], target, {
+      stdin: readFileSync(at('full')).subarray(0, -1)
+    })
+    expect.ok((await contents(target)) === own)
+    await ends(0, 'restored', ['restore', '-', '--replace'], target, {
+      stdin: await ends(0, 'saved', ['backup', '-'], source)
+    })
+    expect.ok((await contents(target)) === original)
+  })
+
+  test('have a partition as it was at one moment, whatever is written between its pages', async () => {
+    let isWritten = false
+    await backUpWith(async (request, send) => {
+      if (
+        isLaterPage(request) &&
+        !isWritten &&
+        Buffer.from(request.path.split('cursor=')[1] ?? '', 'base64url').readUInt16BE() >= 512
+      ) {
+        isWritten = true
+        await batch(source.client, 7, [
+          set('n1000', '1'),
+          { op: 'delete', key: 'n3199' },
+          set('n3198', '1'),
+          set('new')
+        ])
+      }
+      return await send()
+    }, at('moment'))
+    expect.ok(isWritten)
+    await restoresTo(original, 'moment')
+  })
+
+  test('can be incremental, with deletions, clears and changed expiries, but only on top of their own bases', async () => {
+    await batch(source.client, 1, [
+      { op: 'expire', key: 'renewed', expiresAt: LATER_MS + 1 },
+      { op: 'persist', key: 'persisted' },
+      { op: 'expire', key: 'lasting', expiresAt: LATER_MS }
+    ])
+    await ends(0, /^saved 7 changes among 2265 keys/, ['backup', at('one'), '--base', at('full')], source)
+    const first = await contents(source)
+    await source.client.clear(65_535, Buffer.alloc(0))
+    await batch(source.client, 7, [set('n3199', 'back')])
+    await ends(0, /^saved 6 changes/, ['backup', at('two'), '--base', at('one')], source)
+    await restoresTo(first, 'full', 'one')
+    await restoresTo(await contents(source), 'two')
+    await ends(0, /(is intact.*\n.*){3}/, ['verify', at('two'), at('full')])
+    for (const names of [
+      ['full', 'two'],
+      ['full', 'two', 'one'],
+      ['moment', 'one'],
+      ['full', 'one', 'one'],
+      ['full', 'moment']
+    ]) {
+      await ends(1, 'does not continue', ['restore', '--replace', ...names.map(at)], target)
+    }
+    await ends(1, 'is a backup of the cluster', ['backup', at('foreign'), '--base', at('full')], target)
+    await ends(1, 'would replace its own base', ['backup', at('full'), '--base', at('two')], source)
+    renameSync(at('one'), at('renamed'))
+    await ends(1, 'needs its base, which was called one', ['verify', at('two')])
+    copyFileSync(at('moment'), at('one'))
+    await ends(1, 'does not continue', ['verify', at('two')])
+    await ends(0, 'intact', ['verify', at('two'), at('renamed')])
+  })
+
+  test('begin a partition again if its snapshot is lost or a page is changed, also on stdout and on top of a base', async () => {
+    const [chunks, notes]: [Buffer[], string[]] = [[], []]
+    let laterCount = 0
+    const retried = await backUpWith(
+      async (request, send) => {
+        const isLast = isPage(request) && (await send()).headers['x-cursor'] === 'end' && isLaterPage(request)
+        const fault = isLast ? ++laterCount : 0
+        if (fault === 1) await fetch(`${source.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
+        const answer = await send()
+        return fault === 2 ? { ...answer, body: Buffer.concat([answer.body, Buffer.of(0)]) } : answer
+      },
+      async (bytes) => {
+        chunks.push(bytes)
+      },
+      [at('full')],
+      notes
+    )
+    expect.match(
+      notes.join('\n'),
+      /read again: the snapshot cannot be read any more.*\n.*read again: a page was changed/
+    )
+    expect.is(
+      retried.recordCount,
+      (
+        await backUpWith(
+          (_request, send) => send(),
+          async () => {},
+          [at('full')]
+        )
+      ).recordCount
+    )
+    writeFileSync(at('retried'), Buffer.concat(chunks))
+    await restoresTo(await contents(source), 'retried')
+  })
+
+  test('that fail leave the older file alone, and can be resumed after the number of partitions has changed', async () => {
+    copyFileSync(at('full'), at('nightly'))
+    let pageCount = 0
+    expect.match(
+      await failure(
+        backUpWith(async (request, send) => {
+          if (isPage(request) && ++pageCount > 2) throw new Error('cut off')
+          return await send()
+        }, at('nightly'))
+      ),
+      /^cut off\n.*--resume/
+    )
+    expect.ok(readFileSync(at('nightly')).equals(readFileSync(at('full'))))
+    await ends(1, /is incomplete: it ends at byte \d+, in partition 1/, ['verify', at('nightly.partial')])
+    await ends(1, 'was begun with another cluster', ['backup', at('nightly'), '--resume'], target)
+    await ends(1, 'was begun with another --base', ['backup', at('nightly'), '--resume', '--base', at('full')], source)
+    expect.ok(
+      (
+        await fetch(`${source.url}/v1/cluster/scale`, {
+          method: 'POST',
+          body: new URLSearchParams({ partitions: '1' })
+        })
+      ).ok
+    )
+    await eventually(
+      'the partitions are merged',
+      async () => ((await json(source.url, '/v1/cluster/plan')) as { state: string }).state === 'done'
+    )
+    await ends(0, /of 2 partitions[^]*has 512 of the 1024 buckets/, ['backup', at('nightly'), '--resume'], source)
+    await restoresTo(await contents(source), 'nightly')
+  })
+
+  test('that cannot get their name stay where --resume finds them', async () => {
+    expect.match(
+      await failure(
+        backUpWith(async (request, send) => {
+          if (isPage(request)) mkdirSync(at('taken'), { recursive: true })
+          return await send()
+        }, at('taken'))
+      ),
+      /^EISDIR.*\n.*--resume/
+    )
+    await ends(0, 'is intact', ['verify', at('taken.partial')])
+  })
+
+  test('that overlap never write to one file, also with --resume', async () => {
+    const resumed = (meddler: Meddler): Promise<unknown> =>
+      meddled([source.url], meddler, (cluster, files, observer) =>
+        backUp(cluster, files, { to: at('overlap'), bases: [], resume: true }, observer)
+      )
+    let published: Buffer | undefined
+    expect.match(
+      await failure(
+        resumed(async (request, send) => {
+          if (isPage(request) && published === undefined) {
+            await resumed((_request, sendLater) => sendLater())
+            published = readFileSync(at('overlap'))
+          }
+          return await send()
+        })
+      ),
+      'was removed or replaced'
+    )
+    expect.ok(published?.equals(readFileSync(at('overlap'))))
+  })
+
+  test('follow symbolic links as FILE and as base, but never write through one at FILE.partial', async () => {
+    writeFileSync(at('victim'), 'precious')
+    symlinkSync('victim', at('monday.partial'))
+    symlinkSync('monday', at('latest'))
+    await ends(0, 'saved', ['backup', at('latest'), '--resume'], source)
+    expect.is(readFileSync(at('victim'), 'utf8'), 'precious')
+    await ends(0, 'saved', ['backup', at('tuesday'), '--base', at('latest')], source)
+    rmSync(at('latest'))
+    symlinkSync('tuesday', at('latest'))
+    await ends(0, /0 changes since monday.*\n.*monday is intact/, ['verify', at('latest')])
+    renameSync(at('monday'), at('monday.partial'))
+    await ends(1, 'would replace its own base', ['backup', at('monday'), '--base', at('monday.partial')], source)
+  })
+
+  test('keep no partition for a resume that a restore has emptied meanwhile', async () => {
+    const wanted = await contents(source)
+    expect.ok(
+      (
+        await fetch(`${source.url}/v1/cluster/scale`, {
+          method: 'POST',
+          body: new URLSearchParams({ partitions: '2' })
+        })
+      ).ok
+    )
+    await eventually(
+      'the partition is split',
+      async () => ((await json(source.url, '/v1/cluster/plan')) as { state: string }).state === 'done'
+    )
+    let holdCount = 0
+    expect.match(
+      await failure(
+        backUpWith(async (request, send) => {
+          if (request.path.endsWith('bucket=0') && ++holdCount === 2) {
+            await batch(source.client, 65_535, [set('gokeydb:restore')])
+            await source.client.clear(0, Buffer.alloc(0))
+          }
+          return await send()
+        }, at('crossed'))
+      ),
+      'a restore is running'
+    )
+    await ends(0, 'restored', ['restore', at('nightly'), '--replace'], source)
+    await ends(0, 'saved', ['backup', at('crossed'), '--resume'], source)
+    await restoresTo(wanted, 'crossed')
+  })
+
+  test('whose restore was interrupted leave a mark, which stops backups until the restore is repeated', async () => {
+    const refusedAt = (part: string): Promise<string> =>
+      failure(
+        restoreWith(async (request, send) => {
+          if (`${request.path}${request.body}`.includes(part))
+            throw new ClientError('full', { code: 'disk_full', outcome: 'unchanged' })
+          return await send()
+        })
+      )
+    expect.is(await refusedAt('/v1/batch'), 'full\nNothing was changed.')
+    await batch(target.client, 9, [set('own')])
+    for (const stopAt of ['"op":"delete"', '"db":7']) {
+      expect.match(await refusedAt(stopAt), /^full\n.*Repeat it with --replace/)
+      await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
+      await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
+    }
+    await restoresTo(original, 'full')
+  })
+
+  test('are read back after a restore, which finds keys that a client has deleted meanwhile', async () => {
+    let isLoaded = false
+    expect.match(
+      await failure(
+        restoreWith(async (request, send) => {
+          isLoaded ||= /"db":7,.*"op":"set"/.test(request.body ?? '')
+          if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
+          return await send()
+        })
+      ),
+      'the key "n1000" of database 7 was restored, but is missing or different now'
+    )
+  })
+
+  test('keep what clients have written since, if a frozen node delivers writes of the restore after its end', async () => {
+    await target.client.clear(7, Buffer.alloc(0))
+    await batch(target.client, 1, [set('own'), set('lasting', 'other', { expiresAt: LATER_MS })])
+    const writes: Array<Parameters<Meddler>[0]> = []
+    await restoreWith(async (request, send) => {
+      if (request.effect !== 'read' && request.body?.includes('gokeydb:restore') !== true) writes.push(request)
+      return await send()
+    })
+    expect.ok((await contents(target)) === original)
+    await batch(target.client, 1, [set('own', 'again'), set('lasting', 'newer'), { op: 'delete', key: 'empty' }])
+    await batch(target.client, 7, [{ op: 'delete', key: 'n1000' }, set('n1001', 'newer')])
+    const newer = await contents(target)
+    await meddled(
+      [target.url],
+      (_request, send) => send(),
+      async (cluster) => {
+        for (const request of writes.toReversed()) await cluster.ask(request)
+      }
+    )
+    expect.ok((await contents(target)) === newer, 'the late writes have changed nothing')
+  })
+
+  test('are restored over a key that vanishes just then, but not over one that keeps changing', async () => {
+    const beforeEachWrite = (operation: object): Promise<unknown> =>
+      restoreWith(async (request, send) => {
+        if (/"db":1,.*"op":"set"/.test(request.body ?? '')) await batch(target.client, 1, [operation])
+        return await send()
+      })
+    expect.match(await failure(beforeEachWrite(set('\0'))), 'of database 1 keeps changing; stop the clients')
+    await beforeEachWrite({ op: 'delete', key: '\0' })
+    expect.ok((await contents(target)) === original)
+  })
+
+  test('report keys that were written beside a restore', async () => {
+    const [quiet, notes]: [string[], string[]] = [[], []]
+    await restoreWith((_request, send) => send(), quiet)
+    await restoreWith(async (request, send) => {
+      if (request.body?.includes('"db":1025') === true) await batch(target.client, 9, [set('stray')])
+      return await send()
+    }, notes)
+    expect.equal(quiet, [])
+    expect.match(notes.join(), 'not in the backup, such as "stray" of database 9')
+  })
+
+  test('are restored although the cluster is overloaded, and answers are lost', async () => {
+    let count = 0
+    const proxy = createServer((request, response) => {
+      const fault = ++count % 8
+      if (fault === 0)
+        return void response
+          .writeHead(429)
+          .end(JSON.stringify({ error: { code: 'overloaded', message: 'busy', outcome: 'unchanged' } }))
+      request.pipe(
+        forward(
+          `${target.url}${request.url}`,
+          { method: request.method, headers: { 'content-type': 'application/json' } },
+          (answer) => {
+            if (fault === 4) response.destroy()
+            answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+          }
+        )
+      )
+    })
+    await new Promise<void>((resolve) => {
+      proxy.listen(0, '127.0.0.1', resolve)
+    })
+    try {
+      await ends(0, 'restored 2265 keys', ['restore', at('full'), '--replace'], {
+        ...target,
+        url: `127.0.0.1:${(proxy.address() as AddressInfo).port}`
+      })
+    } finally {
+      proxy.close().closeAllConnections()
+    }
+    expect.ok((await contents(target)) === original)
+  })
+
+  test('do not bring back a key whose time is over', async () => {
+    await batch(source.client, 9, [set('brief', 'b', { expiresAt: LATER_MS - 1000 })])
+    await ends(0, 'saved', ['backup', at('brief')], source)
+    await batch(target.client, 9, [set('brief', 'renewed since')])
+    const { endedCount } = await meddled(
+      [target.url],
+      async (request, send) => {
+        const answer = await send()
+        return request.path.includes('bucket=')
+          ? { ...answer, body: Buffer.from(answer.body.toString().replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)) }
+          : answer
+      },
+      (cluster, files, observer) => restore(cluster, files, { paths: [at('brief')], replace: true }, observer)
+    )
+    expect.is(endedCount, 1)
+    await source.client.clear(9, Buffer.alloc(0))
+    expect.ok((await contents(target)) === (await contents(source)))
+  })
+
+  test('keep their snapshot while they are busy with something else', async () => {
+    let pageCount = 0
+    await meddled(
+      [target.url],
+      (request, send) => {
+        if (isPage(request)) pageCount++
+        return send()
+      },
+      async (cluster, _files, observer) => {
+        const visit = async (): Promise<void> => {
+          await eventually('the snapshot is read again and again', async () => pageCount >= 2)
+        }
+        await walk(
+          cluster,
+          { clusterId: (await survey(cluster)).clusterId, first: 1023, saved: noKeys, visit, leave: async () => {} },
+          observer,
+          20
+        )
+      }
+    )
+  })
+
+  test('go by the clocks if the time of a partition is ahead of them', async () => {
+    const clocksMs = LATER_MS / 2
+    const aheadAt =
+      (timeMs: number): Meddler =>
+      async (request, send) => {
+        const answer = await send()
+        return request.path.includes('bucket=')
+          ? {
+              ...answer,
+              body: Buffer.from(
+                JSON.stringify({ ...JSON.parse(answer.body.toString()), timeMs, aheadMs: timeMs - clocksMs })
+              )
+            }
+          : answer
+      }
+    await restoreWith(aheadAt(LATER_MS + 1))
+    expect.ok((await contents(target)) === original, 'no key is left out as expired')
+    await batch(source.client, 9, [
+      set('lock', 'l', { expiresAt: LATER_MS }),
+      set('far', 'f', { expiresAt: 2 ** 47 - 1 })
+    ])
+    await backUpWith(aheadAt(LATER_MS - 1000), at('ahead'))
+    await ends(0, 'restored', ['restore', at('ahead'), '--replace'], target)
+    expect.match(await contents(target), `9 far ${2 ** 47 - 1} f\n9 lock ${clocksMs + 2000} l`)
+  })
+
+  test('replace an older one, but not that of another cluster', async () => {
+    writeFileSync(at('last'), '')
+    for (let count = 0; count < 2; count++) await ends(0, 'saved', ['backup', at('last')], source)
+    const saved = readFileSync(at('last'))
+    await ends(1, 'last is a backup of another cluster', ['backup', at('last')], target)
+    expect.ok(readFileSync(at('last')).equals(saved))
+  })
+
+  test('need an administrator, and a command line that makes sense', async () => {
+    const created = await fetch(`${source.url}/v1/tokens`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ name: 'all', write: ['*'] })
+    })
+    const { token } = (await created.json()) as { token: string }
+    expect.type(token, 'string')
+    await ends(1, 'the token all may not', ['backup', at('denied')], source, { token })
+    await ends(1, 'the token all may not', ['restore', at('full'), '--replace'], source, { token })
+    for (const method of ['GET', 'DELETE'])
+      expect.is(
+        (await fetch(`${source.url}/v1/snapshots?id=a.1.1`, { method, headers: { authorization: `Bearer ${token}` } }))
+          .status,
+        403
+      )
+    await ends(1, 'is not a file', ['backup', directory], source)
+    await ends(1, 'cannot be read: ENOENT', ['verify', at('nothing')])
+    for (const argv of [
+      ['backup'],
+      ['backup', 'a', 'b'],
+      ['backup', '10.0.0.1:8080'],
+      ['backup', '-', '--resume'],
+      ['restore', '-', '-'],
+      ['verify', 'a', '--replace']
+    ])
+      expect.is((await run(argv)).code, 2, argv.join(' '))
+  })
+})

@@ -1,0 +1,164 @@
+/**
+ * What a healthy cluster and a healthy disk never show, so the cluster is made up. Each case has caught a planted
+ * mistake that no other test did.
+ */
+import { truncateSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
+import { publish, targetOf } from '../../../src/client/backup/files.js'
+import { checkFile } from '../../../src/client/backup/chain.js'
+import { RESTORE_MARK } from '../../../src/client/backup/index.js'
+import { Tally } from '../../../src/client/backup/key-streams.js'
+import { BackupWriter } from '../../../src/client/backup/writer.js'
+import { Writes } from '../../../src/client/backup/writes.js'
+import { runBackupCommand } from '../../../src/cli/index.js'
+import { bucketOf } from '../../../src/core/placement/index.js'
+import { encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { expect, suite } from '../../harness.js'
+import { temporaryDirectory } from '../../process/processes.js'
+
+const saved = (key: string, value = 'v', database = 1): SavedKey => ({
+  bucket: bucketOf(Buffer.from(key), database),
+  database,
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  expiresAtMs: undefined
+})
+const KEY = saved('key')
+const SECTION = { partition: 0, first: 0, last: 1023, index: 1, revision: 1, timeMs: 1 }
+const newPath = (): string => join(temporaryDirectory(), 'backup')
+
+/** A cluster of one partition, which acknowledges writes and forgets them. */
+interface MadeUp {
+  /** Undefined if the snapshot is lost. */
+  readonly page?: () => { readonly keys: readonly SavedKey[]; readonly cursor?: string } | undefined
+  readonly clusterId?: () => string
+}
+
+/** @returns the exit code and the output */
+async function run(
+  action: 'backup' | 'restore' | 'verify',
+  files: readonly string[],
+  { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: MadeUp = {}
+): Promise<string> {
+  const server = createServer(({ method, url = '' }, response) => {
+    const refuse = (status: number, code: string): void => {
+      response.writeHead(status).end(JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } }))
+    }
+    if (url.startsWith('/v1/kv')) return refuse(404, 'key_missing')
+    if (method !== 'GET')
+      return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0 }))
+    const next = page()
+    if (next === undefined) return refuse(410, 'snapshot_gone')
+    const body = encodeSavedKeys(next.keys)
+    response.writeHead(200, { 'x-cursor': next.cursor ?? 'end', 'x-checksum': crc32(body) }).end(body)
+  })
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve)
+  })
+  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]
+  const output = new PassThrough()
+  const code = await runBackupCommand(
+    { kind: 'backup', action, files, bases: [], resume: false, replace: false, urls, timeoutMs: 60_000 },
+    { stdin: new PassThrough(), stdout: output, stderr: output }
+  )
+  server.close()
+  return `${code} ${String(output.read())}`
+}
+
+async function backupOfKey(): Promise<string> {
+  const path = newPath()
+  expect.match(await run('backup', [path]), /^0 /)
+  return path
+}
+
+suite('the safeguards of backups', ({ test }) => {
+  test('a restore exits with 5 if it reads back another value, or an expiry that it has not written', async () => {
+    const path = await backupOfKey()
+    expect.match(await run('restore', [path]), /^0 /)
+    for (const found of [saved('key', 'other'), { ...KEY, expiresAtMs: 5 }]) {
+      expect.match(await run('restore', [path], { page: () => ({ keys: [found] }) }), /^5 [^]*missing or different/)
+    }
+  })
+
+  test('a restore has only a few writes under way', async () => {
+    for (const [value, countMax] of [
+      ['v', 32],
+      ['v'.repeat(600_000), 2]
+    ] as const) {
+      let count = 0
+      const writes = new Writes(
+        {
+          ask: () =>
+            new Promise(() => {
+              count++
+            })
+        },
+        { mayExist: false }
+      )
+      void writes.add(Array.from({ length: countMax + 2 }, (_, database) => saved('key', value, database)))
+      await nextTurn()
+      expect.is(count, countMax)
+    }
+  })
+
+  test('a backup fails if its address leads to another cluster halfway', async () => {
+    const ids = ['first']
+    expect.match(await run('backup', [newPath()], { clusterId: () => ids.pop() ?? 'second' }), /^1 [^]*two clusters/)
+  })
+
+  test('a backup fails if its snapshot is from the middle of a restore that has ended since', async () => {
+    expect.match(
+      await run('backup', [newPath()], {
+        page: () => ({ keys: [saved(RESTORE_MARK.key, '', RESTORE_MARK.database)] })
+      }),
+      /^1 [^]*a restore is running/
+    )
+  })
+
+  test('a backup fails if its file does not read back as it was written', async () => {
+    const path = newPath()
+    const page: MadeUp['page'] = () => {
+      truncateSync(`${path}.partial`, 20)
+      return { keys: [KEY] }
+    }
+    expect.match(await run('backup', [path], { page }), /^1 [^]*is damaged/)
+  })
+
+  test('a backup keeps nothing of a lost snapshot that was larger than the next one', async () => {
+    const path = newPath()
+    const pages = [{ keys: [saved('key', 'v'.repeat(1000))], cursor: 'more' }, undefined, { keys: [KEY] }]
+    await run('backup', [path], { page: () => pages.shift() })
+    expect.match(await run('verify', [path]), /^0 /)
+  })
+
+  test('a backup that cannot be synced does not get its name', async () => {
+    const target = await targetOf(newPath())
+    const file = Object.assign(await open(target.partialPath, 'w'), { sync: () => Promise.reject(new Error('EIO')) })
+    expect.is(await publish(file, target).catch(String), 'Error: EIO')
+    await file.close()
+    expect.match(await run('verify', [target.path]), 'ENOENT')
+  })
+
+  test('an incremental backup that lacks a deletion is refused, although all blocks have their checksums', async () => {
+    const [basePath, path] = [await backupOfKey(), newPath()]
+    const [base, file] = [await open(basePath), await open(path, 'w')]
+    const { checksum } = await checkFile(
+      { name: 'base', file: base, path: undefined },
+      { progress: () => {}, note: () => {} }
+    )
+    const writer = new BackupWriter(file)
+    await writer.header({ id: 'i', clusterId: 'c', timeMs: 1, base: { checksum, file: 'base' } })
+    await writer.begin(SECTION)
+    await writer.close({ records: 0, keys: 0, sha256: new Tally().sha256() })
+    await writer.end()
+    await Promise.all([base.close(), file.close()])
+    expect.match(await run('verify', [basePath, path]), /^1 [^]*do not add up/)
+  })
+})

@@ -1,0 +1,89 @@
+import { Client, ClientError } from '../../../src/client/http/index.js'
+import type { Operation } from '../../../src/client/http/index.js'
+import { expect, suite } from '../../harness.js'
+import { hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+
+const COMMITTED = reply(200, { revision: 7, results: [{}] })
+const SET: Operation = { op: 'set', key: 'k', value: 'v' }
+
+/** How a write ends, in a few words. */
+const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> =>
+  client.transact({ database, operations: [operation] }).then(
+    ({ kind }) => kind,
+    (error: unknown) => (error instanceof ClientError ? `${error.code} ${error.outcome}` : String(error))
+  )
+
+suite('a write of the client', ({ test }) => {
+  test('goes from node to node with one idempotency key, and the next one begins where it was answered, with another', async () => {
+    await withFakeNodes(
+      4,
+      [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
+      async (urls, received) => {
+        const client = new Client({ urls })
+        expect.equal([await outcomeOf(client), await outcomeOf(client)], ['committed', 'committed'])
+        expect.equal(
+          received.map(({ node }) => node),
+          [0, 1, 2, 3, 3]
+        )
+        expect.equal(
+          received.map(
+            ({ idempotencyKey }) => idempotencyKey !== undefined && idempotencyKey === received[0]?.idempotencyKey
+          ),
+          [true, true, true, true, false]
+        )
+      }
+    )
+  })
+
+  test('leaves a frozen node in time to ask another', async () => {
+    await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => {
+      expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed')
+    })
+  })
+
+  test('without a key is sent again only while it has certainly changed nothing', async () => {
+    await withFakeNodes(3, [refuse(503, 'no_quorum'), hangUp, COMMITTED], async (urls, received) => {
+      expect.is(await outcomeOf(new Client({ urls: [NOBODY, ...urls], idempotencyKeys: false })), 'unreachable unknown')
+      expect.equal(
+        received.map(({ node, idempotencyKey }) => [node, idempotencyKey]),
+        [
+          [0, undefined],
+          [1, undefined]
+        ]
+      )
+    })
+  })
+
+  test('that clears is not sent again once it may have been made, because that would delete what others have written since', async () => {
+    await withFakeNodes(2, [hangUp, reply(200, { deleted: 1 })], async (urls, received) => {
+      const outcome = await new Client({ urls }).clear(1, '').catch((error: unknown) => (error as ClientError).outcome)
+      expect.equal([outcome, received.length], ['unknown', 1])
+    })
+  })
+
+  test('stays unknown after one attempt was, whatever later ones say', async () => {
+    for (const [later, code] of [
+      [refuse(503, 'no_quorum'), 'no_quorum'],
+      [refuse(507, 'disk_full'), 'disk_full'],
+      [refuse(501, 'not_implemented'), 'not_implemented']
+    ] as const) {
+      await withFakeNodes(2, [hangUp, later], async (urls, received) => {
+        expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
+        expect.ok(received.every(({ path }) => path === '/v1/batch'))
+      })
+    }
+  })
+
+  test('fails at once if it is refused for good, or if nothing listens', async () => {
+    await withFakeNodes(2, [refuse(400, 'bad_request')], async (urls, received) => {
+      expect.equal([await outcomeOf(new Client({ urls })), received.length], ['bad_request unchanged', 1])
+    })
+    expect.is(await outcomeOf(new Client({ urls: [NOBODY, NOBODY], timeoutMs: 300_000 })), 'unreachable unchanged')
+  })
+
+  test('is not taken for done because some other server says 200', async () => {
+    await withFakeNodes(1, [reply(200, '<html>')], async (urls) => {
+      expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown')
+    })
+  })
+})

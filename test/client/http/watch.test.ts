@@ -1,0 +1,115 @@
+import { Client } from '../../../src/client/http/index.js'
+import { ServerEventParser } from '../../../src/client/http/server-events.js'
+import { expect, suite } from '../../harness.js'
+import { refuse, reply, withFakeNodes } from './fake-nodes.js'
+import type { Reply } from './fake-nodes.js'
+
+const named = (name: string, position: string): string =>
+  `event: ${name}\nid: ${position}\ndata: {"position":"${position}"}\n\n`
+const change = (key: string, revision: number, position?: string): string =>
+  `${position === undefined ? '' : `id: ${position}\n`}data: ${JSON.stringify({ changes: [{ key, kind: 'set', value: 'v', revision }] })}\n\n`
+const ended = (code: string, position: string): string =>
+  `event: ended\nid: ${position}\ndata: ${JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } })}\n\n`
+const events = (...texts: string[]): Reply => reply(200, texts.join(''))
+const breakingOff =
+  (...texts: string[]): Reply =>
+  (response) => {
+    response.write(texts.join(''), () => response.socket?.destroy())
+  }
+
+/** Watches until the watch is refused. @returns what the watcher was told, and the `since` of each connection */
+async function watched(replies: readonly Reply[]): Promise<[string, string]> {
+  const told: string[] = []
+  let sinces = ''
+  await withFakeNodes(2, [...replies, refuse(400, 'bad_request')], async (urls, received) => {
+    try {
+      for await (const event of new Client({ urls }).watch({ database: 0 })) {
+        told.push(
+          event.kind === 'changes'
+            ? event.changes.map(({ key, revision }) => `${key.toString()}${revision}`).join('+')
+            : event.kind === 'interrupted'
+              ? '|'
+              : event.kind
+        )
+      }
+    } catch (error) {
+      expect.is((error as Error).message, 'bad_request')
+    }
+    sinces = received.map(({ query }) => query.get('since') ?? '-').join(' ')
+  })
+  return [told.join(' '), sinces]
+}
+
+suite('a watch of the client', ({ test }) => {
+  test('goes on after its last whole event', async () => {
+    const replies = [
+      breakingOff(named('mark', '1'), change('a', 2, '2'), change('b', 3, '3').slice(0, -1)),
+      events(change('b', 3, '3'), ended('reader_too_slow', '4'))
+    ]
+    expect.equal(await watched(replies), ['mark a2 | b3 |', '- 2 4'])
+  })
+
+  test('goes on without an interruption if its signature has ended, but not if the next request is refused too', async () => {
+    const replies = [
+      events(named('mark', '1'), ended('unauthorized', '1')),
+      events(change('a', 2, '2'), ended('unauthorized', '2'))
+    ]
+    expect.equal(await watched(replies), ['mark a2', '- 1 2'])
+    await withFakeNodes(1, [replies[0] as Reply, refuse(401, 'unauthorized')], async (urls) => {
+      const watch = new Client({ urls }).watch({ database: 0 })
+      await watch.next()
+      expect.is(await watch.next().catch((error: unknown) => (error as Error).message), 'unauthorized')
+    })
+  })
+
+  test('drops the changes that come again because they had no position, however often it is interrupted', async () => {
+    const replies = [
+      events(named('mark', 'P'), change('a', 1), change('b', 1)),
+      events(named('mark', 'P'), change('b', 1)),
+      events(change('c', 1), change('a', 1), change('a', 2), change('b', 1), named('mark', 'Q'))
+    ]
+    expect.equal(await watched(replies), ['mark a1 b1 | mark | c1 a2 mark |', '- P P Q'])
+  })
+
+  test('drops them too if the node ends the watch with the position of its last mark', async () => {
+    const replies = [
+      events(named('mark', 'P'), change('a', 1), ended('stopping', 'P')),
+      events(named('mark', 'P'), change('a', 1), change('b', 2))
+    ]
+    expect.equal(await watched(replies), ['mark a1 | mark b2 |', '- P P'])
+  })
+
+  test('expects no repetition after a reset, because a recovered cluster uses revisions again', async () => {
+    const replies = [
+      events(named('mark', 'P'), change('a', 1)),
+      events(named('reset', 'start'), named('current', 'Q'), change('a', 1))
+    ]
+    expect.equal(await watched(replies), ['mark a1 | reset current a1 |', '- P Q'])
+  })
+
+  test('begins a state again that was interrupted, and drops nothing of it', async () => {
+    const replies = [
+      events(named('mark', 'P'), change('a', 1)),
+      events(named('reset', 'start'), change('a', 1)),
+      events(named('reset', 'start'), change('a', 1), named('current', 'Q'))
+    ]
+    expect.equal(await watched(replies), ['mark a1 | reset a1 | reset a1 current |', '- P start Q'])
+  })
+})
+
+suite('the parser of server-sent events', ({ test }) => {
+  test('gives the same events wherever the text is cut', () => {
+    const text =
+      ': comment\r\n\r\nevent: mark\r\nid: 7\r\ndata: a\r\ndata:b: c\r\n\r\ndata: \u2028\n\ndata: unfinished\n'
+    for (let cut = 0; cut <= text.length; cut++) {
+      const parser = new ServerEventParser()
+      expect.equal(
+        [...parser.push(text.slice(0, cut)), ...parser.push(text.slice(cut))],
+        [
+          { name: 'mark', id: '7', data: 'a\nb: c' },
+          { name: 'message', id: undefined, data: '\u2028' }
+        ]
+      )
+    }
+  })
+})

@@ -1,0 +1,77 @@
+import type { Clock, Timer } from '../../../src/client/lab/index.js'
+import type { ClusterClient, Found } from '../../../src/client/lab/cluster-client.js'
+import type { WriteOutcome } from '../../../src/client/lab/ledger.js'
+
+/** Time that passes only in `advance`. */
+export class FakeClock implements Clock {
+  readonly timers = new Set<{ readonly atMs: number; readonly body: () => void }>()
+  #nowMs = 1000
+
+  readonly nowMs = (): number => this.#nowMs
+
+  readonly after = (delayMs: number, body: () => void): Timer => {
+    const timer = { atMs: this.#nowMs + delayMs, body }
+    this.timers.add(timer)
+    return {
+      cancel: () => {
+        this.timers.delete(timer)
+      }
+    }
+  }
+
+  /** Runs the timers in order, and after each the promises that it has resolved. */
+  async advance(ms: number): Promise<void> {
+    const endMs = this.#nowMs + ms
+    for (;;) {
+      await new Promise(setImmediate)
+      const [next] = [...this.timers].sort((one, other) => one.atMs - other.atMs)
+      if (next === undefined || next.atMs > endMs) break
+      this.timers.delete(next)
+      this.#nowMs = next.atMs
+      next.body()
+    }
+    this.#nowMs = endMs
+  }
+}
+
+/** A correct store, until a test replaces one of its behaviours. */
+export class FakeCluster implements ClusterClient {
+  readonly keys = new Map<string, string>()
+  readonly writers = new Set<string>()
+  isClosed = false
+  write = (_node: string, key: string, value: string): WriteOutcome => {
+    this.keys.set(key, value)
+    return 'acknowledged'
+  }
+
+  read = (_node: string, key: string): Found => ({ value: this.keys.get(key) })
+
+  set(node: string, { key, value }: { readonly key: string; readonly value: string }): Promise<WriteOutcome> {
+    this.writers.add(node)
+    return Promise.resolve(this.write(node, key, value))
+  }
+
+  get(node: string, key: string): Promise<Found> {
+    return Promise.resolve(this.read(node, key))
+  }
+
+  getMany(node: string, keys: readonly string[]): Promise<readonly Found[]> {
+    return Promise.resolve(keys.map((key) => this.read(node, key)))
+  }
+
+  deleteMany(_node: string, keys: readonly string[]): Promise<void> {
+    for (const key of keys) this.keys.delete(key)
+    return Promise.resolve()
+  }
+
+  deletePrefix(node: string, prefix: string): Promise<void> {
+    return this.deleteMany(
+      node,
+      [...this.keys.keys()].filter((key) => key.startsWith(prefix))
+    )
+  }
+
+  close(): void {
+    this.isClosed = true
+  }
+}

@@ -1,0 +1,153 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Ajv2020 } from 'ajv/dist/2020.js'
+import { labSchemas } from '../../../../src/server/http/openapi/lab-paths.js'
+import { keyProofs } from '../../../../src/program/key-proof.js'
+import type { CheckReport, LabReport } from '../../../../src/client/lab/index.js'
+import { expect, suite } from '../../../harness.js'
+import { startLocal } from '../../../acceptance/page/local-cluster.js'
+import {
+  ask,
+  eventually,
+  freePorts,
+  json,
+  NodeProcess,
+  setKey,
+  temporaryDirectory
+} from '../../../process/processes.js'
+
+const isDocumented = new Ajv2020().compile(
+  JSON.parse(JSON.stringify(labSchemas['Lab']), (_name, value: unknown) =>
+    typeof value === 'object' && value !== null && 'properties' in value
+      ? { additionalProperties: false, ...value }
+      : value
+  ) as object
+)
+
+async function lab(url: string, request: string, headers: Readonly<Record<string, string>> = {}): Promise<LabReport> {
+  const [method = '', path = ''] = request.split(' ')
+  const { status, body } = await ask(url, method, `/v1/lab${path}`, undefined, headers)
+  expect.is(status, 200, body)
+  const report = JSON.parse(body) as LabReport
+  expect.ok(isDocumented(JSON.parse(body)), JSON.stringify(isDocumented.errors))
+  return report
+}
+
+const isClosed = (url: string): Promise<boolean> =>
+  ask(url, 'GET', '/livez').then(
+    () => false,
+    (error: unknown) => (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
+  )
+const isSilent = (url: string): Promise<boolean> =>
+  fetch(`${url}/livez`, { signal: AbortSignal.timeout(300) }).then(
+    () => false,
+    (error: unknown) => (error as Error).name === 'TimeoutError'
+  )
+
+suite('the lab of a real "gokeydb local"', ({ test }) => {
+  test('keeps the promises through each fault, notices deleted keys, and leaves no frozen orphan', async () => {
+    const {
+      urls: [first, second = '', third = ''],
+      supervisor
+    } = await startLocal(3, 2)
+    const check = async (): Promise<CheckReport> => (await lab(second, 'GET')).check as CheckReport
+    const goesOn = async (): Promise<void> => {
+      const before = (await check()).acknowledged
+      await eventually('writes are acknowledged', async () => (await check()).acknowledged > before + 10)
+    }
+    await setKey(second, 'mine', 'untouched')
+    await lab(second, 'POST /check')
+    await goesOn()
+
+    await lab(second, 'POST /faults?kind=cut&node=node1')
+    await eventually(
+      'the node that is cut off refuses writes',
+      async () => (await setKey(first, 'cut', 'x', '?timeout=200')).status === 503
+    )
+    await goesOn()
+    await lab(second, 'POST /repair?node=node1')
+    await eventually(
+      'it takes writes again',
+      async () => (await setKey(first, 'mine', 'untouched', '?timeout=500')).status === 200
+    )
+
+    await lab(second, 'POST /faults?kind=kill&node=node3')
+    await eventually('the killed node is gone', () => isClosed(third))
+    await goesOn()
+    await lab(second, 'POST /repair')
+    await eventually(
+      'it is back',
+      async () => (await setKey(third, 'mine', 'untouched', '?timeout=500')).status === 200
+    )
+
+    await lab(second, 'DELETE /check')
+    await eventually('the check has stopped', async () => (await check()).state === 'stopped')
+    const { violations, acknowledged, foundAgain, reads, unverified } = await check()
+    expect.equal(
+      [violations, foundAgain, unverified, reads > 0],
+      [{ lost: 0, stale: 0, phantom: 0 }, acknowledged, 0, true]
+    )
+    expect.ok((await lab(second, 'GET')).faults.every(({ pauseMs }) => pauseMs !== null))
+    expect.equal(
+      ((await json(second, '/v1/kv')) as { keys: Array<{ key: string }> }).keys
+        .map(({ key }) => key)
+        .filter((key) => key !== 'cut'),
+      ['mine']
+    )
+    expect.match(
+      (await ask(second, 'GET', '/v1/lab/scenario')).body,
+      /partitions: 2\ngroups: \[\[node1, node2, node3\]\][^]*isolate: node1[^]*crash: \{node: node3/
+    )
+    expect.not.match(supervisor.err, 'was killed')
+
+    await lab(second, 'POST /check')
+    await goesOn()
+    await ask(second, 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
+    await lab(second, 'DELETE /check')
+    await eventually('the deleted keys count as lost', async () => (await check()).violations.lost > 0)
+
+    await lab(second, 'POST /faults?kind=freeze&node=node1')
+    await eventually('the frozen node is silent', () => isSilent(first))
+    await supervisor.kill()
+    for (const url of [first, second, third]) await eventually(`${url} has stopped`, () => isClosed(url))
+  })
+
+  test('needs an administrator, brings its only node back at the same port, and stops cleanly while that is frozen', async () => {
+    const directory = temporaryDirectory()
+    const network = { port: 0, p2p_port: await freePorts(1), require_token: true }
+    writeFileSync(
+      join(directory, 'c.yaml'),
+      JSON.stringify({ cluster: { nodes: 1 }, storage: { path: directory }, network })
+    )
+    const supervisor = new NodeProcess(['local', '--config', join(directory, 'c.yaml')])
+    const { http: url } = await supervisor.ready()
+    const admin = { authorization: `Bearer ${(await keyProofs(join(directory, 'node1')))()}` }
+    const made = await fetch(`${url}/v1/tokens`, {
+      method: 'POST',
+      headers: { ...admin, 'content-type': 'application/json' },
+      body: '{"name":"writer","write":["*"]}'
+    })
+    const writer = { authorization: `Bearer ${((await made.json()) as { token: string }).token}` }
+    expect.is((await ask(url, 'GET', '/v1/lab', undefined, writer)).body, '{"available":false,"reason":"needs_admin"}')
+    for (const [method, path] of [
+      ['POST', 'faults?kind=kill&node=node1'],
+      ['DELETE', 'faults'],
+      ['POST', 'repair'],
+      ['POST', 'check'],
+      ['DELETE', 'check'],
+      ['GET', 'scenario']
+    ] as const) {
+      expect.is((await ask(url, method, `/v1/lab/${path}`, undefined, writer)).status, 403, path)
+    }
+
+    await lab(url, 'POST /check', admin)
+    await eventually('the check writes', async () => ((await lab(url, 'GET', admin)).check?.acknowledged ?? 0) > 0)
+    await lab(url, 'POST /faults?kind=kill&node=node1&seconds=0.3', admin)
+    await eventually('it is ready a second time', () => supervisor.out.split(`ready node1 ${url} `).length === 3)
+    await lab(url, 'POST /faults?kind=freeze&node=node1&seconds=600', admin)
+    await eventually('it is silent', () => isSilent(url))
+    supervisor.signal('SIGINT')
+    expect.equal(await supervisor.exited, { code: 0, signal: null })
+    expect.not.match(supervisor.err, /killed|stopped/)
+  })
+})

@@ -1,0 +1,50 @@
+/** What `gokeydb/level` makes of a cluster that fails. abstract-level's own suite (`main.ts`) meets no failure. */
+import { GoKeyDbLevel } from '../../../src/client/level/index.js'
+import type { ClientError } from '../../../src/client/level/index.js'
+import { refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
+import type { Received, Reply } from '../http/fake-nodes.js'
+import { expect, suite } from '../../harness.js'
+
+const COMMITTED = reply(200, { revision: 1, results: [] })
+const DISK_FULL = refuse(507, 'disk_full')
+const page = (key: string, cursor?: string): Reply => reply(200, { keys: [{ key, revision: 1 }], cursor })
+const failureOf = (error: unknown): string => `${(error as ClientError).code} ${(error as ClientError).outcome}`
+
+function withLevel(
+  replies: readonly Reply[],
+  use: (db: GoKeyDbLevel, received: readonly Received[]) => Promise<void>
+): Promise<void> {
+  return withFakeNodes(1, [refuse(404, 'key_missing'), ...replies], async (urls, received) => {
+    const db = new GoKeyDbLevel({ urls, database: 1, largeBatches: 'split' })
+    await db.open()
+    await use(db, received)
+    await db.close()
+  })
+}
+
+suite('a level database', ({ test }) => {
+  test('says that a split batch has changed nothing only if its first part was refused', () =>
+    withLevel([DISK_FULL, COMMITTED, DISK_FULL], async (db) => {
+      const write = (): Promise<unknown> =>
+        db.batch(Array.from({ length: 129 }, (_, at) => ({ type: 'del', key: String(at) }))).catch(failureOf)
+      expect.equal([await write(), await write()], ['disk_full unchanged', 'disk_full unknown'])
+    }))
+
+  test('does not let a page that failed look like the end of the range, until a seek', () =>
+    withLevel([page('a', 'more'), refuse(400, 'bad_request'), page('b')], async (db) => {
+      const keys = db.keys()
+      const next = (): Promise<string | undefined> => keys.next().catch(failureOf)
+      expect.equal([await next(), await next(), await next()], ['a', 'bad_request unchanged', 'bad_request unchanged'])
+      keys.seek('b')
+      expect.equal([await next(), await next()], ['b', undefined])
+    }))
+
+  test('never clears the whole database for a range or a limit', () =>
+    withLevel([reply(200, { keys: [] })], async (db, received) => {
+      for (const range of [{ limit: 1 }, { gt: 'a' }, { lte: '' }]) await db.clear(range)
+      expect.equal(
+        received.slice(1).map(({ method }) => method),
+        ['GET', 'GET', 'GET']
+      )
+    }))
+})

@@ -1,0 +1,145 @@
+import { assert, Prng } from '../../../src/base/index.js'
+import { describeEvent, rulesOf, type Event, type Faults, type NodeWorld, type World } from './worlds.js'
+
+/**
+ * The result of exploring all ways in which nodes may create a cluster together (its founding). A world is the state of
+ * all nodes at one moment. Events, such as a message or a restart, lead from one world to the next.
+ */
+export interface Exploration {
+  readonly worldCount: number
+  /** The combinations of founded clusters that occur in any world, each as cluster ids joined by spaces. */
+  readonly foundedSets: ReadonlySet<string>
+  /**
+   * The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such
+   * world.
+   */
+  readonly split: readonly string[] | undefined
+  /**
+   * The number of dead ends: worlds from which the nodes can no longer all become members of one cluster, even if no
+   * more disks are lost.
+   */
+  readonly deadEndCount: number
+  /** The events that lead to one of the dead ends; undefined if there are none. */
+  readonly deadEnd: readonly string[] | undefined
+  /**
+   * How many members have a peer id in a new cluster's first map (its list of members and partitions): every count that
+   * occurs.
+   */
+  readonly boundCounts: ReadonlySet<number>
+}
+
+interface Edge {
+  readonly from: number
+  readonly node: NodeWorld
+  readonly event: Event
+}
+
+const WORLD_COUNT_MAX = 1_000_000
+
+/** Visits every world that can occur during a founding. */
+export function explore(faults: Faults): Exploration {
+  const { begin, successors } = rulesOf(faults)
+  const first = begin()
+  const numbers = new Map<string, number>([[keyOf(first), 0]])
+  const worlds = [first]
+  const parents: Array<Edge | undefined> = [undefined]
+  const predecessors: number[][] = [[]]
+  let split: number | undefined
+  for (let at = 0; at < worlds.length; at++) {
+    const world = worlds[at] as World
+    if (isSplit(world)) {
+      split ??= at
+      continue // one such world is enough, and the worlds after it are not needed
+    }
+    successors(world, (next, node, event) => {
+      const key = keyOf(next)
+      let known = numbers.get(key)
+      if (known === undefined) {
+        known = worlds.length
+        assert(known < WORLD_COUNT_MAX, 'the exploration does not end')
+        numbers.set(key, known)
+        worlds.push(next)
+        parents.push({ from: at, node, event })
+        predecessors.push([])
+      }
+      if (event !== 'wipe') predecessors[known]!.push(at)
+    })
+  }
+  const maps = new Set(worlds.flatMap(({ founded }) => founded))
+  const deadEnds = deadEndsOf(worlds, predecessors)
+  return {
+    worldCount: worlds.length,
+    foundedSets: new Set(worlds.map(({ founded }) => founded.map(({ clusterId }) => clusterId).join(' '))),
+    split: split === undefined ? undefined : wayTo(split, parents),
+    deadEndCount: deadEnds.length,
+    deadEnd: deadEnds[0] === undefined ? undefined : wayTo(deadEnds[0], parents),
+    boundCounts: new Set([...maps].map(({ members }) => members.filter(({ peer }) => peer !== undefined).length))
+  }
+}
+
+/**
+ * Identifies a world by one character for each node and message. Founded clusters are left out, since the messages
+ * contain their maps.
+ */
+const keyOf = ({ nodes, messages }: World): string =>
+  nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
+
+const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
+  first?.clusterId !== undefined && others.every(({ clusterId }) => clusterId === first.clusterId)
+
+/** A node that lost its disk belongs to no cluster, so a cluster that only such nodes knew does not count. */
+const isSplit = ({ nodes }: World): boolean => new Set(nodes.flatMap(({ clusterId }) => clusterId ?? [])).size > 1
+
+function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
+  const actions: string[] = []
+  for (let edge = edges[world]; edge !== undefined; edge = edges[edge.from]) {
+    actions.unshift(`node${edge.node.position + 1}: ${describeEvent(edge.event)}`)
+  }
+  return actions
+}
+
+/**
+ * The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from
+ * the complete worlds.
+ */
+function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
+  const reached = new Set<number>()
+  const waiting = worlds.flatMap((world, at) => (isComplete(world) ? [at] : []))
+  for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
+    if (reached.has(at)) continue
+    reached.add(at)
+    for (const before of predecessors[at] as readonly number[]) waiting.push(before)
+  }
+  return worlds.flatMap((_, at) => (reached.has(at) ? [] : [at]))
+}
+
+/**
+ * Follows random events, for cases with too many worlds to visit all. Returns the number of runs after which all nodes
+ * belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns the events that led to
+ * this.
+ */
+export function wander(
+  faults: Faults,
+  { lives, steps }: { readonly lives: number; readonly steps: number }
+): { readonly completed: number; readonly split: readonly string[] | undefined } {
+  const { begin, successors } = rulesOf(faults)
+  const random = new Prng('wander')
+  let completed = 0
+  for (let life = 0; life < lives; life++) {
+    const way: string[] = []
+    let world = begin()
+    for (let step = 0; step < steps; step++) {
+      const found: Array<{ readonly world: World; readonly event: string }> = []
+      successors(world, (next, { position }, event) => {
+        found.push({ world: next, event: `node${position + 1}: ${describeEvent(event)}` })
+      })
+      const taken = found[random.below(found.length)]
+      if (taken === undefined) break
+      way.push(taken.event)
+      world = taken.world
+      if (isSplit(world)) return { completed, split: way }
+    }
+    if (isComplete(world)) completed++
+  }
+  return { completed, split: undefined }
+}

@@ -1,0 +1,484 @@
+import { crc32 as zlibCrc32 } from 'node:zlib'
+import fc from 'fast-check'
+import {
+  AssertionError,
+  BUCKET_COUNT,
+  DecodeError,
+  emptySlice,
+  SYSTEM_PARTITION,
+  toBatchNumber,
+  toBucket,
+  toClusterId,
+  toEpoch,
+  toGeneration,
+  toIncarnation,
+  toLogIndex,
+  toMemberId,
+  toNodeName,
+  toPartitionId,
+  toPeerId,
+  toRevision,
+  toTerm,
+  type BucketRange,
+  type Multiaddr
+} from '../../../src/base/index.js'
+import {
+  KNOWN_ADDRESS_COUNT_MAX,
+  batchKey,
+  crc32,
+  crc32OfPart,
+  dataKey,
+  decodeBatchNumber,
+  decodeFoundingRecord,
+  decodeInstalling,
+  decodeKnownPeer,
+  decodeLogStart,
+  decodeNodeRecord,
+  decodeReplicaState,
+  decodeRetired,
+  decodeValueRecord,
+  encodeBatchNumber,
+  encodeFoundingRecord,
+  encodeInstalling,
+  encodeKnownPeer,
+  encodeLogStart,
+  encodeNodeRecord,
+  encodeReplicaState,
+  encodeRetired,
+  encodeValueRecord,
+  hardStateKey,
+  installingKey,
+  logStartKey,
+  nodeKey,
+  peerKey,
+  replicaStateKey,
+  retiredKey,
+  verifiedPayload,
+  withChecksum
+} from '../../../src/core/disk-format/index.js'
+import { expect, suite } from '../../harness.js'
+
+const PEER = toPeerId('12D3KooWBXu3uGPMkjjxViK6autSnFH5QaKJgTwW8CaSxYSD6yYL')
+const OTHER_PEER = toPeerId('12D3KooWBXu3uGPMkjjxViK6autSnFH5QaKJgTwW8CaSxYSD6yYM')
+const CLUSTER = toClusterId('00112233445566778899aabbccddeeff')
+const P3 = toPartitionId(3)
+const KEY = dataKey(toBucket(7), Buffer.from('user:1'))
+const isDecodeError =
+  (pattern: RegExp) =>
+  (error: Error): boolean =>
+    error instanceof DecodeError && pattern.test(error.message)
+const anyBytes = fc.uint8Array({ maxLength: 200 })
+
+const NODE = {
+  name: toNodeName('node1'),
+  peer: PEER,
+  generation: toGeneration(7),
+  clusterId: CLUSTER,
+  memberId: toMemberId(2),
+  configuration: 'nodes: 4',
+  promiseMs: 300,
+  lineage: { length: 2, marks: [5, 6] },
+  unrecognisedSince: toBatchNumber(0),
+  isNewcomer: true
+}
+const KNOWN_PEER = {
+  name: toNodeName('node2'),
+  generation: toGeneration(3),
+  multiaddrs: ['/ip4/10.0.0.4/tcp/9080', '/dns4/node2/tcp/9080'] as Multiaddr[],
+  http: 'http://10.0.0.4:8080',
+  heardBatch: toBatchNumber(99),
+  incarnation: toIncarnation(7),
+  left: true,
+  signature: new Uint8Array(64).fill(9),
+  mark: { position: 4, mark: 2 ** 47 },
+  rolledBack: { position: 5, mark: 2 ** 46 }
+}
+const rangeOf = (first: number, last: number): BucketRange => ({ first: toBucket(first), last: toBucket(last) })
+const REPLICA_STATE = {
+  appliedIndex: toLogIndex(9),
+  appliedTerm: toTerm(3),
+  revision: toRevision(2 ** 52),
+  keyCount: 317,
+  slice: {
+    range: rangeOf(512, 515),
+    keyCounts: [0, 300, 17, 0],
+    sizeBytes: 2 ** 40,
+    sealed: toEpoch(5),
+    mapEpoch: toEpoch(6)
+  }
+}
+/**
+ * A stored value: a CRC-32 (from Python's zlib), format 0, revision 300 and the value "v". The CRC covers the key (hex
+ * 800007, then "user:1") and the bytes after the CRC.
+ */
+const GOLDEN_VALUE = 'de050f7500ac0276'
+
+suite('crc32', ({ test }) => {
+  test('gives the check value of CRC-32/ISO-HDLC', () => {
+    expect.is(crc32(Buffer.from('123456789')), 0xcbf43926)
+    expect.is(crc32(Buffer.alloc(0)), 0)
+  })
+
+  test('agrees with zlib on any part of any bytes, short or long, in one piece or in two', () => {
+    fc.assert(
+      fc.property(anyBytes, fc.nat(200), fc.nat(200), (bytes, left, right) => {
+        const [start, end] = [Math.min(left, right, bytes.length), Math.min(Math.max(left, right), bytes.length)]
+        expect.is(crc32(bytes, 0, start, end), zlibCrc32(bytes.subarray(start, end)))
+        expect.is(crc32(bytes, crc32(bytes, 0, 0, start), start), zlibCrc32(bytes))
+      })
+    )
+  })
+
+  test('agrees with zlib on large parts, the first time and from memory, after any other bytes', () => {
+    const bytes = Buffer.alloc(1 << 21).map((_, at) => Math.imul(at, at) >>> 7)
+    fc.assert(
+      fc.property(
+        fc.oneof(fc.nat(40_000), fc.nat(bytes.length - 1)),
+        fc.integer({ min: 0, max: 2 ** 32 - 1 }),
+        (size, before) => {
+          const part = bytes.subarray(1, 1 + size)
+          for (const crc of [before, 0, before]) expect.is(crc32OfPart(part, crc), zlibCrc32(part, crc))
+        }
+      )
+    )
+  })
+})
+
+suite('records with a checksum', ({ test }) => {
+  test('can be opened to get their payload', () => {
+    fc.assert(
+      fc.property(anyBytes, anyBytes, (key, payload) => {
+        expect.equal([...verifiedPayload(key, withChecksum(key, payload))], [...payload])
+      })
+    )
+  })
+
+  test('reveal any single flipped bit', () => {
+    for (const size of [0, 1, 20, 63, 64, 200]) {
+      const record = withChecksum(KEY, Buffer.alloc(size, 0xa5))
+      for (let bit = 0; bit < record.length * 8; bit++) {
+        record[bit >>> 3]! ^= 1 << (bit & 7)
+        expect.throws(
+          () => verifiedPayload(KEY, record),
+          isDecodeError(/^data \(bucket 7, key "user:1"\): the checksum is/),
+          `bit ${bit} of ${size} bytes`
+        )
+        record[bit >>> 3]! ^= 1 << (bit & 7)
+      }
+      expect.is(verifiedPayload(KEY, record).length, size)
+    }
+  })
+
+  test('reveal a record under a wrong key', () => {
+    fc.assert(
+      fc.property(
+        fc.uint8Array({ maxLength: 12 }),
+        fc.uint8Array({ maxLength: 12 }),
+        anyBytes,
+        (key, other, payload) => {
+          fc.pre(Buffer.compare(key, other) !== 0)
+          expect.throws(() => verifiedPayload(other, withChecksum(key, payload)), isDecodeError(/wrong key/))
+        }
+      )
+    )
+    for (let bit = 1; bit < KEY.length * 8; bit++) {
+      // the checksum ignores bit 0, which selects one of the bucket's two storage areas
+      const other = Buffer.from(KEY)
+      other[bit >>> 3]! ^= 1 << (bit & 7)
+      expect.throws(
+        () => verifiedPayload(other, withChecksum(KEY, Buffer.from('v'))),
+        isDecodeError(/wrong key/),
+        `bit ${bit}`
+      )
+    }
+  })
+
+  test('reveal truncation', () => {
+    const record = withChecksum(KEY, Buffer.from('some value'))
+    for (let size = 0; size < record.length; size++)
+      expect.throws(() => verifiedPayload(KEY, record.subarray(0, size)), isDecodeError(/^data/), `${size} bytes`)
+  })
+
+  test('name the key in their error, whatever its kind', () => {
+    expect.throws(
+      () => verifiedPayload(hardStateKey(P3), Buffer.alloc(8)),
+      isDecodeError(/^hard-state \(partition 3\): /)
+    )
+    expect.throws(
+      () => verifiedPayload(nodeKey(), Buffer.alloc(3)),
+      isDecodeError(/^node: a record cannot have only 3 bytes/)
+    )
+  })
+})
+
+suite('value records', ({ test }) => {
+  test('have golden bytes', () => {
+    expect.is(encodeValueRecord(KEY, toRevision(300), Buffer.from('v')).toString('hex'), GOLDEN_VALUE)
+  })
+
+  test('return value and revision, without copying the value', () => {
+    fc.assert(
+      fc.property(anyBytes, fc.oneof(fc.nat(300), fc.maxSafeNat()), (value, revision) => {
+        const record = encodeValueRecord(KEY, toRevision(revision), value)
+        const decoded = decodeValueRecord(KEY, record)
+        expect.is(decoded.revision, revision)
+        expect.equal([...decoded.value], [...value])
+        expect.is(decoded.value.buffer, record.buffer)
+      })
+    )
+    expect.is(
+      decodeValueRecord(KEY, encodeValueRecord(KEY, toRevision(Number.MAX_SAFE_INTEGER), Buffer.alloc(0))).revision,
+      Number.MAX_SAFE_INTEGER
+    )
+  })
+
+  test('reveal any single flipped bit and any wrong key', () => {
+    const record = encodeValueRecord(KEY, toRevision(70000), Buffer.from('the value'))
+    for (let bit = 0; bit < record.length * 8; bit++) {
+      const flipped = Buffer.from(record)
+      flipped[bit >>> 3]! ^= 1 << (bit & 7)
+      expect.throws(
+        () => decodeValueRecord(KEY, flipped),
+        isDecodeError(/^data \(bucket 7, key "user:1"\)/),
+        `bit ${bit}`
+      )
+    }
+    expect.throws(
+      () => decodeValueRecord(dataKey(toBucket(8), Buffer.from('user:1')), record),
+      isDecodeError(/wrong key/)
+    )
+  })
+
+  test('with a correct checksum but an invalid content are refused with the name of their key', () => {
+    for (const [hex, pattern] of [
+      ['', /unknown value format/],
+      ['0201', /unknown value format 2/],
+      ['01010000', /truncated expiry/],
+      ['00', /truncated revision/],
+      ['0080', /truncated revision/],
+      ['00ffffffffffffffff7f', /beyond 2\^53/],
+      ['008080808080808080808001', /beyond 2\^53/]
+    ] as const) {
+      expect.throws(
+        () => decodeValueRecord(KEY, withChecksum(KEY, Buffer.from(hex, 'hex'))),
+        isDecodeError(pattern),
+        hex
+      )
+    }
+  })
+})
+
+suite('meta records', ({ test }) => {
+  test('of the node are decoded again, with and without a cluster', () => {
+    expect.equal(decodeNodeRecord(encodeNodeRecord(NODE)), NODE)
+    const alone = { ...NODE, clusterId: undefined, memberId: undefined, configuration: '', promiseMs: 0 }
+    expect.equal(decodeNodeRecord(encodeNodeRecord(alone)), alone)
+    expect.throws(() => encodeNodeRecord({ ...NODE, configuration: 'x'.repeat(1024 * 1024 + 1) }), /too long/)
+  })
+
+  test('of batch numbers are decoded again', () => {
+    expect.is(decodeBatchNumber(encodeBatchNumber(toBatchNumber(2 ** 40))), 2 ** 40)
+  })
+
+  test('of founding promises are decoded again', () => {
+    const record = { proposed: CLUSTER, accepted: undefined, contender: toClusterId('f'.repeat(32)) }
+    expect.equal(decodeFoundingRecord(encodeFoundingRecord(record)), record)
+    const none = { proposed: undefined, accepted: undefined, contender: undefined }
+    expect.equal(decodeFoundingRecord(encodeFoundingRecord(none)), none)
+  })
+
+  test('of known peers are decoded again, and contain only values that can be decoded', () => {
+    expect.equal(decodeKnownPeer(PEER, encodeKnownPeer(PEER, KNOWN_PEER)), KNOWN_PEER)
+    const tooMuch = {
+      ...KNOWN_PEER,
+      http: 'h'.repeat(2000),
+      multiaddrs: [
+        '/long/' + 'x'.repeat(2000),
+        'no address',
+        ...Array.from({ length: 50 }, (_, i) => `/ip4/10.0.0.1/tcp/${i}`)
+      ] as Multiaddr[]
+    }
+    const decoded = decodeKnownPeer(PEER, encodeKnownPeer(PEER, tooMuch))
+    expect.is(decoded.http, '')
+    expect.is(decoded.multiaddrs.length, KNOWN_ADDRESS_COUNT_MAX)
+    expect.is(decoded.multiaddrs[0], '/ip4/10.0.0.1/tcp/0')
+  })
+
+  test('of known peers from before members had signatures are read, without a signature', () => {
+    const written = withChecksum(
+      peerKey(PEER),
+      Buffer.from('0a056e6f6465321003186322002a162f6970342f31302e302e302e342f7463702f39303830', 'hex')
+    )
+    expect.equal(decodeKnownPeer(PEER, written), {
+      ...KNOWN_PEER,
+      multiaddrs: ['/ip4/10.0.0.4/tcp/9080'],
+      http: '',
+      incarnation: 0,
+      left: false,
+      signature: new Uint8Array(0),
+      mark: undefined,
+      rolledBack: undefined
+    })
+  })
+
+  test('of a replica are decoded again', () => {
+    expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, REPLICA_STATE)), REPLICA_STATE)
+    const position = { index: toLogIndex(12), term: toTerm(4) }
+    const start = {
+      ...position,
+      configuration: { index: toLogIndex(7), voters: [toMemberId(3), toMemberId(1)], learners: [toMemberId(9)] }
+    }
+    expect.equal(decodeLogStart(P3, encodeLogStart(P3, start)), start)
+    expect.equal(
+      decodeLogStart(P3, withChecksum(logStartKey(P3), Buffer.from('080c1004', 'hex'))),
+      { ...position, configuration: undefined },
+      'from an earlier version'
+    )
+    for (const range of [undefined, rangeOf(0, 1023), rangeOf(0, 0), rangeOf(512, 1023)]) {
+      expect.equal(decodeInstalling(P3, encodeInstalling(P3, { ...position, range })), { ...position, range })
+      expect.equal(decodeRetired(P3, encodeRetired(P3, { index: position.index, range })), {
+        index: position.index,
+        range
+      })
+    }
+  })
+
+  test('of a replica’s state are decoded again, whatever they contain', () => {
+    const none = { ...REPLICA_STATE, keyCount: 0 }
+    expect.equal(
+      decodeReplicaState(SYSTEM_PARTITION, encodeReplicaState(SYSTEM_PARTITION, { ...none, slice: undefined })),
+      { ...none, slice: undefined }
+    )
+    const whole = { ...none, slice: emptySlice(rangeOf(0, 1023)) }
+    expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, whole)), whole)
+    const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
+    fc.assert(
+      fc.property(
+        anyCounts,
+        fc.nat(BUCKET_COUNT - 64),
+        fc.maxSafeNat(),
+        fc.option(fc.integer({ min: 1, max: 9 }).map(toEpoch), { nil: undefined }),
+        (keyCounts, first, sizeBytes, sealed) => {
+          const slice = {
+            range: rangeOf(first, first + keyCounts.length - 1),
+            keyCounts,
+            sizeBytes,
+            sealed,
+            mapEpoch: sealed
+          }
+          const state = { ...REPLICA_STATE, keyCount: keyCounts.reduce((sum, count) => sum + count), slice }
+          expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, state)), state)
+        }
+      )
+    )
+  })
+
+  test('of a replica have golden bytes', () => {
+    const payloadOf = (record: Buffer): string => record.subarray(4).toString('hex')
+    expect.is(
+      payloadOf(encodeReplicaState(P3, REPLICA_STATE)),
+      '080910031880808080808080' + '0820bd0228800430830438808080808020400550064a0500ac021100'
+    )
+    expect.is(
+      payloadOf(encodeInstalling(P3, { index: toLogIndex(12), term: toTerm(4), range: rangeOf(512, 1023) })),
+      '080c100418800420ff07'
+    )
+    expect.is(payloadOf(encodeRetired(P3, { index: toLogIndex(12), range: rangeOf(512, 1023) })), '080c18800420ff07')
+    expect.is(payloadOf(encodeRetired(P3, { index: toLogIndex(12), range: undefined })), '080c')
+  })
+
+  test('of a replica whose buckets and key counts do not match are neither written nor read', () => {
+    const { slice } = REPLICA_STATE
+    for (const wrong of [
+      { ...REPLICA_STATE, keyCount: 316 },
+      { ...REPLICA_STATE, slice: { ...slice, keyCounts: [300, 17] } }
+    ]) {
+      expect.throws(
+        () => encodeReplicaState(P3, wrong),
+        (error: unknown) => error instanceof AssertionError
+      )
+    }
+    const state = (hex: string): Buffer =>
+      withChecksum(replicaStateKey(P3), Buffer.from(`08091003180120${hex}5000`, 'hex'))
+    expect.is(decodeReplicaState(P3, state('022800300138004000' + '4a020101')).keyCount, 2)
+    for (const [hex, pattern] of [
+      ['022800300138004000' + '4a0102', /1 key counts for buckets 0 to 1/],
+      ['032800300138004000' + '4a020101', /do not add up to 3/],
+      ['022801300038004000' + '4a020101', /invalid bucket range: 1 to 0/],
+      ['02280030800838004000' + '4a020101', /invalid bucket range: 0 to 1024/],
+      ['02280038004000' + '4a020101', /invalid bucket range/],
+      ['022800300138004000', /key counts is missing/],
+      ['02280030014000' + '4a020101', /size is missing/],
+      ['02280030013800' + '4a020101', /seal is missing/],
+      [`00280030ff0738004000` + `4a8108${'00'.repeat(1025)}`, /more key counts than buckets/]
+    ] as const)
+      expect.throws(() => decodeReplicaState(P3, state(hex)), isDecodeError(pattern), hex.slice(0, 60))
+    const installing = (hex: string): Buffer => withChecksum(installingKey(P3), Buffer.from(hex, 'hex'))
+    for (const hex of ['0801100118022001', '080110011801', '080110012001', '080110011800208008']) {
+      expect.throws(
+        () => decodeInstalling(P3, installing(hex)),
+        isDecodeError(/^installing \(partition 3\): an invalid bucket range: .*/),
+        hex
+      )
+      expect.throws(
+        () => decodeRetired(P3, withChecksum(retiredKey(P3), Buffer.from(hex, 'hex'))),
+        isDecodeError(/^retired \(partition 3\): an invalid bucket range: .*/),
+        hex
+      )
+    }
+    expect.throws(() => decodeInstalling(P3, installing('0801')), isDecodeError(/term is missing/))
+  })
+
+  test('are valid only for their partition or peer', () => {
+    expect.throws(
+      () => decodeReplicaState(toPartitionId(4), encodeReplicaState(P3, REPLICA_STATE)),
+      isDecodeError(/^replica-state \(partition 4\): the checksum/)
+    )
+    expect.throws(() => decodeKnownPeer(OTHER_PEER, encodeKnownPeer(PEER, KNOWN_PEER)), isDecodeError(/^peer/))
+    expect.throws(
+      () =>
+        decodeInstalling(P3, encodeLogStart(P3, { index: toLogIndex(1), term: toTerm(1), configuration: undefined })),
+      isDecodeError(/^installing/)
+    )
+  })
+
+  test('skip fields of newer versions', () => {
+    const record = withChecksum(batchKey(), Buffer.from('08051a0161', 'hex'))
+    expect.is(decodeBatchNumber(record), 5)
+  })
+
+  test('with a correct checksum but an invalid content are refused with the name of their key', () => {
+    const node = (hex: string): Buffer => withChecksum(nodeKey(), Buffer.from(hex, 'hex'))
+    expect.throws(() => decodeNodeRecord(node('')), isDecodeError(/^node: name is missing/))
+    expect.throws(() => decodeNodeRecord(node('0a022f2e')), isDecodeError(/^node: not a node name/))
+    expect.throws(() => decodeNodeRecord(node('0a05')), isDecodeError(/^node: length 5 beyond/))
+    expect.throws(() => decodeNodeRecord(node('3000')), isDecodeError(/^node: member id out of range/))
+    expect.throws(() => decodeNodeRecord(node('120131')), isDecodeError(/^node: not a peer id/))
+    expect.throws(() => decodeNodeRecord(node('2a0131')), isDecodeError(/^node: not a cluster id/))
+    expect.throws(
+      () => decodeReplicaState(P3, withChecksum(replicaStateKey(P3), Buffer.from('0801', 'hex'))),
+      isDecodeError(/partition 3\): applied term is missing/)
+    )
+  })
+
+  test('of any bytes are decoded or refused, without another error', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 60 }), (payload) => {
+        for (const decode of [
+          () => decodeNodeRecord(withChecksum(nodeKey(), payload)),
+          () => decodeReplicaState(P3, withChecksum(replicaStateKey(P3), payload)),
+          () => decodeInstalling(P3, withChecksum(installingKey(P3), payload)),
+          () => decodeRetired(P3, withChecksum(retiredKey(P3), payload)),
+          () => decodeValueRecord(KEY, withChecksum(KEY, payload))
+        ]) {
+          try {
+            decode()
+          } catch (error) {
+            if (!(error instanceof DecodeError)) throw error
+          }
+        }
+      }),
+      { numRuns: 2000 }
+    )
+  })
+})

@@ -1,0 +1,58 @@
+import { BUCKET_COUNT, DecodeError, toBucket, toPartitionId, toRevision } from '../../../src/base/index.js'
+import {
+  ALL_FRONT,
+  dataKey,
+  dataKeyOn,
+  decodeDraft,
+  decodeSides,
+  decodeValueRecord,
+  draftKey,
+  encodeDraft,
+  encodeSides,
+  encodeValueRecord,
+  sideRuns,
+  sidesKey,
+  withChecksum
+} from '../../../src/core/disk-format/index.js'
+import { expect, suite } from '../../harness.js'
+
+const P = toPartitionId(3)
+const range = (
+  first: number,
+  last: number
+): { readonly first: ReturnType<typeof toBucket>; readonly last: ReturnType<typeof toBucket> } => ({
+  first: toBucket(first),
+  last: toBucket(last)
+})
+
+suite('the sides of buckets', ({ test }) => {
+  test('are stored as ranges, and divide partitions into runs', () => {
+    const sides = ALL_FRONT.map((_, bucket) => bucket >= 256 && bucket < 512)
+    expect.equal(decodeSides(encodeSides(sides)), sides)
+    expect.equal(decodeSides(encodeSides(ALL_FRONT)), ALL_FRONT)
+    expect.equal(sideRuns(range(0, BUCKET_COUNT - 1), sides), [
+      { ...range(0, 255), isBack: false },
+      { ...range(256, 511), isBack: true },
+      { ...range(512, 1023), isBack: false }
+    ])
+    expect.equal(sideRuns(range(511, 511), sides), [{ ...range(511, 511), isBack: true }])
+  })
+
+  test('have the same value records, so a record can be copied from one side to the other', () => {
+    const key = dataKey(toBucket(7), Buffer.from('k'))
+    const record = encodeValueRecord(key, toRevision(5), Buffer.from('v'))
+    const back = dataKeyOn(true, key)
+    expect.equal([...back], [...dataKey(toBucket(7), Buffer.from('k'), true)])
+    expect.equal([...dataKeyOn(false, back)], [...key])
+    expect.is(decodeValueRecord(back, record).revision, 5)
+  })
+
+  test('are refused if their values are impossible', () => {
+    const draft = { range: range(5, 9), isReplaced: true }
+    expect.equal(decodeDraft(P, encodeDraft(P, draft)), draft)
+    const isRefused = (error: unknown): boolean => error instanceof DecodeError
+    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('08091005', 'hex'))), isRefused)
+    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('0809108008', 'hex'))), isRefused)
+    expect.throws(() => decodeSides(withChecksum(sidesKey(), Buffer.from('0809108008', 'hex'))), isRefused)
+  })
+})

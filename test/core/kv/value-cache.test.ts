@@ -1,0 +1,120 @@
+import { Prng, toBatchNumber, toRevision } from '../../../src/base/index.js'
+import { ValueOverlay, type StoredValue } from '../../../src/core/kv/index.js'
+import { ValueCache } from '../../../src/core/kv/value-cache.js'
+import { expect, suite } from '../../harness.js'
+import { key, putStored } from './harness.js'
+
+const value = (text: string, revision = 1): StoredValue => ({ value: key(text), revision: toRevision(revision) })
+
+suite('cache of values', ({ test }) => {
+  test('contains written values and deleted keys', () => {
+    const cache = new ValueCache(10_000)
+    cache.put('a', value('1', 7))
+    cache.put('b', undefined)
+    expect.equal(cache.get('a')?.value?.value.toString(), '1')
+    expect.is(cache.get('a')?.value?.revision, 7)
+    expect.ok(cache.get('b') !== undefined && cache.get('b')?.value === undefined)
+    expect.is(cache.get('c'), undefined)
+    cache.clear()
+    expect.is(cache.get('a'), undefined)
+  })
+
+  test('copies values, so that it keeps no frame in memory and is not affected if a frame changes', () => {
+    const cache = new ValueCache(10_000)
+    const bytes = key('before')
+    cache.put('a', { value: bytes, revision: toRevision(1) })
+    bytes.write('behind')
+    expect.is(cache.get('a')?.value?.value.toString(), 'before')
+  })
+
+  test('stays within its size limit, and keeps values that are used', () => {
+    const cache = new ValueCache(50_000)
+    cache.put('used', value('here'))
+    for (let i = 0; i < 10_000; i++) {
+      cache.put(`key ${i}`, value('x'.repeat(100)))
+      if (i % 20 === 0) expect.is(cache.get('used')?.value?.value.toString(), 'here')
+      expect.ok(cache.sizeBytes < 51_000)
+    }
+    expect.is(cache.get('key 0'), undefined)
+  })
+
+  test('never returns an older value than the last one stored', () => {
+    const random = new Prng('value cache')
+    const cache = new ValueCache(3000)
+    const newest = new Map<string, StoredValue | undefined>()
+    for (let i = 0; i < 50_000; i++) {
+      if (i % 2000 === 0) cache.clear() // so that its index grows again
+      const text = `k${random.below(i % 3 === 0 ? 200 : 30)}`
+      if (random.chance(1, 2)) {
+        const found = cache.get(text)
+        if (found !== undefined) expect.equal(found.value?.value.toString(), newest.get(text)?.value.toString())
+        continue
+      }
+      const next = random.chance(1, 5) ? undefined : value(`${i}`.repeat(random.chance(1, 20) ? 2000 : 1), i)
+      cache.put(text, next)
+      newest.set(text, next)
+    }
+  })
+
+  test('stays small if the same keys are written again and again, and keeps the newest value of each, also of those that rest', () => {
+    const random = new Prng('overwrites')
+    const cache = new ValueCache(24 * 1024 * 1024)
+    const keys = Array.from({ length: 1000 }, (_, i) => `\xffkey ${i}`)
+    const newest = new Map<string, StoredValue | undefined>()
+    for (let i = 1; i < 20_000; i++) {
+      const text = keys[random.below(i < 10_000 ? 1000 : 500)]!
+      newest.set(text, random.chance(1, 5) ? undefined : value(`${i}`.repeat(random.below(60)), i))
+      cache.put(text, newest.get(text))
+    }
+    const cached = keys.filter((text) => cache.get(text) !== undefined)
+    for (const text of cached) expect.equal(cache.get(text)?.value, newest.get(text))
+    expect.ok(cached.length > 980 && cache.sizeBytes < 1024 * 1024, `${cached.length} keys in ${cache.sizeBytes} bytes`)
+  })
+
+  test('holds 100,000 small keys in its usual 24 MiB', () => {
+    const cache = new ValueCache(24 * 1024 * 1024)
+    const keys = Array.from({ length: 100_000 }, (_, i) => `key:${String(i).padStart(12, '0')}`)
+    const stored = value('x'.repeat(100))
+    for (const text of keys) cache.put(text, stored)
+    expect.ok(
+      keys.filter((text) => cache.get(text) !== undefined).length > 95_000,
+      'a few are lost while the index grows'
+    )
+  })
+
+  test('returns revisions, expiries and bytes as they were, also after they have left it', () => {
+    const cache = new ValueCache(2000)
+    const stored = { value: Buffer.from([0, 255, 128]), revision: toRevision(2 ** 53 - 1), expiresAtMs: 0 }
+    cache.put('\xff\x00', stored)
+    const found = cache.get('\xff\x00')
+    for (let i = 0; i < 1000; i++) cache.put(`key ${i}`, value('other'))
+    expect.equal([found?.value, cache.get('\xff\x00')], [stored, undefined])
+  })
+
+  test('tells keys apart whose hashes are equal', () => {
+    const cache = new ValueCache(10_000)
+    for (const [first, second] of [
+      ['declinate', 'macallums'],
+      ['costarring', 'liquid']
+    ] as const) {
+      // both pairs collide in FNV-1a
+      cache.put(first, value('1'))
+      expect.is(cache.get(second), undefined)
+    }
+  })
+
+  test('keeps values that an overlay releases, and forgets them if the database is replaced', () => {
+    const overlay = new ValueOverlay(10_000)
+    putStored(overlay, key('a'), value('1'), 1)
+    overlay.release(toBatchNumber(1))
+    expect.is(overlay.count, 0)
+    expect.is(overlay.get(key('a'))?.value?.value.toString(), '1')
+    putStored(overlay, key('a'), value('2'), 2)
+    expect.is(overlay.get(key('a'))?.value?.value.toString(), '2')
+    overlay.forget()
+    expect.is(overlay.get(key('a'))?.value?.value.toString(), '2', 'a value that is not flushed remains')
+    overlay.release(toBatchNumber(2))
+    overlay.forget()
+    expect.is(overlay.get(key('a')), undefined)
+  })
+})

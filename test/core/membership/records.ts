@@ -1,0 +1,136 @@
+import { toEpoch, toBatchNumber, toGeneration, toIncarnation, toNodeName, Prng } from '../../../src/base/index.js'
+import type { Multiaddr, PeerId, Signatures } from '../../../src/base/index.js'
+import { Membership, defaultMembershipOptions } from '../../../src/core/membership/index.js'
+import { suspicionMsMin } from '../../../src/core/membership/options.js'
+import type { MembershipEffects, MembershipOptions } from '../../../src/core/membership/index.js'
+import { encodeSelfStatement } from '../../../protocols/membership/index.js'
+import type { MemberHealth, MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
+import { peerOf as peerOfName } from '../../../sim/world/identities.js'
+import { simulatedSignatures } from '../../../sim/world/signatures.js'
+
+/** A peer id for the member with this number. */
+export const peerOf = (number: number): PeerId => peerOfName(`node${number}`)
+
+export const addressOf = (number: number, port = 9080): Multiaddr =>
+  `/ip4/10.0.${number >> 8}.${number & 255}/tcp/${port}` as Multiaddr
+
+/** Signs and verifies records as the member with this number. */
+export const signaturesOf = (number: number): Signatures => simulatedSignatures('membership tests', peerOf(number))
+
+/** The same record, signed by the member with this number. */
+export const resigned = (record: MemberRecord, number: number): MemberRecord => ({
+  ...record,
+  signature: signaturesOf(number).sign(encodeSelfStatement(record))
+})
+
+/**
+ * A record about member `number`, signed by that member. The statement `alive@1.3` means alive, at generation 1 and
+ * incarnation 3.
+ */
+export function record(number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord {
+  const [, health, generation, incarnation] = /^(alive|suspect|dead|left)@(\d+)\.(\d+)$/.exec(statement) ?? []
+  if (health === undefined) throw new Error(`not a statement: ${statement}`)
+  return resigned(
+    {
+      peer: peerOf(number),
+      name: toNodeName(`node${number}`),
+      generation: toGeneration(Number(generation)),
+      incarnation: toIncarnation(Number(incarnation)),
+      health: health as MemberHealth,
+      multiaddrs: [addressOf(number)],
+      http: `http://10.0.0.${number}:8080`,
+      signature: new Uint8Array(0),
+      ...change
+    },
+    number
+  )
+}
+
+/** `alive@1.3`, or `unknown`. */
+export const statementOf = (record: MemberRecord | undefined): string =>
+  record === undefined ? 'unknown' : `${record.health}@${record.generation}.${record.incarnation}`
+
+/**
+ * A single `Membership` state machine (the core), driven step by step. Every peer that it pings answers at once, except
+ * `silentPeers`.
+ */
+export class Solo {
+  readonly core: Membership
+  readonly options: MembershipOptions
+  readonly silentPeers = new Set<PeerId>()
+  nowMs: number
+
+  constructor(
+    number: number,
+    settings: {
+      readonly seed?: string
+      readonly options?: Partial<MembershipOptions>
+      readonly generation?: number
+      readonly nowMs?: number
+      readonly signatures?: Signatures
+    } = {}
+  ) {
+    this.nowMs = settings.nowMs ?? 0
+    const { peer, name, generation, multiaddrs, http } = record(number, `alive@${settings.generation ?? 1}.0`)
+    this.options = { ...defaultMembershipOptions, ...settings.options }
+    this.core = new Membership(
+      { peer, name, generation, multiaddrs, http },
+      this.options,
+      new Prng(settings.seed ?? 'solo'),
+      this.nowMs,
+      settings.signatures ?? signaturesOf(number)
+    )
+  }
+
+  /** Passes `updates` to the core, as gossip sent by member `from`. */
+  hear(from: number, ...updates: MemberRecord[]): void {
+    this.core.step(peerOf(from), probe('ack', 0, updates), this.nowMs)
+  }
+
+  /**
+   * Tells the core that member `from` has declared some members dead, and advances time until the core considers them
+   * dead too.
+   */
+  declareDead(from: number, ...verdicts: MemberRecord[]): void {
+    this.hear(from, ...verdicts)
+    this.run(this.nowMs + suspicionMsMin(this.options, this.core.aliveCount))
+  }
+
+  sync(from: number, ...records: MemberRecord[]): void {
+    this.core.step(peerOf(from), { kind: 'sync', records }, this.nowMs)
+  }
+
+  /** Ticks at every deadline up to `untilMs`, and returns all effects since the last call. */
+  run(untilMs: number): MembershipEffects[] {
+    const all = [this.#take()]
+    while (this.core.nextDeadlineMs <= untilMs) {
+      this.nowMs = Math.max(this.nowMs, this.core.nextDeadlineMs)
+      this.core.tick(this.nowMs)
+      all.push(this.#take())
+    }
+    this.nowMs = untilMs
+    return all
+  }
+
+  #take(): MembershipEffects {
+    const effects = this.core.takeEffects()
+    for (const { to, message } of effects.sends) {
+      if (message.kind === 'ping' && !this.silentPeers.has(to))
+        this.core.step(to, probe('ack', message.sequence, []), this.nowMs)
+    }
+    return effects
+  }
+
+  stateOf(number: number): string {
+    return statementOf(this.core.get(peerOf(number))?.record)
+  }
+}
+
+export function probe(kind: 'ping' | 'ack', sequence: number, updates: readonly MemberRecord[]): MembershipMessage {
+  return { kind, sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates }
+}
+
+export function updatesOf(message: MembershipMessage): readonly MemberRecord[] {
+  if (message.kind === 'digest') return []
+  return message.kind === 'sync' ? message.records : message.updates
+}

@@ -1,0 +1,454 @@
+import { Prng, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
+import type { MemberId } from '../../../src/base/index.js'
+import {
+  defaultGroupOptions,
+  promiseMsOf,
+  NodeLiveness,
+  ReplicationGroup,
+  SendWindows
+} from '../../../src/core/replication/index.js'
+import type {
+  ConfigurationChange,
+  ConfigurationProposal,
+  GroupEffects,
+  GroupOptions,
+  GroupTuning
+} from '../../../src/core/replication/index.js'
+import type { LoggedConfiguration, ReplicationMessage } from '../../../protocols/replication/index.js'
+import { Invariants, payloadOf, writeOf } from './invariants.js'
+import { streamSnapshot } from './snapshot-stream.js'
+import type { SnapshotCluster } from './snapshot-stream.js'
+import { LogDisk } from './log-disk.js'
+import { Node } from './virtual-node.js'
+import type { ClusterHooks, ClusterOptions } from './virtual-node.js'
+import { Agenda, calmLinks, MessageLinks } from './message-links.js'
+
+/**
+ * Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks
+ * invariants at every step.
+ */
+export class Cluster implements SnapshotCluster {
+  readonly agenda = new Agenda()
+  readonly random: Prng
+  readonly network: MessageLinks
+  readonly invariants: Invariants
+  readonly nodes: readonly Node[]
+  readonly options: ClusterOptions
+  /** The group's first configuration. */
+  readonly born: LoggedConfiguration
+  readonly hooks: ClusterHooks = {}
+  readonly log: string[] = []
+  acknowledgedCount = 0
+  readsAnswered = 0
+  snapshotsInstalled = 0
+  leaderChanges = 0
+  /** How many times a leader became quiescent: its group was idle, so it stopped sending Raft heartbeats. */
+  quiescences = 0
+  readonly anomalies: string[] = []
+  #nextId = 1
+
+  constructor(options: ClusterOptions) {
+    this.options = options
+    this.random = new Prng(`cluster ${options.seed}`)
+    this.network = new MessageLinks(this.agenda, new Prng(`network ${options.seed}`), options.links ?? calmLinks)
+    this.born = {
+      index: toLogIndex(0),
+      voters: Array.from({ length: options.voters }, (_, at) => toMemberId(at + 1)),
+      learners: []
+    }
+    this.invariants = new Invariants(this.born)
+    this.nodes = Array.from({ length: options.voters + (options.spares ?? 0) }, (_, at) =>
+      this.#node(toMemberId(at + 1))
+    )
+  }
+
+  #node(member: MemberId): Node {
+    const disk: LogDisk = new LogDisk(this.born, (done) => {
+      const [min, max] = this.options.flushMs ?? [0.1, 0.1]
+      const flushMs = node.slowFlushMs ?? min + (this.random.below(1024) / 1024) * (max - min)
+      this.agenda.after(flushMs, () => {
+        done()
+        this.carryOut(node)
+      })
+    })
+    disk.isGrouping = this.options.groupCommit ?? true
+    const node: Node = new Node(member, disk)
+    return node
+  }
+
+  node(number: number): Node {
+    const node = this.nodes[number - 1]
+    if (node === undefined) throw new Error(`there is no member ${number}`)
+    return node
+  }
+
+  get nowMs(): number {
+    return this.agenda.nowMs
+  }
+
+  get tuning(): GroupTuning {
+    return { ...defaultGroupOptions, ...this.options.tuning }
+  }
+
+  note(text: string): void {
+    this.log.push(`${this.nowMs.toFixed(2)} ${text}`)
+    if (this.log.length > 60) this.log.shift()
+  }
+
+  start(node: Node): void {
+    if (node.group !== undefined) return
+    const { content } = node.disk
+    node.life++
+    node.machine = content.machine
+    this.invariants.restarted(node.member)
+    const options: GroupOptions = {
+      ...this.tuning,
+      partition: toPartitionId(7),
+      self: node.member,
+      preferred: this.options.preferred
+    }
+    node.liveness = new NodeLiveness(this.tuning, new Prng(`pulses ${this.options.seed} ${node.member} ${node.life}`))
+    node.group = new ReplicationGroup(
+      options,
+      { ...content.boot(), promisedMs: promiseMsOf(options) },
+      new Prng(`${this.options.seed} ${node.member} ${node.life}`),
+      this.nowMs,
+      node.liveness,
+      new SendWindows()
+    )
+    this.note(`start ${node.member} in term ${node.group.term}`)
+    this.carryOut(node)
+  }
+
+  startAll(): this {
+    for (const node of this.nodes) this.start(node)
+    return this
+  }
+
+  crash(node: Node, keepsFlight = false): void {
+    if (node.group === undefined) return
+    this.note(`crash ${node.member}`)
+    node.group = undefined
+    node.liveness = undefined
+    node.disk.crash(keepsFlight)
+    node.writes.clear()
+    node.reads.clear()
+    node.streaming = false
+    node.ticksAtMs = Infinity
+    if (this.options.fault === 'loses-tail' && node.disk.content.entries.length > 0) {
+      node.disk.content.entries.splice(-3)
+      const commitIndex = Math.min(node.disk.content.hardState.commitIndex, node.disk.content.lastIndex)
+      node.disk.content.hardState = { ...node.disk.content.hardState, commitIndex: toLogIndex(commitIndex) }
+      if (node.disk.content.machine.index > commitIndex)
+        node.disk.content.machine = { ...node.disk.content.machine, index: toLogIndex(commitIndex) }
+    }
+  }
+
+  /** Runs until `untilMs` or until `condition` holds. Returns false if the condition never held. */
+  run(untilMs: number, condition?: () => boolean): boolean {
+    if (condition?.() === true) return true
+    while (this.agenda.step(untilMs)) {
+      if (condition?.() === true) return true
+    }
+    return false
+  }
+
+  runFor(durationMs: number, condition?: () => boolean): boolean {
+    return this.run(this.nowMs + durationMs, condition)
+  }
+
+  /** The leader with the newest term among the running nodes. */
+  get leader(): Node | undefined {
+    let best: Node | undefined
+    for (const node of this.nodes) {
+      if (node.group?.role === 'leader' && (best === undefined || node.group.term > best.up.term)) best = node
+    }
+    return best
+  }
+
+  /** Writes a log to a node's disk before the node starts: one entry for each element of `terms`, from index 1 on. */
+  preload(node: Node, terms: readonly number[], term = terms[terms.length - 1] ?? 0): void {
+    const { content } = node.disk
+    content.entries = terms.map((each, at) => ({
+      term: toTerm(each),
+      index: toLogIndex(at + 1),
+      kind: 'commands',
+      payload: payloadOf(each * 1000 + at + 1)
+    }))
+    content.hardState = { ...content.hardState, term: toTerm(term) }
+  }
+
+  /** The terms of the log on a disk. */
+  termsOf(node: Node): number[] {
+    return node.disk.content.entries.map((entry) => entry.term)
+  }
+
+  /** Whether all running nodes have applied the same log to its end. */
+  get isLevel(): boolean {
+    const ups = this.nodes.filter(({ group }) => group !== undefined)
+    const last = Math.max(...ups.map(({ up }) => up.lastIndex))
+    return ups.every((node) => node.machine.index === last)
+  }
+
+  /** Cuts every link that is not among `links`, in both directions. */
+  connectOnly(links: ReadonlyArray<readonly [number, number]>): void {
+    for (const a of this.nodes) {
+      for (const b of this.nodes) {
+        const isKept = links.some(([x, y]) => (x === a.member && y === b.member) || (y === a.member && x === b.member))
+        if (!isKept) this.network.cut(a.member, b.member)
+      }
+    }
+  }
+
+  /** Runs until there is a leader that has committed in its term. */
+  elect(withinMs = 20_000): Node {
+    this.runFor(withinMs, () => this.leader?.up.isLeaderReady === true)
+    const { leader } = this
+    if (leader?.up.isLeaderReady !== true) throw new Error(`no leader after ${withinMs} ms (seed ${this.options.seed})`)
+    return leader
+  }
+
+  /** Cuts every link between the two sides, both ways. */
+  split(one: readonly Node[], other: readonly Node[]): void {
+    for (const a of one) {
+      for (const b of other) {
+        this.network.cut(a.member, b.member)
+        this.network.cut(b.member, a.member)
+      }
+    }
+  }
+
+  isolate(node: Node): void {
+    this.split(
+      [node],
+      this.nodes.filter((other) => other !== node)
+    )
+  }
+
+  /** Proposes a write and returns its number, or undefined if the node refuses. */
+  write(node: Node): number | undefined {
+    const id = this.#nextId++
+    const proposal = node.group?.propose('commands', payloadOf(id), id % 8 !== 0)
+    if (proposal?.kind !== 'accepted') return undefined
+    const pending = node.writes.get(proposal.index) ?? []
+    pending.push({ id, term: proposal.term })
+    node.writes.set(proposal.index, pending)
+    if (this.options.fault === 'acknowledges-at-proposal') this.invariants.acknowledged(proposal.index)
+    this.carryOut(node)
+    return id
+  }
+
+  /** Proposes a change of the group's members. */
+  change(node: Node, change: ConfigurationChange): ConfigurationProposal {
+    const proposal = node.up.changeConfiguration(change, this.nowMs)
+    if (proposal.kind === 'accepted')
+      this.note(`${node.member} proposes to ${change.kind} ${change.member} at ${proposal.index}`)
+    this.carryOut(node)
+    return proposal
+  }
+
+  /**
+   * Deletes the data of a retired replica (one that its group has removed), as a real node does. The replica restarts
+   * at once, empty.
+   */
+  wipe(node: Node): void {
+    const retiredIndex = node.group?.retiredIndex
+    if (retiredIndex === undefined) throw new Error(`member ${node.member} is not retired`)
+    this.note(`wipe ${node.member}, retired as of ${retiredIndex}`)
+    this.invariants.deleted(node.member, node.up.configuration)
+    this.crash(node)
+    node.disk.content.retire(retiredIndex, this.born)
+    this.start(node)
+  }
+
+  /** The nodes in the leader's current configuration. */
+  get members(): Node[] {
+    const configuration = this.leader?.up.configuration ?? this.born
+    return [...configuration.voters, ...configuration.learners].map((member) => this.node(member))
+  }
+
+  /** Requests a linearizable read and returns its number. */
+  read(node: Node): number {
+    const id = this.#nextId++
+    node.reads.set(id, { visible: this.invariants.visibleIndex })
+    if (this.options.fault === 'reads-at-once' && node.up.role === 'leader') this.#answer(node, id)
+    else node.up.read(id, this.nowMs)
+    this.carryOut(node)
+    return id
+  }
+
+  #answer(node: Node, id: number): void {
+    const read = node.reads.get(id)
+    if (read === undefined) throw new Error(`member ${node.member} answered read ${id} twice`)
+    node.reads.delete(id)
+    node.readsReady.push(id)
+    this.readsAnswered++
+    this.invariants.read(node.member, node.machine, read.visible)
+  }
+
+  step(node: Node, from: MemberId, message: ReplicationMessage): void {
+    if (node.group === undefined) return
+    node.group.step(from, message, this.nowMs)
+    this.carryOut(node)
+  }
+
+  compact(node: Node, keepEntries: number): void {
+    const { group } = node
+    if (group === undefined || group.isInstalling) return
+    const to = Math.min(node.disk.content.machine.index, group.lastIndex - keepEntries)
+    if (to < group.firstIndex || node.disk.content.installing) return
+    group.compact(toLogIndex(to))
+    this.carryOut(node)
+  }
+
+  /**
+   * Runs a turn (one pass of the node's main loop) after an input: at once, or after a delay in which more inputs are
+   * collected.
+   */
+  carryOut(node: Node): void {
+    const { turnMsMax } = this.options
+    if (turnMsMax === undefined || turnMsMax === 0) {
+      this.turn(node)
+    } else if (!node.isTurnDue) {
+      node.isTurnDue = true
+      this.agenda.after((turnMsMax * this.random.below(1024)) / 1024, () => {
+        node.isTurnDue = false
+        this.turn(node)
+      })
+    }
+  }
+
+  /**
+   * One turn: carries out the group's effects (the disk writes, messages and other actions that it requests) until none
+   * are left.
+   */
+  turn(node: Node): void {
+    this.#carryOutLiveness(node)
+    while (node.group?.hasEffects === true) this.#carryOut(node, node.group, node.group.takeEffects())
+    const { group, liveness } = node
+    if (group === undefined || liveness === undefined) return
+    this.invariants.observe(node.member, group)
+    node.disk.flush()
+    const isQuiescent = group.role === 'leader' && group.nextDeadlineMs > this.nowMs + this.tuning.heartbeatMs
+    if (isQuiescent && !node.isQuiescent) this.quiescences++
+    node.isQuiescent = isQuiescent
+    const deadlineMs = Math.min(group.nextDeadlineMs, liveness.nextDeadlineMs)
+    if (deadlineMs !== node.ticksAtMs) {
+      node.ticksAtMs = deadlineMs
+      const { life } = node
+      this.agenda.at(deadlineMs, () => {
+        if (node.life !== life || node.group === undefined || node.ticksAtMs !== deadlineMs) return
+        node.ticksAtMs = Infinity
+        liveness.tick(this.nowMs)
+        node.group.tick(this.nowMs)
+        if (Math.min(node.group.nextDeadlineMs, liveness.nextDeadlineMs) <= this.nowMs)
+          throw new Error(`member ${node.member} is due again at once`)
+        this.carryOut(node)
+      })
+    }
+  }
+
+  /**
+   * Sends the node-level heartbeats. Wakes the node's quiescent (idle) replica if another member has woken its own
+   * replica or has fallen silent.
+   */
+  #carryOutLiveness(node: Node): void {
+    const effects = node.liveness?.takeEffects()
+    for (const { to, heartbeat } of effects?.heartbeats ?? []) {
+      const target = this.node(to)
+      this.network.send(node.member, to, () => {
+        target.liveness?.step(node.member, heartbeat, this.nowMs)
+        this.carryOut(target)
+      })
+    }
+    for (const wakeUp of effects?.wakeUps ?? []) node.group?.woken(wakeUp, this.nowMs)
+  }
+
+  #carryOut(node: Node, group: ReplicationGroup, effects: GroupEffects): void {
+    const { disk } = node
+    const { persist } = effects
+    const { life } = node
+    const whileAlive = (call: () => void) => () => {
+      if (node.group !== undefined && node.life === life) call()
+    }
+    if (persist !== undefined) {
+      this.invariants.stored(persist.entries, (index) => group.termAt(toLogIndex(index)))
+      disk.add((content) => {
+        content.store(persist)
+      })
+      disk.afterAll(
+        whileAlive(() => {
+          group.persisted(persist.token)
+        })
+      )
+    }
+    for (const { to, message } of effects.sendNow) this.send(node, to, message)
+    if (effects.sendAfter.length > 0) {
+      const release = whileAlive(() => {
+        for (const { to, message } of effects.sendAfter) this.send(node, to, message)
+      })
+      if (this.options.fault === 'sends-before-flush') release()
+      else disk.afterAll(release)
+    }
+    if (node.group !== group) return // a hook crashed the node
+    if (effects.steppedDown) {
+      if (this.options.fault !== 'acknowledges-by-index') node.writes.clear()
+      this.note(`${node.member} stepped down in term ${group.term}`)
+    }
+    this.#apply(node, effects)
+    if (effects.becameLeader) {
+      this.leaderChanges++
+      this.note(`${node.member} leads term ${group.term}`)
+      this.invariants.ledBy(node.member, group)
+      this.hooks.led?.(node)
+      if (node.group !== group) return
+    }
+    for (const id of effects.readsReady) this.#answer(node, id)
+    for (const id of effects.readsRefused) {
+      if (!node.reads.delete(id)) throw new Error(`member ${node.member} refused read ${id} twice`)
+      node.readsRefused.push(id)
+    }
+    this.anomalies.push(...effects.anomalies)
+    for (const to of effects.snapshotsWanted) streamSnapshot(this, node, to)
+    if (persist !== undefined && persist.entries.length > 0) this.hooks.appended?.(node)
+  }
+
+  #apply(node: Node, { committed }: GroupEffects): void {
+    if (committed.length === 0) return
+    for (const entry of committed) {
+      node.machine = this.invariants.applied(
+        node.member,
+        node.machine,
+        entry,
+        (member) => this.nodes[member - 1]?.disk.content,
+        [node.up.configuration, node.up.configurationAt(node.up.commitIndex)]
+      )
+      const pending = node.writes.get(entry.index)
+      if (pending === undefined) continue
+      node.writes.delete(entry.index)
+      for (const { id, term } of pending) {
+        const isMine = this.options.fault === 'acknowledges-by-index' || term === entry.term
+        if (!isMine) continue
+        if (writeOf(entry) !== id)
+          throw new Error(`write ${id} was acknowledged, but ${writeOf(entry)} is at ${entry.index}`)
+        this.invariants.acknowledged(entry.index)
+        this.acknowledgedCount++
+      }
+    }
+    const { machine } = node
+    node.disk.add((content) => {
+      content.machine = machine
+    })
+  }
+
+  send(node: Node, to: MemberId, message: ReplicationMessage): void {
+    if (node.group === undefined) return
+    if (message.kind !== 'append') this.invariants.left(node.member, to, message, node.disk.content)
+    if (this.hooks.drops?.(node, to, message) === true) return
+    const target = this.node(to)
+    this.network.send(node.member, to, () => {
+      this.step(target, node.member, message)
+    })
+    this.hooks.sent?.(node, to, message)
+  }
+}

@@ -1,0 +1,420 @@
+import { toMemberId } from '../../../src/base/index.js'
+import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
+import { expect, suite } from '../../harness.js'
+import { accepted, append, Bench, member, partition, voteRequest } from './bench.js'
+import { Cluster } from './cluster.js'
+import type { Node } from './virtual-node.js'
+
+/**
+ * An idle Raft group becomes quiescent: it stops its own heartbeats and relies on node heartbeats, which all groups on
+ * a pair of nodes share. This is the session id in another node's node heartbeats.
+ */
+const SESSION = 77
+
+/** A quiescent follower with one committed entry. Its leader is member 2. */
+function quiescentFollower(): Bench {
+  const bench = new Bench()
+  bench.step(2, append({ term: 1, log: [1] })).flush()
+  bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
+  expect.is(bench.group.nextDeadlineMs, Infinity)
+  bench.sent = []
+  return bench
+}
+
+/** Followers 2 and 3 answer every heartbeat, and accept every offer to become quiescent. */
+function keep(bench: Bench, durationMs: number): void {
+  for (const untilMs = bench.nowMs + durationMs; bench.nowMs < untilMs;) {
+    bench.pass(20)
+    for (const follower of [2, 3]) {
+      const newest = bench.peekSent('append', follower).at(-1)
+      if (newest !== undefined)
+        bench.step(
+          follower,
+          accepted(
+            newest.term,
+            bench.group.lastIndex,
+            newest.round,
+            false,
+            newest.quiesceSession === 0 ? 0 : SESSION + follower
+          )
+        )
+    }
+    bench.sent = []
+  }
+}
+
+function quiescentLeader(): Bench {
+  const bench = new Bench().leadReady()
+  keep(bench, 900)
+  expect.is(bench.group.nextDeadlineMs, Infinity)
+  return bench
+}
+
+/** A quiescent cluster and its leader. */
+function quiescentCluster(seed: string, voters = 3): { cluster: Cluster; leader: Node } {
+  const cluster = new Cluster({ voters, seed }).startAll()
+  const leader = cluster.elect()
+  expect.ok(cluster.runFor(3000, () => cluster.quiescences === 1))
+  return { cluster, leader }
+}
+
+suite('a quiescent follower', ({ test }) => {
+  test('wakes when it has applied its backlog, if leadership should return to it', () => {
+    for (const preferred of [1, 2]) {
+      const bench = new Bench({ preferred, boot: { log: [1, 1, 1] } })
+      bench.step(2, append({ term: 1, prev: [3, 1], round: 1 })).flush()
+      bench.group.step(member(2), append({ term: 1, prev: [3, 1], commit: 3, round: 2, quiesceSession: SESSION }), 0)
+      const isQuiescent = [1, 1, 1].map((countMax) => {
+        bench.group.takeEffects(countMax)
+        return bench.group.nextDeadlineMs === Infinity
+      })
+      expect.equal(isQuiescent, [true, true, preferred !== 1])
+    }
+  })
+
+  test('accepts an offer to become quiescent only if its whole log is durable and committed', () => {
+    const bench = new Bench()
+    bench.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
+    expect.is(
+      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false
+    )
+    bench.flush()
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 0, round: 2, quiesceSession: SESSION }))
+    expect.ok(
+      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      'it was committed before'
+    )
+    const behind = new Bench()
+    behind.step(2, append({ term: 1, log: [1, 1], commit: 1 })).flush()
+    behind.sent = []
+    behind.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
+    expect.is(
+      behind.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false
+    )
+    expect.ok(behind.group.nextDeadlineMs < Infinity)
+    const lacking = new Bench()
+    lacking.step(2, append({ term: 1, log: [1], commit: 1 })).flush()
+    lacking.sent = []
+    lacking.step(2, append({ term: 1, prev: [1, 1], commit: 2, round: 2, quiesceSession: SESSION })).flush()
+    expect.is(
+      lacking.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false,
+      'its leader has committed more than it has'
+    )
+  })
+
+  test('does not accept an offer that a later heartbeat has overtaken, because it may lack entries that were committed since', () => {
+    const bench = quiescentFollower()
+    bench.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), bench.nowMs)
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
+    expect.equal(
+      bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]),
+      [[30, 0]]
+    )
+  })
+
+  test('is not woken by an append that the offer has overtaken', () => {
+    const bench = quiescentFollower()
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 }))
+    expect.is(bench.group.nextDeadlineMs, Infinity)
+  })
+
+  test('tells its leader when a node heartbeat wakes it, because the offer may have overtaken that heartbeat', () => {
+    const bench = quiescentFollower()
+    const heartbeatAt = (nowMs: number): NodeHeartbeat | undefined => {
+      bench.liveness.tick(nowMs)
+      return bench.liveness.takeEffects().heartbeats[0]?.heartbeat
+    }
+    const woken = [{ partition, term: bench.group.term }]
+    bench.liveness.step(
+      member(2),
+      {
+        kind: 'node-heartbeat',
+        session: SESSION,
+        peerSession: heartbeatAt(400)?.session ?? 0,
+        round: 1,
+        echo: 0,
+        woken
+      },
+      410
+    )
+    for (const wakeUp of bench.liveness.takeEffects().wakeUps) bench.group.woken(wakeUp, 410)
+    expect.equal(heartbeatAt(1000)?.woken, woken)
+  })
+
+  test('starts its election timeout again after an append without an offer to become quiescent', () => {
+    const bench = quiescentFollower()
+    bench.nowMs = 500
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3 }))
+    expect.ok(bench.group.nextDeadlineMs >= 1500 && bench.group.nextDeadlineMs <= 2500)
+  })
+
+  test('is woken by any candidate, and still refuses its vote while the leader is alive', () => {
+    const bench = quiescentFollower()
+    bench.nowMs = 500
+    bench.step(3, voteRequest(2, [1, 1], { preVote: true }))
+    expect.is(bench.takeSent('vote-reply').length, 0)
+    expect.ok(bench.group.nextDeadlineMs < Infinity)
+  })
+
+  test('campaigns soon after the connection to its leader closed', () => {
+    const bench = quiescentFollower()
+    bench.nowMs = 50_000
+    bench.group.memberDisconnected(member(2), bench.nowMs)
+    expect.ok(bench.group.nextDeadlineMs <= 50_150)
+  })
+
+  test('reads without waking up, and repeats the request if no answer comes', () => {
+    const bench = quiescentFollower()
+    bench.read(9)
+    expect.is(bench.takeSent('read-request', 2).length, 1)
+    bench.pass(100)
+    expect.is(bench.takeSent('read-request', 2).length, 1)
+  })
+})
+
+suite('a quiescent leader', ({ test }) => {
+  test('becomes quiescent once all followers are, and not before', () => {
+    const bench = new Bench().leadReady()
+    for (let beat = 0; beat < 20; beat++) {
+      bench.pass(100)
+      const newest = bench.peekSent('append', 2).at(-1)
+      if (newest === undefined) throw new Error('a heartbeat is missing')
+      bench
+        .step(2, accepted(1, 1, newest.round, false, newest.quiesceSession === 0 ? 0 : SESSION))
+        .step(3, accepted(1, 1, newest.round))
+      bench.sent = []
+    }
+    expect.ok(bench.group.nextDeadlineMs < Infinity)
+    keep(bench, 300)
+    expect.is(bench.group.nextDeadlineMs, Infinity)
+  })
+
+  test('does not offer to become quiescent while leadership should return to the preferred voter', () => {
+    const bench = quiescentLeader()
+    bench.group.setPreferred(member(3))
+    expect.ok(bench.group.nextDeadlineMs < Infinity)
+    bench.pass(200)
+    expect.ok(bench.takeSent('append').every(({ quiesceSession }) => quiesceSession === 0))
+  })
+
+  test('sends a proposal at once, and heartbeats again', () => {
+    const bench = quiescentLeader()
+    bench.propose()
+    expect.equal(
+      bench.takeSent('append').map(({ entries, quiesceSession }) => [entries.length, quiesceSession]),
+      [
+        [1, 0],
+        [1, 0]
+      ]
+    )
+    expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
+  })
+
+  test('confirms a read by one round, and stays quiescent', () => {
+    const bench = quiescentLeader()
+    bench.read(5)
+    const rounds = bench.takeSent('append')
+    expect.equal(
+      rounds.map(({ quiesceSession }) => quiesceSession !== 0),
+      [true, true]
+    )
+    bench
+      .step(2, accepted(1, 1, rounds[0]?.round, false, SESSION + 2))
+      .step(3, accepted(1, 1, rounds[0]?.round, false, SESSION + 3))
+    expect.equal(bench.ready, [5])
+    bench.pass(200)
+    expect.is(bench.takeSent('append').length, 0)
+    expect.is(bench.group.nextDeadlineMs, Infinity)
+  })
+
+  test('stays in office while node heartbeats arrive with slow echoes, and gives its next heartbeat a whole timeout', () => {
+    const bench = quiescentLeader()
+    bench.nowMs += 900
+    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs - 500, contactMs: 0 }, bench.nowMs)
+    bench.pass(1000)
+    expect.is(bench.steppedDown, 0)
+    bench.pass(200)
+    expect.is(bench.steppedDown, 1)
+  })
+
+  test('steps down at once if it reads old node heartbeats after a long pause', () => {
+    const bench = quiescentLeader()
+    const contactMs = bench.nowMs
+    bench.nowMs += 2000
+    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs, contactMs }, bench.nowMs)
+    bench.take()
+    expect.is(bench.steppedDown, 1)
+  })
+
+  test('sends heartbeats to a follower that the heartbeats between nodes no longer cover, and steps down if no quorum answers', () => {
+    const bench = quiescentLeader()
+    const contactMs = bench.nowMs
+    bench.nowMs += 1000
+    bench.group.woken(
+      { partition, member: member(2), heardMs: bench.nowMs - 10, contactMs: bench.nowMs - 20 },
+      bench.nowMs
+    )
+    bench.take()
+    expect.is(bench.steppedDown, 0)
+    expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
+    bench.nowMs += 1000
+    bench.group.woken({ partition, member: member(3), heardMs: contactMs, contactMs }, bench.nowMs)
+    bench.take()
+    expect.is(bench.steppedDown, 1)
+  })
+})
+
+suite('a quiescent group', ({ test }) => {
+  test('sends nothing and holds no election for an hour, and reports correct ages', () => {
+    const { cluster, leader } = quiescentCluster('hour')
+    let messages = 0
+    cluster.hooks.sent = () => {
+      messages++
+    }
+    cluster.runFor(3_600_000)
+    expect.is(messages, 0)
+    expect.is(cluster.leaderChanges, 1)
+    expect.ok(cluster.nowMs - leader.up.asOfMs < 850)
+    for (const follower of leader.up.followers)
+      expect.ok(cluster.nowMs - follower.answeredMs < 450 && follower.isCaughtUp)
+    for (const node of cluster.nodes) if (node !== leader) expect.ok(cluster.nowMs - node.up.lastLeaderContactMs < 450)
+  })
+
+  test('answers reads anywhere, takes writes, and becomes quiescent again', () => {
+    const { cluster, leader } = quiescentCluster('use')
+    const offers: boolean[] = []
+    cluster.hooks.sent = (_node, _to, message) => {
+      if (message.kind === 'append') offers.push(message.quiesceSession !== 0)
+    }
+    for (const node of cluster.nodes) {
+      cluster.runFor(10_000)
+      const id = cluster.read(node)
+      expect.ok(cluster.runFor(50, () => node.readsReady.includes(id)))
+    }
+    expect.equal(offers, [true, true, true, true, true, true]) // one round for each read, and no replica wakes
+    cluster.runFor(10_000)
+    cluster.write(leader)
+    expect.ok(cluster.runFor(60, () => cluster.isLevel))
+    expect.ok(cluster.runFor(2000, () => cluster.leader === leader && leader.isQuiescent))
+    expect.is(cluster.leaderChanges, 1)
+  })
+
+  test('keeps its leader when a slave reads after a long time', () => {
+    const { cluster, leader } = quiescentCluster('long rest')
+    // The group gets no input in this time, so it has not noted the latest node heartbeats when the read begins.
+    cluster.runFor(10_000)
+    cluster.read(cluster.nodes.find((node) => node !== leader) as Node)
+    cluster.runFor(3000)
+    expect.is(cluster.leaderChanges, 1)
+  })
+
+  test('replaces a dead leader as fast as an active group does', () => {
+    for (const isHinted of [false, true]) {
+      const { cluster, leader } = quiescentCluster(`death ${isHinted}`)
+      cluster.runFor(10_000)
+      cluster.crash(leader)
+      for (const node of cluster.nodes) {
+        if (!isHinted || node === leader) continue
+        node.liveness?.disconnected(leader.member)
+        node.up.memberDisconnected(leader.member, cluster.nowMs)
+        cluster.carryOut(node)
+      }
+      expect.ok(cluster.runFor(isHinted ? 300 : 4000, () => cluster.leader?.up.isLeaderReady === true))
+    }
+  })
+
+  test('replaces a leader whose replica was stopped although its node is running', () => {
+    const { cluster, leader } = quiescentCluster('ended')
+    leader.up.stop()
+    leader.group = undefined // its node's heartbeats continue
+    const beat = (): void => {
+      leader.liveness?.tick(cluster.nowMs)
+      for (const { to, heartbeat } of leader.liveness?.takeEffects().heartbeats ?? []) {
+        const node = cluster.node(to)
+        node.liveness?.step(leader.member, heartbeat, cluster.nowMs)
+        cluster.carryOut(node)
+      }
+      cluster.agenda.after(100, beat)
+    }
+    beat()
+    expect.ok(cluster.runFor(4000, () => cluster.leader?.up.isLeaderReady === true))
+  })
+
+  test('has no leader on the side of a minority', () => {
+    const { cluster, leader } = quiescentCluster('minority', 5)
+    cluster.split(
+      [leader, cluster.nodes.find((node) => node !== leader) as Node],
+      cluster.nodes.filter((node) => node !== leader).slice(1)
+    )
+    cluster.runFor(2500)
+    expect.is(leader.up.role === 'leader', false)
+    expect.ok(cluster.runFor(3000, () => cluster.leader?.up.isLeaderReady === true))
+  })
+
+  test('notices a member that restarted without closing its connections', () => {
+    const { cluster, leader } = quiescentCluster('restart')
+    const other = cluster.nodes.find((node) => node !== leader) as Node
+    cluster.crash(other)
+    cluster.start(other)
+    expect.ok(cluster.runFor(3000, () => other.up.leader === leader.member))
+    cluster.runFor(5000)
+    expect.is(cluster.leaderChanges, 1)
+    expect.ok(leader.isQuiescent)
+  })
+
+  test('becomes quiescent without an unreachable member, and includes it as soon as it returns', () => {
+    const cluster = new Cluster({ voters: 3, seed: 'gone', preferred: toMemberId(2) }).startAll()
+    cluster.elect()
+    for (const number of [3, 2]) {
+      const gone = cluster.node(number)
+      cluster.crash(gone)
+      expect.ok(cluster.runFor(8000, () => cluster.leader?.isQuiescent === true))
+      if (cluster.leader !== undefined) cluster.write(cluster.leader)
+      expect.ok(cluster.runFor(8000, () => cluster.leader?.isQuiescent === true))
+      cluster.runFor(5000)
+      cluster.start(gone)
+      expect.ok(cluster.runFor(2500, () => cluster.isLevel))
+      expect.ok(cluster.runFor(6000, () => cluster.node(2).isQuiescent))
+    }
+  })
+
+  // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, so resharding waited
+  // for it for ever.
+  test('recognises that a member is up to date although its last answers were lost', () => {
+    const { cluster, leader } = quiescentCluster('lost answers')
+    const mute = cluster.nodes.find((node) => node !== leader)
+    cluster.hooks.drops = (from, _to, message) => from === mute && message.kind === 'append-reply'
+    cluster.write(leader)
+    expect.ok(cluster.runFor(8000, () => leader.isQuiescent))
+    cluster.hooks.drops = () => false
+    cluster.runFor(1300)
+    expect.equal(
+      leader.up.followers.map(({ matchIndex }) => matchIndex),
+      [leader.up.lastIndex, leader.up.lastIndex]
+    )
+  })
+
+  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to
+  // ask and learners never campaign.
+  test('includes a learner that is created while the others are quiescent', () => {
+    const cluster = new Cluster({ voters: 3, spares: 1, seed: 'late learner' })
+    for (const number of [1, 2, 3]) cluster.start(cluster.node(number))
+    const leader = cluster.elect()
+    cluster.change(leader, { kind: 'add-learner', member: toMemberId(4) })
+    cluster.runFor(5000)
+    expect.ok(leader.isQuiescent)
+    cluster.start(cluster.node(4))
+    expect.ok(cluster.runFor(1300, () => cluster.isLevel))
+  })
+
+  test('returns leadership to the preferred voter before it becomes quiescent', () => {
+    const cluster = new Cluster({ voters: 3, seed: 'preferred', preferred: toMemberId(2) })
+    for (const number of [1, 3]) cluster.start(cluster.node(number))
+    cluster.elect()
+    cluster.start(cluster.node(2))
+    expect.ok(cluster.runFor(6000, () => cluster.node(2).isQuiescent))
+  })
+})

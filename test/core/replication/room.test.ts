@@ -1,0 +1,156 @@
+import type { DiskRoom } from '../../../protocols/replication/index.js'
+import { expect, suite } from '../../harness.js'
+import { accepted, append, Bench, member, timeoutNow } from './bench.js'
+
+/**
+ * Follower `from` reports its free disk space (`room`), and acknowledges the log up to `index`: by default, all of it.
+ */
+const say = (bench: Bench, from: number, room: DiskRoom, index: number = bench.group.lastIndex): void => {
+  bench.step(from, { ...accepted(bench.group.term, index), room })
+}
+
+const entryCount = (bench: Bench, to: number): number =>
+  bench.takeSent('append', to).reduce((sum, { entries }) => sum + entries.length, 0)
+
+suite('free space on the disks of a group', ({ test }) => {
+  test('sets need a leader and a quorum with free space', () => {
+    const bench = new Bench().leadReady()
+    expect.is(bench.group.hasRoom, true)
+    say(bench, 2, 'short')
+    expect.is(bench.group.hasRoom, true, 'one slave of two can be left behind')
+    say(bench, 3, 'none')
+    expect.is(bench.group.hasRoom, false)
+    say(bench, 2, 'ample')
+    expect.is(bench.group.hasRoom, true)
+    bench.group.setRoom('short', bench.nowMs)
+    expect.is(bench.group.hasRoom, false, 'a leader needs space itself')
+  })
+
+  test('an answer that a later one has overtaken does not bring the lack of space back', () => {
+    const bench = new Bench().leadReady()
+    bench.pass(100)
+    bench.group.read(1, bench.nowMs)
+    const round = Math.max(...bench.takeSent('append').map((each) => each.round))
+    for (const from of [2, 3]) {
+      bench.step(from, accepted(1, bench.group.lastIndex, round))
+      bench.step(from, {
+        ...accepted(1, bench.group.lastIndex, round - 1, true),
+        room: 'none',
+        unfit: true,
+        logFull: true
+      })
+    }
+    expect.equal([bench.group.hasRoom, bench.group.needsFullLog], [true, false])
+    expect.ok(bench.group.followers.every(({ isUnfit, hasState }) => !isUnfit && hasState))
+  })
+
+  test('a follower without space is sent no entries while the others are a quorum, and gets them as soon as it has space', () => {
+    const bench = new Bench().leadReady()
+    say(bench, 3, 'none')
+    bench.takeSent('append')
+    bench.propose()
+    bench.propose()
+    expect.is(entryCount(bench, 3), 0)
+    bench.pass(100)
+    expect.ok(bench.peekSent('append', 3).length > 0, 'heartbeats continue')
+    expect.is(entryCount(bench, 3), 0)
+    say(bench, 3, 'ample', 1)
+    expect.is(entryCount(bench, 3), 2)
+  })
+
+  test('a follower without space that lacks entries is offered a snapshot: once, again when the state has shrunk, and when it has space', () => {
+    const bench = new Bench().leadReady()
+    const beat = (room: DiskRoom): void => {
+      bench.pass(100)
+      for (const from of [2, 3]) {
+        const round = Math.max(...bench.peekSent('append', from).map((each) => each.round))
+        bench.step(from, {
+          ...accepted(1, from === 2 ? bench.group.lastIndex : 1, round),
+          room: from === 2 ? 'ample' : room
+        })
+      }
+    }
+    const offers = (): number => bench.snapshotsWanted.splice(0).filter((to) => to === 3).length
+    beat('none')
+    expect.is(offers(), 0, 'it lacks no entries')
+    bench.propose()
+    beat('none')
+    expect.is(offers(), 1)
+    bench.group.snapshotSent(member(3), false, bench.nowMs)
+    for (let beats = 0; beats < 50; beats++) beat('none')
+    expect.is(offers(), 0)
+    bench.group.stateShrank(bench.nowMs)
+    bench.take()
+    beat('none')
+    expect.is(offers(), 1)
+    bench.group.snapshotSent(member(3), true, bench.nowMs)
+    bench.takeSent('append')
+    beat('ample')
+    expect.is(entryCount(bench, 3), 1, 'with free space it is sent the missing entries')
+  })
+
+  test('a follower without a state is offered a snapshot again whenever it has more space than before', () => {
+    const bench = new Bench().leadReady()
+    const offersAt = (room: DiskRoom): number => {
+      bench.pass(100)
+      const round = Math.max(...bench.takeSent('append', 3).map((each) => each.round))
+      bench.step(3, { ...accepted(1, 1, round, true), room })
+      bench.step(2, accepted(1, 1, round))
+      bench.group.snapshotSent(member(3), false, bench.nowMs)
+      return bench.snapshotsWanted.splice(0).length
+    }
+    expect.equal((['short', 'none', 'none', 'short', 'short', 'ample'] as const).map(offersAt), [1, 0, 0, 1, 0, 1])
+  })
+
+  test('a follower without space is sent deletions if a quorum needs it', () => {
+    const bench = new Bench().leadReady()
+    say(bench, 2, 'none')
+    say(bench, 3, 'none')
+    bench.takeSent('append')
+    bench.propose()
+    expect.is(entryCount(bench, 3), 1)
+  })
+
+  test('… also if the follower that had space is unreachable', () => {
+    const bench = new Bench().leadReady()
+    say(bench, 3, 'ample')
+    for (let times = 0; times < 20; times++) {
+      bench.pass(100)
+      const { round } = bench.takeSent('append', 2).at(-1) ?? { round: 0 }
+      bench.step(2, { ...accepted(bench.group.term, bench.group.lastIndex), round, room: 'none' })
+    }
+    expect.is(bench.group.role, 'leader')
+    expect.is(bench.group.hasRoom, false, 'no quorum can store a set')
+    bench.takeSent('append')
+    bench.propose()
+    expect.is(entryCount(bench, 2), 1)
+  })
+
+  test('a follower reports a change to its leader at once', () => {
+    const bench = new Bench()
+    bench.step(2, append({ term: 1 })).flush()
+    bench.sent = []
+    bench.group.setRoom('none', bench.nowMs)
+    bench.take()
+    expect.equal(
+      bench.takeSent('append-reply', 2).map(({ room }) => room),
+      ['none']
+    )
+  })
+
+  test('a leader without space hands over if the others have some, and stays if not', () => {
+    for (const room of ['ample', 'short'] as const) {
+      const bench = new Bench().leadReady()
+      say(bench, 2, 'ample')
+      say(bench, 3, room)
+      bench.sent = []
+      for (let times = 0; times < 2; times++) {
+        // the first setRoom notes the last log index; the second hands over if the others have it
+        bench.group.setRoom('short', bench.nowMs)
+        bench.take()
+        bench.pass(100)
+      }
+      expect.equal(bench.takeSent('timeout-now')[0], room === 'ample' ? timeoutNow(1) : undefined)
+    }
+  })
+})

@@ -1,0 +1,128 @@
+import { toMemberId, toPartitionId } from '../../../src/base/index.js'
+import { defaultGroupOptions } from '../../../src/core/replication/index.js'
+import { SendWindow, SendWindows } from '../../../src/core/replication/send-windows.js'
+import { expect, suite } from '../../harness.js'
+import { accepted, Bench, member } from './bench.js'
+
+const MIB = 1024 * 1024
+const LARGE = 300_000
+const [a, b, c] = [toPartitionId(0), toPartitionId(1), toPartitionId(2)]
+
+suite('the window of one member', ({ test }) => {
+  test('is shared by all groups, which take turns', () => {
+    const window = new SendWindow(8 * MIB)
+    expect.ok(window.admits(a, 0))
+    window.report(a, LARGE, 0)
+    expect.equal(
+      [b, c, a].map((group) => window.admits(group, 0)),
+      [false, false, false]
+    )
+    window.report(a, 0, 10)
+    expect.equal(
+      [a, c, b].map((group) => window.admits(group, 10)),
+      [false, false, true]
+    )
+    window.report(b, LARGE, 10)
+    expect.ok(!window.admits(b, 10))
+    window.report(b, 0, 20)
+    expect.equal(
+      [b, a, c].map((group) => window.admits(group, 20)),
+      [false, false, true]
+    )
+  })
+
+  test('does not wait for groups that no longer lead', () => {
+    const window = new SendWindow(8 * MIB)
+    window.report(a, LARGE, 0)
+    expect.ok(!window.admits(b, 0))
+    expect.ok(!window.admits(c, 900))
+    expect.ok(window.admits(c, 1000), 'neither for the answer to the first nor for the turn of the second')
+  })
+
+  test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick answers', () => {
+    const window = new SendWindow(8 * MIB)
+    window.heartbeatOverdue(0, 200)
+    expect.equal([window.isBackedUp(200), window.isOvertaking(200)], [false, false])
+    window.report(a, LARGE, 200)
+    window.heartbeatOverdue(200, 400)
+    expect.equal([window.isBackedUp(400), window.isOvertaking(400), window.isOvertaking(1400)], [true, true, false])
+    window.adapt(true, 500, 501)
+    expect.ok(!window.admits(b, 501))
+  })
+
+  test('lets heartbeats and votes overtake fewer bytes too, which take seconds on a slow link', () => {
+    const windows = new SendWindows()
+    const window = windows.of(member(2), 8 * MIB, 0)
+    const urgent = (nowMs: number): boolean[] =>
+      (['node-heartbeat', 'vote-reply', 'append-reply', 'append'] as const).map((kind) =>
+        windows.isUrgent(member(2), kind, nowMs)
+      )
+    window.report(a, 1000, 0)
+    expect.equal(urgent(0), [false, false, false, false])
+    window.report(a, 100_000, 0)
+    expect.equal(urgent(0), [true, true, false, false])
+    window.heartbeatOverdue(0, 200)
+    expect.equal(urgent(200), [true, true, true, false])
+    expect.ok(window.isOvertaking(200))
+  })
+
+  test('changes its limit once in a round trip', () => {
+    const window = new SendWindow(8 * MIB)
+    const fits = (bytes: number): boolean => {
+      window.report(a, bytes, 0)
+      return window.admits(a, 0)
+    }
+    expect.ok(!fits(LARGE))
+    for (let group = 0; group < 5; group++) window.adapt(true, 100, 101 + group)
+    expect.equal([fits(LARGE), fits(2 * LARGE)], [true, false])
+    for (let group = 0; group < 5; group++) window.adapt(true, 200, 201 + group)
+    expect.equal([fits(3 * LARGE), fits(4 * LARGE)], [true, false])
+    for (let group = 0; group < 5; group++) window.adapt(false, 300, 601 + group)
+    expect.equal([fits(LARGE), fits(2 * LARGE)], [true, false])
+  })
+
+  test('is forgotten a minute after its last use', () => {
+    const windows = new SendWindows()
+    const first = windows.of(toMemberId(1), MIB, 0)
+    windows.of(toMemberId(2), MIB, 59_000)
+    expect.is(windows.of(toMemberId(1), MIB, 59_000), first)
+    windows.of(toMemberId(3), MIB, 119_000)
+    expect.is.not(windows.of(toMemberId(1), MIB, 119_000), first)
+  })
+})
+
+suite('a leader whose node leads other groups, too', ({ test }) => {
+  const windowOf = (bench: Bench): SendWindow =>
+    bench.windows.of(member(2), defaultGroupOptions.inflightBytesMax, bench.nowMs)
+  const sentTo2 = (bench: Bench): number[] =>
+    bench.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ payload }) => payload.length))
+
+  test('sends small entries at once, and large ones as soon as the other groups leave room for them', () => {
+    const bench = new Bench().leadReady()
+    const window = windowOf(bench)
+    window.report(b, LARGE, bench.nowMs)
+    bench.propose()
+    expect.equal(sentTo2(bench), [1])
+    bench.step(2, accepted(1, 2)).propose(LARGE)
+    expect.equal(sentTo2(bench), [])
+    window.report(b, 0, bench.nowMs)
+    bench.pass(20)
+    expect.equal(sentTo2(bench), [LARGE])
+  })
+
+  test("does not delay the other groups with entries that a follower ignores, although the follower's node answers those groups", () => {
+    const bench = new Bench().leadReady()
+    const window = windowOf(bench)
+    bench.propose(LARGE)
+    expect.ok(!window.admits(b, bench.nowMs))
+    const untilMs = bench.nowMs + 1.5 * defaultGroupOptions.electionTimeoutMsMin
+    while (bench.nowMs < untilMs) {
+      bench.pass(50)
+      window.adapt(false, bench.nowMs, bench.nowMs)
+      const rounds = bench.takeSent('append', 3).map(({ round }) => round)
+      if (rounds.length > 0) bench.step(3, accepted(1, 2, Math.max(...rounds)))
+    }
+    expect.is(bench.group.role, 'leader')
+    expect.ok(window.admits(b, bench.nowMs))
+  })
+})

@@ -1,0 +1,91 @@
+import type { MemberId } from '../../../src/base/index.js'
+import type { GroupTuning, NodeLiveness, ReplicationGroup } from '../../../src/core/replication/index.js'
+import type { ReplicationMessage } from '../../../protocols/replication/index.js'
+import type { MachineState, LogDisk } from './log-disk.js'
+import type { LinkBehaviour } from './message-links.js'
+
+/** Deliberate bugs in the code that drives a Raft group, to test that the checks find them. */
+export type PlantedFault =
+  | 'none'
+  | 'sends-before-flush'
+  | 'acknowledges-by-index'
+  | 'acknowledges-at-proposal'
+  | 'reads-at-once'
+  | 'loses-tail'
+
+export interface ClusterOptions {
+  readonly voters: number
+  /** The number of extra nodes that start outside the group's Raft configuration. */
+  readonly spares?: number
+  readonly seed: string | number
+  readonly tuning?: Partial<GroupTuning>
+  readonly preferred?: MemberId
+  readonly links?: LinkBehaviour
+  /** The minimum and maximum duration of a disk flush, in ms. */
+  readonly flushMs?: readonly [number, number]
+  /**
+   * If true (default), the writes of all turns (passes of a node's main loop) during a flush form one batch. If false,
+   * each turn has its own.
+   */
+  readonly groupCommit?: boolean
+  readonly snapshotMs?: readonly [number, number]
+  /**
+   * The longest time that a node collects inputs before it handles them in one turn, in ms (default 0: each input gets
+   * its own turn).
+   */
+  readonly turnMsMax?: number
+  readonly fault?: PlantedFault
+}
+
+/** Events that chaos runs and scenarios react to. */
+export interface ClusterHooks {
+  /** Returns true to drop the message. */
+  drops?(from: Node, to: MemberId, message: ReplicationMessage): boolean
+  sent?(from: Node, to: MemberId, message: ReplicationMessage): void
+  appended?(node: Node): void
+  led?(node: Node): void
+  installing?(node: Node): void
+}
+
+export interface PendingWrite {
+  readonly id: number
+  readonly term: number
+}
+export interface PendingRead {
+  readonly visible: number
+}
+
+/** One member: its disk and, while it is running, its group and its state machine. */
+export class Node {
+  readonly member: MemberId
+  readonly disk: LogDisk
+  group: ReplicationGroup | undefined
+  /** Belongs to the running process; undefined while the node is down. */
+  liveness: NodeLiveness | undefined
+  life = 0
+  machine: MachineState
+  /** While set, flushes take this long. */
+  slowFlushMs: number | undefined
+  readonly writes = new Map<number, PendingWrite[]>()
+  readonly reads = new Map<number, PendingRead>()
+  readonly readsReady: number[] = []
+  readonly readsRefused: number[] = []
+  ticksAtMs = Infinity
+  isTurnDue = false
+  /** Whether the node is the leader of a quiescent group: an idle group that sends no heartbeats. */
+  isQuiescent = false
+  /** Whether a snapshot is being received. */
+  streaming = false
+
+  constructor(member: MemberId, disk: LogDisk) {
+    this.member = member
+    this.disk = disk
+    this.machine = disk.content.machine
+  }
+
+  /** The group of a running node. */
+  get up(): ReplicationGroup {
+    if (this.group === undefined) throw new Error(`member ${this.member} is down`)
+    return this.group
+  }
+}

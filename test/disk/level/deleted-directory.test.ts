@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DiskError } from '../../../src/ports/index.js'
+import { openLevelDisk } from '../../../src/disk/level/index.js'
+import { expect, suite } from '../../harness.js'
+import { eventually } from '../../process/processes.js'
+import { put, write } from './conformance.js'
+
+suite('a data directory that is deleted while its database is open', ({ test }) => {
+  test('makes writes fail soon, although LevelDB could still write to its open log', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'gokeydb-deleted-'))
+    const disk = await openLevelDisk(directory)
+    await write(disk, put('key', 'before'))
+    rmSync(directory, { recursive: true })
+    let error: unknown
+    await eventually(
+      'a write fails',
+      async () => {
+        error = await write(disk, put('key', 'after')).catch((thrown: unknown) => thrown)
+        return error !== undefined
+      },
+      10_000
+    )
+    await disk.close()
+    expect.ok(error instanceof DiskError)
+    expect.match(error.message, /was deleted or moved while this node was running/)
+  })
+})

@@ -1,0 +1,48 @@
+import { tmpdir } from 'node:os'
+import type { Ballast } from '../../../src/disk/level/ballast.js'
+import type { FirstLevels } from '../../../src/disk/level/first-levels.js'
+import { FreeSpace } from '../../../src/disk/level/free-space.js'
+import { expect, suite } from '../../harness.js'
+
+const RESERVE_BYTES = 1_000_000
+/** More than any disk has. */
+const TOO_MANY_BYTES = 2 ** 60
+
+const watched = (): Promise<FreeSpace> =>
+  FreeSpace.watch(tmpdir(), {
+    reserveBytes: RESERVE_BYTES,
+    startBytes: 0,
+    firstLevels: { measure: () => ({ compactionBytes: 0 }) } as unknown as FirstLevels,
+    ballast: { sizeBytes: 0, fullSizeBytes: 0, missingBytes: 0, isComplete: true } as unknown as Ballast
+  })
+
+suite('the free space of a file system', ({ test }) => {
+  test('must rise by a fifth of the reserve before a better state is reported, so that a compaction does not change the state again and again', async () => {
+    const space = await watched()
+    const freeBytes = space.bytes(0)
+    const table = [
+      [1, 'ample'],
+      [0, 'short'],
+      [200_000, 'short'],
+      [200_001, 'ample'],
+      [-199_999, 'short'],
+      [-200_000, 'none'],
+      [-100_000, 'none'],
+      [0, 'none'],
+      [1, 'short'],
+      [-1, 'short']
+    ] as const
+    expect.equal(
+      table.map(([aboveReserveBytes]) => space.room(freeBytes - aboveReserveBytes)),
+      table.map(([, room]) => room)
+    )
+    await space.stop()
+  })
+
+  test('does not include what was written while it was measured', async () => {
+    const space = await watched() // starts another measurement in the background
+    space.spend(TOO_MANY_BYTES)
+    await space.stop()
+    expect.is(space.bytes(0), 0)
+  })
+})

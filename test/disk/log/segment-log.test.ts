@@ -1,0 +1,319 @@
+import { Prng, toBucket, toLogIndex, toPartitionId } from '../../../src/base/index.js'
+import { dataKey, logKey, logRange } from '../../../src/core/disk-format/index.js'
+import { segmentLogOptions } from '../../../src/disk/log/index.js'
+import { PutOfParts } from '../../../src/ports/index.js'
+import type { DiskOperation } from '../../../src/ports/index.js'
+import { runLog } from '../../../sim/segment-log/index.js'
+import { expect, suite } from '../../harness.js'
+import { ALL, collect, conformsToDisk, put, remove, text, thrown } from '../level/conformance.js'
+import type { DiskUnderTest } from '../level/conformance.js'
+import { VirtualLog } from './virtual-log.js'
+
+const underTest = (log: VirtualLog): DiskUnderTest => ({
+  disk: log.disk,
+  scan: (of) => collect(log.disk.snapshot(), of, 65_536),
+  reopen: () => Promise.resolve(underTest(log.restart())),
+  failNextWrite: (error) => {
+    log.files.nextWriteFailure = error
+  },
+  close: () => Promise.resolve()
+})
+
+conformsToDisk('SegmentLog on virtual files', () =>
+  Promise.resolve(
+    underTest(
+      new VirtualLog((step) => {
+        setImmediate(step)
+      })
+    )
+  )
+)
+
+const VALUE_BYTES = 8192
+
+suite('the log in segments', ({ test, beforeEach }) => {
+  const steps: Array<() => void> = []
+  let log: VirtualLog
+  let index = 0
+  beforeEach(() => {
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 128 * 1024 }
+    )
+  })
+
+  /** On a full disk, the steps never end. */
+  const settle = (): void => {
+    for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.()
+  }
+  /** @returns whether the batch was acknowledged */
+  const write = (...operations: DiskOperation[]): boolean => {
+    let isDurable = false
+    log.disk.write(operations, (error) => {
+      isDurable = error === undefined
+    })
+    settle()
+    return isDurable
+  }
+  const keyOf = (number: number): Buffer => dataKey(toBucket(0), Buffer.from(String(number)))
+  /** As a node does it: the entry, and later the value. */
+  const set = (number: number): void => {
+    const [entry, payload] = [logKey(toPartitionId(1), toLogIndex(++index)), Buffer.alloc(VALUE_BYTES + 20, index)]
+    write(new PutOfParts(entry, [Buffer.from('head'), payload]))
+    write(new PutOfParts(keyOf(number), [Buffer.from('head'), payload.subarray(20)]), remove(entry))
+  }
+  const pass = (tickCount: number, isShort: boolean): void => {
+    for (let tick = 0; tick < tickCount; tick++) {
+      log.disk.tick(isShort)
+      settle()
+    }
+  }
+  /** Fills twenty segments with 320 values, and then deletes some. */
+  const fill = (isDeleted: (number: number) => boolean): void => {
+    const numbers = Array.from({ length: 320 }, (_, number) => number)
+    for (const number of numbers) set(number)
+    write(...numbers.filter(isDeleted).map((number) => remove(keyOf(number))))
+  }
+  const takenBytes = (): number => log.files.list().reduce((sum, segment) => sum + log.files.sizeOf(segment), 0)
+
+  test('a large value is written once, and the database has none of its bytes', () => {
+    for (let number = 0; number < 200; number++) set(number)
+    expect.ok(log.files.counts.writtenBytes < 1.03 * 200 * VALUE_BYTES)
+    expect.ok(log.database.contents(ALL).every(({ value }) => value.length < 512))
+    expect.is(log.restart().disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
+  test('random overwrites cost at most 1.6 bytes for a byte and three times the space, in recycled files', () => {
+    const random = new Prng('overwrites')
+    for (let count = 0; count < 4000; count++) set(random.below(400))
+    const { writtenBytes, created, recycled } = log.files.counts
+    expect.ok(
+      writtenBytes < 1.6 * 4000 * VALUE_BYTES && takenBytes() < 3 * 400 * VALUE_BYTES && recycled > 2 * created,
+      `${takenBytes()} ${JSON.stringify(log.files.counts)}`
+    )
+  })
+
+  test('an open snapshot keeps the segments of its moment, and no later ones', () => {
+    set(0)
+    const [snapshot, before] = [log.disk.snapshot(), log.disk.get(keyOf(0))]
+    for (let count = 0; count < 500; count++) set(0)
+    expect.is(text(snapshot.get(keyOf(0))), text(before))
+    expect.ok(log.files.list().length <= 6, log.files.list().join())
+  })
+
+  test('the earlier values of a key are freed, although its last one is in the same segment', () => {
+    for (let count = 0; count < 320; count++) {
+      set(Math.floor(count / 4))
+      pass(5, false)
+    }
+    expect.ok(takenBytes() < 2 * 80 * VALUE_BYTES, `${takenBytes()}`)
+  })
+
+  test('the cleaner looks up its keys without filling the cache of the database', () => {
+    fill((number) => number % 8 !== 0)
+    const [beforeBytes, get] = [takenBytes(), log.database.get.bind(log.database)]
+    let cachedCount = 0
+    Object.assign(log.database, {
+      getUncached: get,
+      get: (key: Uint8Array) => {
+        cachedCount++
+        return get(key)
+      }
+    })
+    pass(30, true)
+    expect.equal([cachedCount, takenBytes() < beforeBytes / 2], [0, true])
+    for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
+  })
+
+  /** Empties a segment with hundreds of dead keys. @returns the most lookups in one step */
+  const longestStep = (atFirstLookup: () => void): number => {
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 128 * 1024, checkpointBytes: 1 }
+    ) // so that the overlay answers no lookup
+    const entries = Array.from({ length: 500 }, (_, at) => logKey(toPartitionId(1), toLogIndex(at + 1)))
+    for (const entry of entries) write(put(entry, Buffer.alloc(256)))
+    write(...entries.map((entry) => remove(entry)))
+    const counts = [0]
+    const pending = [atFirstLookup]
+    const getUncached = (key: Uint8Array): Uint8Array | undefined => {
+      steps.push(...pending.splice(0))
+      counts.push((counts.pop() ?? 0) + 1)
+      return log.database.get(key)
+    }
+    Object.assign(log.database, { getUncached })
+    for (let tick = 0; tick < 12; tick++) {
+      log.disk.tick(false)
+      for (; steps.length > 0; counts.push(0)) steps.shift()?.()
+    }
+    expect.is(log.files.list().includes(1), false)
+    expect.ok(counts.reduce((sum, count) => sum + count) > 300, counts.join())
+    return Math.max(...counts)
+  }
+
+  test('the cleaner looks up dead keys in short steps, unless the log grows quickly meanwhile', () => {
+    expect.ok(longestStep(() => {}) <= 100)
+    expect.ok(
+      longestStep(() => {
+        log.disk.write([put('large', Buffer.alloc(20 * 1024))], () => {})
+      }) > 200
+    )
+  })
+
+  test('the cleaner keeps up with a thousand log records in each batch, though it gets one step for each', () => {
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 1024 * 1024 }
+    )
+    const held: Array<() => void> = []
+    const readLater = log.files.readLater.bind(log.files)
+    log.files.readLater = (...given) => {
+      held.push(() => {
+        readLater(...given)
+      })
+    }
+    let previous: Uint8Array[] = []
+    for (let batch = 0; batch < 80; batch++) {
+      const entries = Array.from({ length: 1000 }, () => logKey(toPartitionId(1), toLogIndex(++index)))
+      steps.push(...held.splice(0))
+      write(...entries.map((entry) => put(entry, Buffer.alloc(256))), ...previous.map((entry) => remove(entry)))
+      previous = entries
+    }
+    expect.ok(log.files.list().length <= 7, log.files.list().join())
+  })
+
+  test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
+    fill((number) => number % 3 === 0)
+    const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
+    pass(5, true)
+    expect.ok(takenBytes() <= beforeBytes + log.options.segmentBytes, `${takenBytes() / beforeBytes}`)
+    snapshot.close()
+    pass(5, true)
+    expect.ok(takenBytes() < 0.75 * beforeBytes)
+  })
+
+  test('dead segments are removed while a move waits for their space', () => {
+    fill((number) => number % 64 !== 0)
+    log.files.isFull = true
+    pass(6, true)
+    const { removed } = log.files.counts
+    log.files.isFull = false
+    expect.ok(removed >= 14, `${removed}`)
+    pass(3, true)
+    expect.ok(log.files.list().length <= 2)
+    expect.is(log.restart().disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
+  test('a file that was missing for one run can be put back', () => {
+    const rename = (from: number, to: number): void => {
+      log.files.create(to, from, () => {})
+      settle()
+    }
+    fill(() => false)
+    const list = log.files.list.bind(log.files)
+    log.files.list = () => list().filter((segment) => segment > 0)
+    rename(1, 0)
+    log.restart()
+    write(...Array.from({ length: 300 }, (_, number) => remove(keyOf(number + 1))))
+    pass(3, true)
+    rename(0, 1)
+    log.restart()
+    write()
+    pass(3, true)
+    expect.is(log.disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
+  test('a steady load does not count as quiet, even if it takes long to fill a segment', () => {
+    fill((number) => number % 5 >= 2)
+    const oldCount = (): number => log.files.list().filter((segment) => segment <= 15).length
+    for (let tick = 0; tick < 40; tick++) {
+      write(put(keyOf(0), Buffer.alloc(5000)))
+      pass(1, false)
+    }
+    expect.is(oldCount(), 15)
+    pass(40, false)
+    expect.ok(oldCount() < 5, String(oldCount()))
+  })
+
+  test('a disk that was full gets back the space of a small partition, and then rests', () => {
+    const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
+    for (let at = 1; at <= 400; at++)
+      write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
+    log.disk.clear(logRange(toPartitionId(3)), () => {})
+    pass(1, true)
+    const beforeBytes = takenBytes()
+    log.database.availableBytes = 0
+    log.disk.tick(true)
+    log.database.availableBytes = 2 ** 30
+    pass(2, false)
+    expect.ok(takenBytes() < 0.92 * beforeBytes, `${takenBytes() / beforeBytes}`)
+    log.database.availableBytes = 0
+    pass(3, true)
+    const { writtenBytes } = log.files.counts
+    pass(3, true)
+    expect.is(log.files.counts.writtenBytes, writtenBytes)
+  })
+
+  test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
+    for (const sizeBytes of [1000, 100_000]) {
+      write()
+      log.database.stall(true)
+      let count = 0
+      while (count < 1000 && write(put(`key ${count}`, Buffer.alloc(sizeBytes)))) count++
+      expect.ok(count > 20 && count < 400, `${count} values of ${sizeBytes} bytes`)
+      log.database.stall(false)
+      expect.ok(write())
+    }
+  })
+
+  test('a segment does not grow without end while the next file cannot be made', () => {
+    write()
+    const create = log.files.create.bind(log.files)
+    let resume = (): void => {}
+    log.files.create = (...call) => {
+      resume = () => {
+        create(...call)
+      }
+    }
+    let count = 0
+    while (count < 100 && write(put('key', Buffer.alloc(log.options.segmentBytes)))) count++
+    expect.is(count, log.options.replayedSegmentsMax)
+    log.restart()
+    expect.not.ok(write(put('key', 'new')))
+    resume()
+    settle()
+    expect.is(text(log.disk.get(Buffer.from('key'))), 'new')
+  })
+
+  test('a disk that is only read is not taken over', () => {
+    pass(20, true)
+    expect.equal([log.files.list(), log.database.size], [[], 0])
+  })
+
+  test('files without their database are refused', () => {
+    set(0)
+    log.database.wipe()
+    expect.match(thrown(() => log.restart()).message, /belongs to segment 1 is lost/)
+  })
+
+  test('forty seeds of crashes and faults pass, and a seed always runs alike', () => {
+    for (let seed = 1; seed <= 40; seed++) expect.is(runLog(seed).violation, undefined, `seed ${seed}`)
+    expect.equal(runLog(7), runLog(7))
+  })
+})
+
+suite('the young segments, which the cleaner leaves alone under load', ({ test }) => {
+  test('take more space only on a large disk, and never more than 256 MiB', () => {
+    const mebibytesOn = (gibibytes: number): number => {
+      const { youngCount, segmentBytes } = segmentLogOptions(gibibytes * 1024 ** 3, Infinity)
+      return (youngCount * segmentBytes) / 1024 ** 2
+    }
+    expect.equal([1, 17, 32, 64, 4096].map(mebibytesOn), [16, 64, 128, 256, 256])
+  })
+})

@@ -1,0 +1,176 @@
+/** Both front ends behind a TLS gate, in this process. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import type { Socket } from 'node:net'
+import { join } from 'node:path'
+import { Duplex } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
+import type { ConnectionOptions, TLSSocket } from 'node:tls'
+import type { Gate } from '../../../../src/server/access/index.js'
+import { silentLogger } from '../../../../src/base/index.js'
+import { checkCredentials } from '../../../../src/net/certificates/index.js'
+import type { Credentials, TlsFiles } from '../../../../src/net/certificates/index.js'
+import { makeCertificate } from '../../../../src/net/certificates/x509.js'
+import type { CertificateOrder, KeyPair } from '../../../../src/net/certificates/x509.js'
+import { createHttpServer, httpOptionsDefault } from '../../../../src/server/http/index.js'
+import type { HttpOptions, HttpServer } from '../../../../src/server/http/index.js'
+import { RedisServer, redisOptionsDefault } from '../../../../src/server/redis/index.js'
+import type { RedisOptions } from '../../../../src/server/redis/index.js'
+import { TlsGate, tlsGateOptionsDefault } from '../../../../src/net/sockets/index.js'
+import type { TlsGateOptions } from '../../../../src/net/sockets/index.js'
+import { FakeNode } from '../../../server/http/fake-node.js'
+import { temporaryDirectory } from '../../../process/processes.js'
+import { startGatedNode } from '../../../server/redis/fixture.js'
+import type { GatedNode } from '../../../server/redis/gated-node.js'
+
+export const DAY_MS = 86_400_000
+
+/** A certificate that is valid from yesterday for a year, unless `order` says otherwise. */
+export const issue = (name: string, order: Partial<CertificateOrder> = {}): KeyPair =>
+  makeCertificate({
+    name,
+    use: 'server',
+    hosts: ['127.0.0.1'],
+    fromMs: Date.now() - DAY_MS,
+    toMs: Date.now() + 365 * DAY_MS,
+    ...order
+  })
+
+export function writeFiles(
+  { cert, key }: Pick<KeyPair, 'cert' | 'key'>,
+  ca?: string,
+  directory = temporaryDirectory()
+): TlsFiles {
+  const write = (name: string, text: string): string => {
+    writeFileSync(join(directory, name), text)
+    return join(directory, name)
+  }
+  return {
+    cert: write('cert.pem', cert),
+    key: write('key.pem', key),
+    ca: ca === undefined ? undefined : write('ca.pem', ca)
+  }
+}
+
+export function credentialsOf(paths: TlsFiles): Credentials {
+  const result = checkCredentials(paths, (path) => readFileSync(path, 'utf8'))
+  if (!result.ok) throw new Error(JSON.stringify(result.problems))
+  return result.credentials
+}
+
+export const OWN = issue('node')
+
+export interface TlsFixture {
+  /** Behind HTTP. */
+  readonly node: FakeNode
+  readonly redisNode: GatedNode
+  readonly http: HttpServer
+  readonly redis: RedisServer
+  readonly gate: TlsGate
+  readonly paths: TlsFiles
+  /** The port of both protocols, and that of Redis alone. */
+  readonly port: number
+  readonly ownPort: number
+  readonly warnings: readonly string[]
+  /** Connections, by default to `port`. They are closed at the end. */
+  readonly plain: (port?: number) => Socket
+  readonly secure: (options?: ConnectionOptions) => TLSSocket
+}
+
+interface Options {
+  readonly http?: Partial<HttpOptions>
+  readonly redis?: Partial<RedisOptions>
+  readonly gate?: Partial<TlsGateOptions>
+  readonly ca?: string
+  /** Without it, every client is an administrator. */
+  readonly access?: Gate
+}
+
+/** The gate's options with which every client counts as one on another machine. */
+export const ELSEWHERE = { mayBePlain: () => false }
+
+let sharedNode: Promise<GatedNode> | undefined
+
+/** Runs `body` with new servers. They share the node behind the Redis port with earlier ones. */
+export async function withTls(options: Options, body: (fixture: TlsFixture) => Promise<void>): Promise<void> {
+  const warnings: string[] = []
+  const note = (message: string): void => {
+    warnings.push(message)
+  }
+  const log = { ...silentLogger, warn: note, error: note }
+  const paths = writeFiles(OWN, options.ca)
+  const gate = new TlsGate(credentialsOf(paths), log, {
+    ...tlsGateOptionsDefault,
+    reloadIntervalMs: 5,
+    ...options.gate
+  })
+  const node = new FakeNode()
+  const redisNode = await (sharedNode ??= startGatedNode())
+  const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log, options.access)
+  const http = createHttpServer(
+    node,
+    { ...httpOptionsDefault, ...options.http, tls: gate },
+    log,
+    undefined,
+    redis,
+    options.access
+  )
+  const { port } = await http.listen('127.0.0.1', 0)
+  const ownPort = await redis.listen('127.0.0.1', 0, (socket, to) => {
+    http.admit(socket, to)
+  })
+  const sockets: Socket[] = []
+  const kept = <Kind extends Socket>(socket: Kind): Kind => {
+    sockets.push(socket)
+    return socket.on('error', () => {}).setNoDelay(true)
+  }
+  try {
+    await body({
+      node,
+      redisNode,
+      http,
+      redis,
+      gate,
+      paths,
+      port,
+      ownPort,
+      warnings,
+      plain: (to = port) => kept(connect(to, '127.0.0.1')),
+      secure: (more = {}) => kept(connectTls({ host: '127.0.0.1', port, ca: OWN.cert, ...more }))
+    })
+  } finally {
+    for (const socket of sockets) socket.destroy()
+    gate.stop()
+    await Promise.all([redis.stop(0), http.stop(0)])
+  }
+}
+
+/** Reads a socket until it closes, even with an error. @returns one character for each byte */
+export function readAll(socket: Socket): Promise<string> {
+  let text = ''
+  socket
+    .on('data', (chunk: Buffer) => {
+      text += chunk.toString('latin1')
+    })
+    .resume()
+  return new Promise((resolve) => {
+    socket.on('close', () => {
+      resolve(text)
+    })
+  })
+}
+
+/** What a TLS client sends first. */
+export async function clientHello(): Promise<Buffer> {
+  const wire = new Duplex({
+    read() {},
+    write(chunk: Buffer) {
+      this.emit('hello', Buffer.from(chunk))
+    }
+  })
+  const hello = new Promise<Buffer>((resolve) => {
+    wire.once('hello', resolve)
+  })
+  const client = connectTls({ socket: wire }).on('error', () => {})
+  return await hello.finally(() => client.destroy())
+}

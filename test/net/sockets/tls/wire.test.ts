@@ -1,0 +1,210 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { Incoming, restOfWriteBytes, writeDirectly } from '../../../../src/net/sockets/index.js'
+import { plainHandleOf } from '../../../../src/net/sockets/handle.js'
+import type { RunningNode } from '../../../../src/index.js'
+import { expect, suite } from '../../../harness.js'
+import { post, RawClient } from '../../../server/http/fixture.js'
+import { startRealNode } from '../../../server/http/real-node.js'
+import { RespClient } from '../../../server/redis/resp-client.js'
+import { until } from '../../../waiting.js'
+import { OWN, readAll, withTls, writeFiles } from './fixture.js'
+
+const SECRET = 'planted-secret'
+const LARGE = SECRET.repeat(10_000)
+const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`
+
+/** A TCP proxy for one connection, which keeps what has passed in each direction. */
+async function recordingProxy(
+  port: number
+): Promise<{ readonly port: number; readonly sent: Buffer[]; readonly answered: Buffer[] }> {
+  const [sent, answered]: [Buffer[], Buffer[]] = [[], []]
+  const proxy = createServer({ noDelay: true }, (client) => {
+    const server = connect({ port, host: '127.0.0.1', noDelay: true })
+    for (const [from, to, kept] of [
+      [client, server, sent],
+      [server, client, answered]
+    ] as const) {
+      from
+        .on('data', (chunk) => {
+          kept.push(chunk)
+        })
+        .on('error', () => {
+          to.destroy()
+        })
+        .pipe(to)
+    }
+    proxy.close()
+  }).listen(0, '127.0.0.1')
+  await once(proxy, 'listening')
+  return { port: (proxy.address() as AddressInfo).port, sent, answered }
+}
+
+/**
+ * Whether the bytes are TLS records from the first to the last: a type from 20 to 23, a version 3.x, a length, and that
+ * many bytes.
+ */
+function isOnlyRecords(bytes: Buffer): boolean {
+  let at = 0
+  while (at + 5 <= bytes.length && bytes.readUInt8(at) >> 2 === 5 && bytes[at + 1] === 3)
+    at += 5 + bytes.readUInt16BE(at + 3)
+  return at === bytes.length
+}
+
+async function httpTalk(socket: Socket, ...requests: Array<string | Buffer>): Promise<string> {
+  const client = new RawClient(socket)
+  let text = ''
+  for (const request of requests) text += String((await client.send(request).answer()).body)
+  return text
+}
+
+/** Each returns what it has received, with `SECRET` in it. */
+const TALKS: Readonly<Record<string, (socket: Socket) => Promise<string>>> = {
+  'the fast path of HTTP': (socket) =>
+    httpTalk(socket, post('/set', `key=a&value=${SECRET}`), get('/get?key=a'), get('/get?key=large')),
+  'node:http': (socket) =>
+    httpTalk(socket, get('/status'), post('/set', `key=b&value=${LARGE}`), get('/get?key=b'), 'no request\r\n\r\n'),
+  'a stream': async (socket) => {
+    let text = ''
+    socket
+      .on('data', (chunk) => {
+        text += String(chunk)
+      })
+      .write(get('/v1/watch?key=large&since=start'))
+    await until('the watch is current', () => text.includes('event: current'))
+    return text
+  },
+  Redis: async (socket) => {
+    const client = new RespClient(socket)
+    return [
+      await client.ask(['ECHO', SECRET]),
+      ...(await client.pipeline([['SET', 'c', LARGE], 'GET c', 'PING']))
+    ].join()
+  }
+}
+
+suite('on the wire', ({ test, before, after }) => {
+  let node: RunningNode
+  let port = 0
+  before(async () => {
+    const { cert, key } = writeFiles(OWN)
+    node = await startRealNode('node1', '--tls-cert', cert, '--tls-key', key, '--partitions', '1')
+    port = Number(new URL(node.http).port)
+    await fetch(`http://127.0.0.1:${port}/v1/kv/large`, { method: 'PUT', body: LARGE })
+  })
+  after(() => node.stop())
+
+  for (const [name, talk] of Object.entries(TALKS))
+    test(`${name} shows nothing but TLS records, though the same talk without TLS shows its values`, async () => {
+      for (const isTls of [true, false]) {
+        const proxy = await recordingProxy(port)
+        const socket = isTls
+          ? connectTls({ host: '127.0.0.1', port: proxy.port, ca: OWN.cert })
+          : connect(proxy.port, '127.0.0.1')
+        expect.match(await talk(socket), SECRET)
+        if (!socket.destroyed) await readAll(socket.end())
+        const [sent, answered] = [Buffer.concat(proxy.sent), Buffer.concat(proxy.answered)]
+        expect.equal(
+          [isOnlyRecords(sent), isOnlyRecords(answered), Buffer.concat([sent, answered]).includes(SECRET)],
+          [isTls, isTls, !isTls]
+        )
+      }
+    })
+
+  test('the node announces an https address', () => {
+    expect.match(node.http, /^https:\/\/127\.0\.0\.1:\d+$/)
+  })
+})
+
+suite('a socket that has passed the gate', ({ test }) => {
+  /** Runs `body` with both ends of a TLS connection, and with the TCP socket beneath the server's end. */
+  const withEnds = (body: (client: Socket, accepted: Socket, carrier: Socket) => Promise<void>): Promise<void> =>
+    withTls({}, async ({ gate, secure, plain }) => {
+      const server = createServer().listen(0, '127.0.0.1')
+      await once(server, 'listening')
+      const client = secure({ socket: plain((server.address() as AddressInfo).port) })
+      const [carrier] = (await once(server, 'connection')) as [Socket]
+      server.close()
+      const accepted = await new Promise<Socket>((resolve) => {
+        gate.admit(carrier, { open: resolve, plainRefusal: () => '' })
+      })
+      await body(client, accepted, carrier).finally(() => accepted.destroy())
+    })
+
+  test('has no handle to write to, nor has the socket beneath it', () =>
+    withEnds(async (client, accepted, carrier) => {
+      expect.equal([plainHandleOf(accepted), plainHandleOf(carrier)], [undefined, undefined])
+      expect.is(accepted.remoteAddress, '127.0.0.1')
+      writeDirectly(accepted, SECRET)
+      expect.is(String(await once(client, 'data')), SECRET)
+    }))
+
+  test('is read into the shared buffer, in order, and no further than its stream holds while it is paused', () =>
+    withEnds(async (client, accepted) => {
+      const sent = randomBytes(4 * 1024 * 1024)
+      const taken: Buffer[] = []
+      let [heldBytesMax, takenWhilePaused] = [0, 0]
+      const incoming = new Incoming(accepted, (bytes) => {
+        if (accepted.isPaused()) takenWhilePaused++
+        if (taken.push(bytes) % 3 !== 0) return
+        accepted.pause()
+        setTimeout(() => {
+          heldBytesMax = Math.max(heldBytesMax, accepted.readableLength)
+          accepted.resume()
+        }, 1)
+      })
+      expect.ok(incoming.isShared, `Node.js ${process.version} has changed inside: reads with TLS cost more`)
+      client.end(sent)
+      await once(accepted, 'end')
+      expect.equal([Buffer.concat(taken).equals(sent), takenWhilePaused], [true, 0])
+      expect.ok(
+        heldBytesMax > 0 && heldBytesMax <= accepted.readableHighWaterMark + 128 * 1024,
+        `${heldBytesMax} bytes`
+      )
+    }))
+
+  test('is closed if its client resets the connection', () =>
+    withTls({}, async ({ secure, plain, ownPort, redis }) => {
+      const carrier = plain(ownPort)
+      await new RespClient(secure({ socket: carrier })).ask('PING')
+      carrier.resetAndDestroy()
+      await until('it is closed', () => redis.connectionCount === 0)
+    }))
+
+  test('shows the progress of a slow reader within one large write', () =>
+    withEnds(async (client, accepted) => {
+      const seen = new Set<number>()
+      let isWritten = false
+      accepted.write(Buffer.alloc(24 * 1024 * 1024), () => {
+        isWritten = true
+      })
+      client.on('data', () => {
+        if (!isWritten) seen.add(restOfWriteBytes(accepted))
+      })
+      await until('all is written', () => isWritten)
+      expect.ok(seen.size > 3, `${seen.size} states`)
+    }))
+
+  test('is closed after a damaged record', () =>
+    withTls({}, async ({ secure, ownPort, redis }) => {
+      const proxy = createServer().listen(0, '127.0.0.1')
+      await once(proxy, 'listening')
+      const client = new RespClient(secure({ port: (proxy.address() as AddressInfo).port }))
+      const [near] = (await once(proxy, 'connection')) as [Socket]
+      const far = connect(ownPort, '127.0.0.1').on('error', () => {})
+      proxy.close()
+      near
+        .on('error', () => {})
+        .pipe(far)
+        .pipe(near)
+      await client.ask('PING')
+      far.unpipe(near).write(Buffer.from([23, 3, 3, 0, 32, ...Buffer.alloc(32)]))
+      await until('it is closed', () => redis.connectionCount === 0).finally(() => {
+        far.destroy()
+        near.destroy()
+      })
+    }))
+})

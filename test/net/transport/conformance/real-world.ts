@@ -1,0 +1,105 @@
+import type { PrivateKey } from '@libp2p/interface'
+import { silentLogger } from '../../../../src/base/index.js'
+import type { Multiaddr } from '../../../../src/base/index.js'
+import { createIdentity, createTransport } from '../../../../src/net/transport/index.js'
+import type { Libp2pTransport } from '../../../../src/net/transport/index.js'
+import { Link } from '../links.js'
+import { until } from '../transport-helpers.js'
+import { Endpoint } from './harness.js'
+import type { TransportWorld } from './harness.js'
+
+interface Process {
+  readonly privateKey: PrivateKey
+  readonly transport: Libp2pTransport
+  /** A TCP proxy. Others reach the process only through this proxy, so that a test can break their connections. */
+  readonly wire: Link
+}
+
+/** Peer discovery starts early, and the timeouts are so long that a busy machine causes no failure. */
+const LIMITS = {
+  discoveryDelayMs: 100,
+  discoveryRetryMs: 250,
+  lookupSpacingMs: 50,
+  dialTimeoutMs: 60_000,
+  addressDialTimeoutMs: 60_000,
+  handshakeTimeoutMs: 60_000,
+  streamOpenTimeoutMs: 60_000,
+  drainTimeoutMs: 60_000
+}
+
+/** Transports with libp2p in this process, connected through loopback. */
+export class RealWorld implements TransportWorld {
+  readonly nowhere = '/ip4/127.0.0.1/tcp/1' as Multiaddr
+  readonly #processes = new Map<Endpoint, Process>()
+
+  async start(): Promise<Endpoint> {
+    const { privateKey } = await createIdentity()
+    return await this.#start(privateKey)
+  }
+
+  async restart(stopped: Endpoint): Promise<Endpoint> {
+    const { privateKey, wire } = this.#process(stopped)
+    return await this.#start(privateKey, wire)
+  }
+
+  async copy(original: Endpoint): Promise<Endpoint> {
+    return await this.#start(this.#process(original).privateKey)
+  }
+
+  /** @param oldWire the earlier process's link, which leads to the new process from now on */
+  async #start(privateKey: PrivateKey, oldWire?: Link): Promise<Endpoint> {
+    const endpoint = new Endpoint()
+    const transport = await createTransport(
+      {
+        privateKey,
+        listen: ['/ip4/127.0.0.1/tcp/0'],
+        secret: undefined,
+        clusterName: 'test',
+        logger: silentLogger,
+        limits: LIMITS
+      },
+      (input) => {
+        endpoint.take(input)
+      }
+    )
+    const port = Number(/\/tcp\/(\d+)/.exec(transport.multiaddrs().join())?.[1])
+    const wire = oldWire ?? (await Link.make({ to: port }))
+    if (oldWire !== undefined) await oldWire.listen(port)
+    this.#processes.set(endpoint.attach(transport, `/ip4/127.0.0.1/tcp/${wire.port}`), { privateKey, transport, wire })
+    return endpoint
+  }
+
+  async stop(endpoint: Endpoint): Promise<void> {
+    const { transport, wire } = this.#process(endpoint)
+    wire.refuse()
+    await transport.stop()
+  }
+
+  breakAll(): void {
+    for (const { wire } of this.#processes.values()) wire.cut()
+  }
+
+  async until(what: string, condition: () => boolean): Promise<void> {
+    await until(what, condition)
+  }
+
+  async end(): Promise<void> {
+    const processes = [...this.#processes.values()]
+    await Promise.all(
+      processes.map(async ({ transport }) => {
+        await transport.stop()
+      })
+    )
+    await Promise.all(
+      processes.map(async ({ wire }) => {
+        await wire.close()
+      })
+    )
+  }
+
+  #process(endpoint: Endpoint): Process {
+    const process = this.#processes.get(endpoint)
+    if (process === undefined) throw new Error('the endpoint is of another world')
+    return process
+  }
+}

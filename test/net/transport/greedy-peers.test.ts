@@ -1,0 +1,81 @@
+import type { MessageStream } from '@libp2p/interface'
+import { channelTable, DHT_PROTOCOL } from '../../../src/net/transport/channel-table.js'
+import { expect, suite } from '../../harness.js'
+import { startHostileNode, stopHostileNodes } from './hostile-node.js'
+import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import type { TestNode } from './transport-helpers.js'
+
+function frameOf(payloadBytes: number): Buffer {
+  const frame = Buffer.alloc(4 + payloadBytes)
+  frame.writeUInt32BE(payloadBytes)
+  return frame
+}
+
+suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
+  afterEach(async () => {
+    await Promise.all([stopTestNodes(), stopHostileNodes()])
+  })
+
+  test('loses a stream of the DHT on which it sends more than a request', async () => {
+    const node = await startTestNode()
+    const connection = await (await startHostileNode()).connect(addressOf(node))
+    const stream = await connection.newStream(DHT_PROTOCOL)
+    // The beginning of a message of 1 MiB.
+    stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)]))
+    await until('the stream is reset', () => stream.status === 'reset', 3000)
+    expect.is(connection.status, 'open')
+  })
+
+  test('shares the space for frames that wait for it with other peers that are not members, but not with members', async () => {
+    const node = await startTestNode()
+    const [greedy, other, member] = [await startTestNode(), await startTestNode(), await startTestNode()]
+    for (const each of [greedy, other, member]) {
+      await connect(each, node)
+      each.transport.trust(node.peer)
+      node.transport.trust(each.peer, each === member)
+    }
+    const value = new Uint8Array(1_000_000)
+    /**
+     * Queues the values and a short frame on another channel in one tick, so that none has left before the last is
+     * queued.
+     * @returns how many are dropped
+     */
+    const dropped = ({ peer }: TestNode, count: number): number => {
+      const before = node.transport.counters().framesDropped
+      for (let i = 0; i < count; i++) node.transport.send(peer, 'values', value)
+      node.transport.send(peer, 'cluster', Uint8Array.of(1))
+      return node.transport.counters().framesDropped - before
+    }
+    expect.equal([dropped(greedy, 10), dropped(other, 1), dropped(member, 10)], [2, 1, 0])
+    await until('the frames arrive', () => greedy.of('frame').length === 9)
+    expect.is(dropped(other, 1), 0)
+  })
+
+  test('shares the space for long frames with other peers that are not members, but not with members', async () => {
+    const node = await startTestNode()
+    const frame = frameOf(channelTable.membership.frameBytesMax)
+    const open = async (isMember: boolean) => {
+      const hostile = await startHostileNode()
+      const connection = await hostile.connect(addressOf(node))
+      await until('it is connected', () => node.transport.isConnected(hostile.peer))
+      node.transport.trust(hostile.peer, isMember)
+      return await connection.newStream(channelTable.membership.protocol)
+    }
+    /**
+     * Whether the long frame arrives. A short frame is sent after it: once that arrives, the long one has been either
+     * delivered or dropped.
+     */
+    const arrives = async (stream: MessageStream): Promise<boolean> => {
+      node.inputs.length = 0
+      stream.send(Buffer.concat([frame, frameOf(1)]))
+      await until('the short frame arrives', () => node.of('frame').at(-1)?.payload.length === 1)
+      return node.of('frame').length === 2
+    }
+    const [greedy, other, member] = [await open(false), await open(false), await open(true)]
+    greedy.send(frame.subarray(0, 1000))
+    expect.equal([await arrives(member), await arrives(other)], [true, false])
+    greedy.abort(new Error('given up'))
+    await pause(50)
+    expect.equal([await arrives(other), await arrives(other)], [true, true])
+  })
+})

@@ -1,0 +1,93 @@
+import type { KadDHTComponents } from '@libp2p/kad-dht'
+import { createIdentity, transportLimits } from '../../../src/net/transport/index.js'
+import { createNode } from '../../../src/net/transport/libp2p-node.js'
+import { DHT_RECORDS_MAX } from '../../../src/net/transport/stored-records.js'
+import type { Multiaddr, PeerId } from '../../../src/base/index.js'
+import { expect, suite } from '../../harness.js'
+import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+
+const STRANGERS = 40
+
+suite('the data that a transport keeps about disconnected peers', ({ test, afterEach }) => {
+  afterEach(async () => {
+    await stopTestNodes()
+  })
+
+  test(
+    'are deleted if their addresses were never learned',
+    async () => {
+      const node = await startTestNode()
+      const friend = await startTestNode()
+      await connect(friend, node)
+      node.transport.setAddresses(friend.peer, [addressOf(friend)])
+      for (let count = 0; count < STRANGERS; count++) {
+        const stranger = await startTestNode({ listen: [] })
+        await connect(stranger, node)
+        await stopTestNodes(stranger)
+      }
+      await until('every stranger has disconnected', () => node.of('peer-disconnected').length === STRANGERS)
+      let remembered = await node.transport.remembered()
+      for (
+        const limitMs = Date.now() + 20_000;
+        remembered.stored > 1 && Date.now() < limitMs;
+        remembered = await node.transport.remembered()
+      )
+        await pause(100)
+      expect.equal(remembered, { peers: 1, stored: 1 })
+    },
+    { limitMs: 60_000 }
+  )
+
+  test(
+    'are deleted too if the peer id is invalid, since other nodes may request a probe of any id',
+    async () => {
+      const node = await startTestNode()
+      node.transport.send('2'.repeat(52) as PeerId, 'membership', Buffer.from('ping'))
+      const stranger = await startTestNode({ listen: [] })
+      await connect(stranger, node)
+      await stopTestNodes(stranger)
+      let remembered = await node.transport.remembered()
+      for (
+        const limitMs = Date.now() + 20_000;
+        remembered.stored > 0 && Date.now() < limitMs;
+        remembered = await node.transport.remembered()
+      )
+        await pause(100)
+      expect.equal(remembered, { peers: 0, stored: 0 })
+    },
+    { limitMs: 60_000 }
+  )
+
+  test('are replaced by those of a new peer if there are too many', async () => {
+    const node = await startTestNode({ limits: { peersMax: 8 } })
+    for (let count = 0; count < 20; count++)
+      node.transport.setAddresses((await createIdentity()).peer, ['/ip4/127.0.0.1/tcp/9' as Multiaddr])
+    const newcomer = await startTestNode()
+    await connect(newcomer, node)
+    expect.is((await node.transport.remembered()).peers, 8)
+  })
+})
+
+suite("the records that other nodes store in a node's part of the DHT", ({ test }) => {
+  test('are limited in number and size', async () => {
+    const { privateKey } = await createIdentity()
+    const node = await createNode({
+      privateKey,
+      listen: [],
+      announce: [],
+      prologues: { own: new Uint8Array(0), fallback: undefined },
+      limits: transportLimits,
+      announceFilter: () => []
+    })
+    const { datastore } = (node as unknown as { readonly components: KadDHTComponents }).components
+    const keyOf = (name: string | number) =>
+      ({ toString: () => `/dht/provider/${name}` }) as Parameters<typeof datastore.put>[0]
+    for (let i = 0; i < DHT_RECORDS_MAX + 10; i++) await datastore.put(keyOf(i), new Uint8Array(8))
+    await datastore.put(keyOf('large'), new Uint8Array(1_000_000))
+    await datastore.put(keyOf('k'.repeat(1000)), new Uint8Array(8))
+    expect.equal(
+      [9, 10, DHT_RECORDS_MAX + 9, 'large', 'k'.repeat(1000)].map((name) => datastore.has(keyOf(name))),
+      [false, true, true, false, false]
+    )
+  })
+})

@@ -1,0 +1,280 @@
+/**
+ * Bad input is never an internal error. Each round starts a cluster, checks that every sample is valid, and sends
+ * mutants of it to one node. `FUZZ_SEED` is the seed of the first round, a number, and `FUZZ_ROUNDS` says how many
+ * there are. Each has the next seed.
+ */
+import { createHash } from 'node:crypto'
+import { connect } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { signedProof } from '../../../src/server/access/index.js'
+import { Prng, silentLogger } from '../../../src/base/index.js'
+import type { Logger } from '../../../src/base/index.js'
+import { HeadReader } from '../../../src/server/http/fast/head.js'
+import { WebPages } from '../../../src/server/http/middleware/web-pages.js'
+import { splitPath } from '../../../src/server/http/paths.js'
+import { paths } from '../../../src/server/http/router.js'
+import { newInvite } from '../../../src/program/invites.js'
+import { COMMANDS } from '../../../src/server/redis/commands/table.js'
+import { expect, suite } from '../../harness.js'
+import { grown } from '../../node/scaling-world.js'
+import { GatedNode } from '../redis/gated-node.js'
+import { RandomCommands } from '../redis/random-commands.js'
+import { withGuarded } from './fixture.js'
+import { HTTP_FORMS, Mutator, commandsOf, httpBytes, redisBytes } from './fuzz-mutants.js'
+import { HTTP_SAMPLES, ISSUED, ORIGIN, PREPARATION, REDIS_SAMPLES, REFUSED, http } from './fuzz-samples.js'
+import type { HttpSample } from './fuzz-samples.js'
+
+const FIRST_SEED = Number(process.env['FUZZ_SEED'] ?? 1)
+const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
+/** For each sample and round. An HTTP sample gets as many again for a query, and twice as many for a body. */
+const MUTANT_COUNT = 20
+/** After this many turns of the event loop, the node has read the first piece of a request. */
+const CUT_TURNS = 3
+/**
+ * A client that has no answer after this many turns says that it will send no more. Incomplete requests then have to
+ * end.
+ */
+const PATIENCE_TURNS = 20
+/** Long enough for any machine: it only ends a request that hangs. */
+const HANG_MS = 30_000
+const INTERNAL_ERROR = /HTTP\/1\.1 500 |"code":"internal"|an internal error: /
+const TOKENS = { admin: `gkdb_${'a'.repeat(43)}`, limited: `gkdb_${'l'.repeat(43)}` }
+
+const shown = (text: string): string =>
+  JSON.stringify(text.replace(/(.)\1{99,}/gs, (run, byte: string) => `<${run.length} times ${byte}>`).slice(0, 3000))
+/** Of the last answer. */
+const statusOf = (answers: string): number => Number([...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].at(-1)?.[1])
+
+/** The node of one round, as its clients see it. */
+class Target {
+  readonly #node: GatedNode
+  readonly #port: number
+  readonly #faults: readonly string[]
+  readonly #seed: number
+  readonly values: Record<string, string> = { ...TOKENS }
+
+  constructor(
+    { node, port }: { readonly node: GatedNode; readonly port: number },
+    faults: readonly string[],
+    seed: number
+  ) {
+    this.#node = node
+    this.#port = port
+    this.#faults = faults
+    this.#seed = seed
+  }
+
+  /**
+   * Sends bytes on a new connection, and returns all that comes back. Fails on anything that the node must never do.
+   * @param cutAt the bytes from here on are sent later
+   */
+  async send(bytes: Buffer, cutAt = bytes.length, patienceTurns = PATIENCE_TURNS): Promise<string> {
+    let answers = ''
+    const socket = connect({ port: this.#port, host: '127.0.0.1', noDelay: true }).on('error', () => {})
+    socket
+      .on('data', (chunk) => {
+        answers += chunk.toString('latin1')
+      })
+      .write(bytes.subarray(0, cutAt))
+    const endMs = performance.now() + HANG_MS
+    for (let turn = 0; !socket.closed && this.#faults.length === 0 && performance.now() < endMs; turn++) {
+      await nextTurn()
+      if (turn === CUT_TURNS && socket.writable) socket.write(bytes.subarray(cutAt))
+      if (turn > CUT_TURNS && socket.writable && (answers !== '' || turn > patienceTurns)) socket.end()
+      this.#node.advance(1)
+    }
+    const isHanging = !socket.closed || performance.now() > endMs // the node may have blocked the event loop meanwhile
+    const ended = [...this.#node.world.nodes.values()].flatMap(({ name, fatal }) =>
+      fatal === undefined ? [] : `the node ${name} has ended: ${fatal}`
+    )
+    const [fault] = [
+      ...this.#faults,
+      ...ended,
+      ...(INTERNAL_ERROR.test(answers) ? ['an internal error'] : []),
+      ...(isHanging ? ['the request hangs'] : [])
+    ]
+    socket.destroy()
+    if (fault === undefined) return answers
+    throw new Error(
+      `FUZZ_SEED=${this.#seed}: ${fault}\nsent, cut at ${cutAt}: ${shown(bytes.toString('latin1'))}\nreceived: ${shown(answers)}`
+    )
+  }
+
+  /** Sends a request that is complete, and waits for its answer. */
+  async ask(bytes: Buffer): Promise<string> {
+    return await this.send(bytes, bytes.length, Infinity)
+  }
+
+  /** Restores the keys, and has the node issue the values that a sample names. */
+  async prepare(sample: HttpSample | string): Promise<void> {
+    await this.ask(redisBytes(commandsOf(PREPARATION), 'RESP2', TOKENS.admin))
+    this.#node.advance(200) // until local reads see them too
+    for (const [name, [request, pattern]] of Object.entries(ISSUED)) {
+      if (!JSON.stringify(sample).includes(`$${name}`)) continue
+      const answer = await this.ask(httpBytes(this.filled(request), 'plain'))
+      this.values[name] = pattern.exec(answer)?.[1] ?? ''
+      expect.ok(this.values[name], `there is no ${name} in ${answer}`)
+    }
+  }
+
+  filled<Sample extends HttpSample | string>(sample: Sample): Sample {
+    this.values['unique'] = String(Number(this.values['unique'] ?? 0) + 1)
+    return JSON.parse(
+      JSON.stringify(sample).replace(/\$(\w+)/g, (_all, name: string) => this.values[name] ?? '')
+    ) as Sample
+  }
+
+  /** As the router itself lists them. */
+  async methodsOf(target: string): Promise<string[]> {
+    return (
+      /Allow: (.*)/
+        .exec(await this.ask(httpBytes(this.filled(http(204, `OPTIONS ${target}`)), 'plain')))?.[1]
+        ?.split(', ') ?? []
+    )
+  }
+}
+
+/** Three nodes, so that what a client has sent is also encoded for other nodes, and decoded by them. */
+async function withTarget(seed: number, body: (target: Target) => Promise<void>): Promise<void> {
+  const faults: string[] = []
+  const log: Logger = {
+    ...silentLogger,
+    error: (text, fields) => {
+      faults.push(`logged: ${text} ${JSON.stringify(fields)}`)
+    }
+  }
+  const node = new GatedNode(
+    await grown(`fuzz ${seed}`, 'abc', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1, log: () => log })
+  )
+  node.advance(2000) // until it takes every kind of request
+  const signatures = node.world.signaturesOf('a')
+  const signedAtMs = node.timeMs()
+  const options = {
+    node,
+    log,
+    gate: { timeMs: () => signedAtMs, verify: signatures.verify },
+    middleware: [new WebPages([ORIGIN], [])],
+    http: {
+      timeMs: () => node.timeMs(),
+      newInvite: () => newInvite({ api: node.api, signatures, secret: undefined }),
+      lingerMs: 1,
+      lab: {
+        isAvailable: true,
+        call: (_call, answer) => {
+          answer({ kind: 'scenario', yaml: '' })
+        }
+      }
+    }
+  } satisfies Parameters<typeof withGuarded>[0]
+  const onUncaught = (error: Error): void => {
+    faults.push(`uncaught: ${error.stack}`)
+  }
+  const { warn } = console
+  console.warn = (text) => {
+    faults.push(`a library has written to the log: ${text}`)
+  }
+  process.on('uncaughtException', onUncaught)
+  try {
+    await withGuarded(options, async (guarded) => {
+      // Of fixed secrets, so that a seed has the same bytes.
+      const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
+      guarded.grant('admin', { hash: hashOf(TOKENS.admin), isAdmin: true })
+      guarded.grant('limited', { hash: hashOf(TOKENS.limited), read: ['k*', 'n'], write: ['k*'], databases: [0, 1] })
+      const target = new Target(guarded, faults, seed)
+      target.values['proof'] = signedProof(node.world.node('a').peer, signatures, signedAtMs)
+      await body(target)
+    })
+  } finally {
+    process.off('uncaughtException', onUncaught)
+    console.warn = warn
+  }
+}
+
+async function fuzzHttp(target: Target, prng: Prng): Promise<void> {
+  const mutator = new Mutator(prng)
+  for (const template of HTTP_SAMPLES) {
+    await target.prepare(template)
+    const sample = target.filled(template)
+    const methods =
+      sample.method === 'GET' ? (await target.methodsOf(sample.target)).filter((method) => method === 'HEAD') : []
+    for (const method of [...methods, sample.method]) {
+      const bytes = httpBytes(
+        { ...sample, method },
+        mutator.pick(HTTP_FORMS.filter((form) => form === 'plain' || form === 'chunked'))
+      )
+      const answer = await target.ask(bytes)
+      expect.is(statusOf(answer), sample.status, `${shown(bytes.toString('latin1'))} is not valid: ${shown(answer)}`)
+    }
+    const count = MUTANT_COUNT * (1 + Number(sample.target.includes('=')) + 2 * Number(sample.body !== ''))
+    for (let index = 0; index < count; index++) {
+      const bytes = mutator.http(target.filled(template), target.filled(mutator.pick(HTTP_SAMPLES)))
+      await target.send(bytes, prng.chance(1, 4) ? prng.below(bytes.length + 1) : bytes.length)
+    }
+  }
+}
+
+async function fuzzRedis(target: Target, prng: Prng): Promise<void> {
+  const mutator = new Mutator(prng)
+  const random = new RandomCommands(String(prng.uint32()), {
+    keys: ['k', 'n', 'e', '{t}a', '{t}b'],
+    timeMs: 0,
+    isForRedis: false
+  })
+  for (const template of REDIS_SAMPLES) {
+    const sample = commandsOf(target.filled(template))
+    for (const form of ['RESP2', 'RESP3', 'inline'] as const) {
+      await target.prepare(template)
+      const replies = await target.ask(redisBytes(sample, form, TOKENS.admin))
+      expect.ok(
+        replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-') || REFUSED.test(line)),
+        `${template} is not valid: ${replies}`
+      )
+    }
+    for (let index = 0; index < MUTANT_COUNT; index++) {
+      const other = prng.chance(1, 2)
+        ? random.take(3).map((words) => words.map(String))
+        : commandsOf(target.filled(mutator.pick(REDIS_SAMPLES)))
+      const bytes = mutator.redis(sample, other, prng.chance(1, 8) ? TOKENS.limited : TOKENS.admin)
+      await target.send(bytes, prng.chance(1, 4) ? prng.below(bytes.length + 1) : bytes.length)
+    }
+  }
+}
+
+suite('mutated requests', ({ test }) => {
+  test('every route and method has a sample, and so has the fast parser', () =>
+    withTarget(FIRST_SEED, async (target) => {
+      const sampled = new Set(
+        HTTP_SAMPLES.map(({ method, target }) => `${method} ${splitPath(target.split('?')[0] ?? '')[0]}`)
+      )
+      for (const path of paths()) {
+        const methods = await target.methodsOf(path)
+        expect.ok(methods.length > 0, path)
+        for (const method of methods)
+          expect.ok(
+            method === 'OPTIONS' || sampled.has(`${method.replace('HEAD', 'GET')} ${path}`),
+            `${method} ${path} has none`
+          )
+      }
+      const isFast = (bytes: Buffer): boolean => new HeadReader(16_384).read(bytes, 0) === 'plain'
+      const fast = HTTP_SAMPLES.filter((sample) => isFast(httpBytes(sample, 'plain')))
+      expect.equal([...new Set(fast.map(({ method }) => method))].sort(), ['DELETE', 'GET', 'POST', 'PUT'])
+      expect.not.ok(
+        fast.some((sample) => isFast(httpBytes(sample, 'chunked')) || isFast(httpBytes(sample, 'handed over')))
+      )
+    }))
+
+  test('every Redis command has a sample', () => {
+    const sampled = new Set(REDIS_SAMPLES.flatMap(commandsOf).map(([name]) => name?.toLowerCase()))
+    expect.equal(
+      [...COMMANDS.keys()].filter((name) => !sampled.has(name)),
+      []
+    )
+  })
+
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + ROUND_COUNT; seed++) {
+    test(`no HTTP request is an internal error, seed ${seed}`, () =>
+      withTarget(seed, (target) => fuzzHttp(target, new Prng(seed))))
+    test(`no Redis command is an internal error, seed ${seed}`, () =>
+      withTarget(seed, (target) => fuzzRedis(target, new Prng(seed))))
+  }
+})

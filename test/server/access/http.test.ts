@@ -1,0 +1,238 @@
+import { crc32 } from '../../../src/core/disk-format/index.js'
+import { expect, suite } from '../../harness.js'
+import { until } from '../../waiting.js'
+import { withGuarded } from './fixture.js'
+
+const MIB = 1024 * 1024
+
+const get = (path: string, token?: string): string =>
+  `GET ${path} HTTP/1.1\r\nHost: x\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}\r\n`
+
+/** The cursor with another key in it, and a checksum that fits. */
+function edited(cursor: string, key: string): string {
+  const bytes = Buffer.concat([
+    Buffer.from(cursor, 'base64url').subarray(0, 11),
+    Buffer.from(key, 'latin1'),
+    Buffer.alloc(4)
+  ])
+  bytes.writeUInt32BE(crc32(bytes, 0, 0, bytes.length - 4), bytes.length - 4)
+  return bytes.toString('base64url')
+}
+
+suite('tokens over HTTP', ({ test }) => {
+  test('an idempotency key is shared only by tokens with the same rights', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const add = (token: string, key: string): Promise<string> =>
+        send('POST /v1/batch', token, JSON.stringify({ db: 1, operations: [{ op: 'add', key, by: 1 }] }), {
+          'idempotency-key': 'order-1'
+        })
+      expect.match(await add(grant('root', { isAdmin: true }), 'x'), /^200/)
+      expect.match(await add(grant('all', { write: ['*'] }), 'y'), /^422/)
+      expect.match(await add(grant('a', { write: ['a*', 'c*'] }), 'a'), /^200.*"value":"1"/)
+      expect.match(await add(grant('b', { write: ['b*'], read: ['*'] }), 'b'), /^200.*"value":"1"/)
+      expect.match(await add(grant('successor', { write: ['c*', 'a*'] }), 'a'), /^200.*"value":"1"/)
+      expect.match(await add(grant('other', { write: ['a*', 'c*'], read: ['x'] }), 'a'), /^200.*"value":"2"/)
+    }))
+
+  test('neither bounds nor an edited cursor lead a scan out of its prefix', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const [root, web] = [grant('root', { isAdmin: true }), grant('web', { read: ['{m}*'] })]
+      for (const db of [0, 1]) {
+        for (const key of ['a{m}', '{m}1', '{m}2', '~{m}']) await send(`PUT /v1/kv?db=${db}&key=${key}`, root, 'v')
+        for (const order of ['order=any', 'reverse=false', 'reverse=true', 'order=any&reverse=true']) {
+          const scan = `GET /v1/kv?db=${db}&prefix={m}&from=a&through=~~&${order}`
+          const cursor = /"cursor":"(.*)"/.exec(await send(`${scan}&limit=1`, web))?.[1] ?? ''
+          for (const key of ['', 'a', '~~', '\xff'.repeat(1024)]) {
+            expect.match(
+              await send(`${scan}&cursor=${edited(cursor, key)}`, web),
+              /^200 {"keys":\[(?:{"key":"{m}\d"[^}]*},?)*\]}$/
+            )
+          }
+        }
+      }
+    }))
+
+  test('rights hold only in their databases, a key is no prefix, and a reader clears nothing', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const [reader, one] = [
+        grant('reader', { read: ['*'], write: ['own'], databases: [0] }),
+        grant('one', { read: ['motd'] })
+      ]
+      for (const request of [
+        'DELETE /v1/kv?key=a',
+        'GET /v1/kv?db=1',
+        'GET /v1/databases/1',
+        'DELETE /v1/kv?prefix=a',
+        'DELETE /v1/kv?prefix=own',
+        'DELETE /v1/kv?db=0&all=true'
+      ]) {
+        expect.match(await send(request, reader), /^403/, request)
+      }
+      for (const query of ['key=motd', 'prefix=motd'])
+        expect.match(await send(`DELETE /v1/kv?${query}`, one), /^403/, query)
+      expect.match(await send('GET /v1/watch?prefix=motd&since=wrong', one), /^403/)
+    }))
+
+  test('a clear of a whole database is audited, whichever right is missing', () =>
+    withGuarded({}, async ({ grant, send, audited }) => {
+      for (const token of [
+        undefined,
+        grant('reader', { read: ['*'] }),
+        grant('web', { write: ['a'] }),
+        grant('all', { write: ['*'] })
+      ])
+        await send('DELETE /v1/kv?db=1&all=true', token)
+      expect.equal(audited, [
+        'reader: clear database 1: forbidden',
+        'web: clear database 1: forbidden',
+        'all: clear database 1: done'
+      ])
+    }))
+
+  test('a write that has waited, and a pipelined read that has waited for it, are refused after a revocation', () =>
+    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+      const token = grant('web', { write: ['a'] })
+      node.hold()
+      const client = connect().write(get('/v1/kv/a', token).replace('GET', 'DELETE') + get('/get?key=a', token))
+      await until('the write has begun', () => node.held.length > 0)
+      revoke('web')
+      node.release()
+      await until('both are answered', () => /HTTP.*HTTP.1.1 \d{3}/s.test(client.rest))
+      expect.match(client.rest, /^HTTP.1.1 401.*HTTP.1.1 401/s)
+    }))
+
+  test('a watch gets no change that follows the revocation, however soon', () =>
+    withGuarded({}, async ({ grant, revoke, connect, send, node }) => {
+      const root = grant('root', { isAdmin: true })
+      const client = connect().write(get('/v1/watch?key=a', grant('web', { read: ['a'] })))
+      await until('the watch has begun', () => {
+        node.advance(10)
+        return client.rest.includes('event: mark')
+      })
+      node.onCall = (call) => {
+        revoke('web')
+        call.pass()
+        node.advance(100)
+      }
+      await send('PUT /v1/kv/a', root, 'password')
+      await until('the watch has ended', () => client.rest.includes('event: ended'))
+      expect.not.match(client.rest, /password/)
+    }))
+
+  test('a wait for the map ends when its token is revoked', () =>
+    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+      const token = grant('web', { read: ['a'] })
+      const client = connect().write(get('/v1/cluster/map?after=1000&timeout=60000', token) + get('/get?key=a', token))
+      await until('both requests are admitted', () => node.callCount > 0)
+      revoke('web')
+      await until('the wait ends', () => client.rest.startsWith('HTTP/1.1 401'))
+    }))
+
+  test('a request whose body arrives after the revocation is refused', () =>
+    withGuarded({}, async ({ grant, revoke, connect }) => {
+      const requests = [
+        ['PUT /v1/kv/a?db=1', '1'],
+        ['POST /set', 'key=a&value=1'],
+        ['POST /v1/watch', 'key=a'],
+        ['POST /v1/tokens', '{"name":"heir","admin":true}']
+      ] as const
+      for (const [request, body] of requests) {
+        const client = connect().write(
+          `${request} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${grant('root', { isAdmin: true })}\r\nExpect: 100-continue\r\n` +
+            `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${body.length}\r\n\r\n`
+        )
+        await until('the body is asked for', () => client.rest.includes('100 Continue'))
+        revoke('root')
+        client.write(body)
+        await until(`${request} is answered`, () => /HTTP\/1.1 [2-5]/.test(client.rest))
+        expect.match(client.rest, /HTTP\/1.1 401/, request)
+      }
+    }))
+
+  test('health checks tell their details only to clients that are admitted', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      expect.match(await send('GET /readyz?verbose', grant('web', { read: ['a'] })), /^200.*epoch \d/)
+      for (const token of [undefined, 'gkdb_wrong']) {
+        const answer = await send('GET /readyz?verbose', token)
+        expect.match(answer, /^200.*"name":"cluster","ok":true/)
+        expect.not.match(answer, /epoch|member|batch/)
+      }
+    }))
+
+  test('outsiders that ask for the OpenAPI document and do not read it leave room for the answers of others', () =>
+    withGuarded({ http: { answersBytesMax: 4 * MIB } }, async ({ grant, send, connect, node }) => {
+      const root = grant('root', { isAdmin: true })
+      await send('PUT /v1/kv/a', root, 'x'.repeat(MIB))
+      node.hold() // in place of full buffers in the kernel, the first request keeps the answers back
+      const client = connect().write(get('/v1/databases/0', root))
+      await until('the first request is read', () => node.held.length === 1)
+      client.write(get('/openapi.json').repeat(80) + get('/v1/databases/1', root)) // node:http gets them in one piece
+      await until('all requests are read', () => node.held.length === 2)
+      node.onCall = (call) => {
+        call.pass()
+      }
+      expect.match(await send('GET /v1/kv/a', root), /^200/)
+      expect.match(await send('GET /openapi.json', root), /^200/)
+    }))
+
+  test('any of the headers that proxies add makes a request on this machine need a token, in both parsers', () =>
+    withGuarded({ trusts: 'local' }, async ({ send }) => {
+      for (const request of ['GET /get?key=a', 'HEAD /get?key=a']) {
+        expect.match(await send(request), /^404/)
+        for (const name of [
+          'Forwarded',
+          'Via',
+          'X-Forwarded-For',
+          'X-Forwarded-Host',
+          'X-Forwarded-Proto',
+          'X-Real-IP'
+        ]) {
+          for (const value of ['a', ''])
+            expect.match(await send(request, undefined, undefined, { [name]: value }), /^401/, name)
+        }
+      }
+    }))
+
+  test('a dry run of a plan needs an administrator, and the running plan does not', () =>
+    withGuarded({}, async ({ grant, send, node }) => {
+      const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['*'] })]
+      const running = setInterval(() => {
+        node.advance(10)
+      }, 1)
+      const answers = await Promise.all([
+        send('GET /v1/cluster/plan?partitions=8', root),
+        send('GET /v1/cluster/plan?partitions=8', web),
+        send('GET /v1/cluster/plan', web)
+      ])
+      clearInterval(running)
+      expect.equal(
+        answers.map((answer) => answer.slice(0, 3)),
+        ['200', '403', '200']
+      )
+    }))
+
+  test('a token learns its own rights, and nothing of its secret', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const answer = await send(
+        'GET /v1/rights',
+        grant('web', { read: ['motd'], write: ['session:*'], databases: [1] })
+      )
+      expect.match(
+        answer,
+        /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"db":\[1\]\}\s*$/
+      )
+    }))
+
+  test('no token gets a secret as its name, or all databases from an empty list', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const root = grant('root', { isAdmin: true })
+      expect.match(
+        await send('POST /v1/tokens', root, JSON.stringify({ name: root, admin: true })),
+        /^400.*looks like a secret/
+      )
+      expect.match(
+        await send('POST /v1/tokens', root, JSON.stringify({ name: 'no name', read: ['*'], db: [] })),
+        /^400.*is empty/
+      )
+    }))
+})

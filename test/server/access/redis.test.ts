@@ -1,0 +1,198 @@
+import { expect, suite } from '../../harness.js'
+import { converse } from '../redis/fixture.js'
+import { CLOSED } from '../redis/resp-client.js'
+import type { Words } from '../redis/resp-client.js'
+import { until } from '../../waiting.js'
+import { withGuarded } from './fixture.js'
+
+const [KIB, MIB] = [1024, 1024 * 1024]
+
+suite('tokens over the Redis protocol', ({ test }) => {
+  test('commands behind a refused token are refused too, also on the machine itself or after a better token', () =>
+    withGuarded({ trusts: 'local' }, async ({ grant, connect }) => {
+      const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['a'] })]
+      for (const attempt of ['AUTH gkdb_revoked', 'HELLO 2 AUTH web gkdb_revoked', `AUTH other ${web}`]) {
+        for (const before of ['PING', `AUTH ${root}`]) {
+          const client = connect()
+          const replies = await client.pipeline([before, attempt, 'FLUSHALL', 'GET a', `AUTH ${web}`, 'GET a', 'GET b'])
+          expect.equal(
+            replies.slice(1).map((reply) => reply.split(' ')[0]),
+            ['-WRONGPASS', '-NOAUTH', '-NOAUTH', '+OK', 'nil', '-NOPERM'],
+            attempt
+          )
+        }
+      }
+    }))
+
+  for (const trusts of ['local', 'none'] as const)
+    test(`any refused AUTH ends the connection's rights, if it trusts ${trusts}`, () =>
+      withGuarded({ trusts }, async ({ grant, connect }) => {
+        const web = grant('web', { write: ['a'] })
+        const attempts: ReadonlyArray<readonly Words[]> = [
+          ...[` ${web}`, `"${web}"`, web.slice(1), web.slice(0, -1), '', 'x'.repeat(2 * MIB)].flatMap((text) => [
+            [['AUTH', text]],
+            [['AUTH', 'web', text]],
+            [['AUTH', 'default', text]],
+            [['HELLO', '2', 'AUTH', 'default', text]]
+          ]),
+          ['AUTH'],
+          [`AUTH web ${web} more`],
+          [`HELLO 2 AUTH ${web}`],
+          [`HELLO 4 AUTH web ${web}`],
+          [`HELLO AUTH web ${web}`],
+          [`HELLO 2 wrong AUTH web ${web}`],
+          [`HELLO 2 AUTH web ${web} wrong`],
+          ['MULTI', `AUTH ${web}`, 'EXEC']
+        ]
+        for (const attempt of attempts) {
+          const replies = await connect().pipeline([`AUTH ${web}`, ...attempt, 'GET a', `AUTH ${web}`, 'GET a'])
+          expect.equal(
+            replies.slice(-3).map((reply) => reply.split(' ')[0]),
+            ['-NOAUTH', '+OK', 'nil'],
+            JSON.stringify(attempt).slice(0, 200)
+          )
+        }
+        expect.equal(await connect().pipeline([`AUTH ${web}`, 'HELLO 4', 'GET a']), [
+          '+OK',
+          '-NOPROTO unsupported protocol version',
+          'nil'
+        ])
+      }))
+
+  test('administrative commands of a known client are audited, also if they are refused', () =>
+    withGuarded({}, async ({ grant, connect, audited }) => {
+      const commands = ['SELECT 3', 'FLUSHDB', 'FLUSHALL', 'SLOWLOG RESET', 'SLOWLOG LEN', 'DBSIZE']
+      await connect().pipeline([
+        ...commands,
+        `AUTH ${grant('web', { read: ['a'] })}`,
+        ...commands,
+        `AUTH ${grant('root', { isAdmin: true })}`,
+        ...commands
+      ])
+      const acts = ['clear database 3', 'clear all databases', 'reset the slow log']
+      expect.equal(audited, [
+        ...acts.map((act) => `web: ${act}: forbidden`),
+        ...acts.map((act) => `root: ${act}: done`)
+      ])
+    }))
+
+  test('a handshake with a wrong token gets all its replies, without which ioredis 6 shows no error', () =>
+    withGuarded({}, async ({ connect }) => {
+      const replies = await connect().pipeline([
+        'HELLO 3 AUTH default gkdb_wrong',
+        'SELECT 1',
+        'CLIENT SETINFO LIB-NAME ioredis'
+      ])
+      expect.equal(
+        replies.map((reply) => reply.split(' ')[0]),
+        ['-WRONGPASS', '+OK', '-NOAUTH']
+      )
+    }))
+
+  test('rights hold only in their databases, also for runs of GETs and for a script that names its own', () =>
+    withGuarded({}, async ({ grant, connect }) => {
+      const release = (database: number): string =>
+        `EVALSHA df51f6837dcfe303d334e6abea9aeae192bab216 1 a ${database} holder`
+      await converse(connect(), [
+        [`AUTH ${grant('web', { write: ['*'], databases: [0] })}`, '+OK'],
+        [release(0), '0'],
+        [release(1), /^-NOPERM/],
+        ['FLUSHALL', /^-NOPERM/],
+        ['FLUSHDB', '+OK'],
+        ['SELECT 1', '+OK'],
+        ...['GET a', 'WATCH a', 'KEYS *', 'DBSIZE', 'FLUSHDB'].map((command) => [command, /^-NOPERM/] as const)
+      ])
+    }))
+
+  test('after a revocation, a listing gets no further page and a GET no value, and the connection is closed later', () =>
+    withGuarded({ redis: { stalledMsMax: 200 } }, async ({ grant, revoke, connect, node }) => {
+      const client = connect()
+      node.hold()
+      client.send(`AUTH ${grant('web', { read: ['*'] })}`, 'KEYS *', 'GET a')
+      const scan = await node.nextHeld()
+      revoke('web')
+      node.release()
+      scan.answer({ kind: 'page', keys: [], cursor: 'next' })
+      expect.equal(
+        (await client.replies(4)).map((reply) => reply.split(' ')[0]),
+        ['+OK', '-NOAUTH', '-NOAUTH', CLOSED]
+      )
+    }))
+
+  test('an outsider that reads no replies takes almost none of the room for replies and commands', () =>
+    withGuarded({}, async ({ grant, connect, redis }) => {
+      connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
+      await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)
+      const other = connect()
+      await converse(other, [[`AUTH ${grant('web', { read: ['a'] })}`, '+OK']])
+      for (let round = 0; round < 100; round++) await converse(other, [['PING', '+PONG']])
+      expect.ok(redis.held.replyBytes + redis.held.commandBytes < 16 * KIB, JSON.stringify(redis.held))
+    }))
+
+  test('an outsider keeps no more of an unfinished command than the longest HELLO takes', () =>
+    withGuarded({}, async ({ grant, connect, redis }) => {
+      const name = 'n'.repeat(64)
+      await converse(connect(), [
+        [`HELLO 3 AUTH ${name} ${grant(name, { read: ['a'] })} SETNAME ${'x'.repeat(256)}`, /redis/]
+      ])
+      const line = connect()
+        .send('PING')
+        .write(`SET a ${'x'.repeat(8 * KIB)}`)
+      expect.equal(
+        (await line.replies(3)).map((reply) => reply.split(' ')[0]),
+        ['-NOAUTH', '-NOAUTH', CLOSED]
+      )
+      const bulk = connect().write(`*1\r\n$4\r\nPING\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${8 * KIB}\r\nx`)
+      expect.match(await bulk.reply(), /^-NOAUTH/)
+      expect.ok(redis.held.commandBytes < KIB, JSON.stringify(redis.held))
+    }))
+
+  test('a client cannot put off its reads beyond a revocation by not reading', () =>
+    withGuarded({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
+      const root = grant('root', { isAdmin: true })
+      await converse(connect(), [
+        [`AUTH ${root}`, '+OK'],
+        [['SET', 'a', 'x'.repeat(MIB)], '+OK']
+      ])
+      for (const [before, after] of [
+        [[], []],
+        [[], ['RESET']],
+        [
+          [`AUTH ${root}`, 'GET b'],
+          [`AUTH ${root}`, 'PING']
+        ]
+      ] as const) {
+        const client = connect().send(
+          ...before,
+          `AUTH ${grant('web', { read: ['a'] })}`,
+          ...Array.from({ length: 64 }, () => 'GET a'),
+          ...after
+        )
+        client.socket.pause()
+        await until('replies wait', () => redis.held.replyBytes >= MIB)
+        revoke('web')
+        client.socket.resume()
+        const replies = await client.replies(before.length + 1 + 64 + after.length)
+        expect.match(replies[before.length + 64] as string, /^-NOAUTH/)
+        expect.ok(replies.filter(({ length }) => length > KIB).length < 32)
+      }
+    }))
+
+  test('a command that waits is judged when it is carried out, and by the token with which it was sent', () =>
+    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+      const [web, other] = [grant('web', { write: ['*'] }), grant('other', { write: ['*'] })]
+      const client = connect()
+      node.hold()
+      client.send(`AUTH ${web}`, 'APPEND a 1')
+      const read = await node.nextHeld()
+      client.send('APPEND a 2', 'SET b 2', 'MULTI', 'INCR c', 'EXEC', `AUTH ${other}`, 'APPEND a 3', 'GET b', 'GET c')
+      await until('the next commands have reached the store', () => node.held.length === 2)
+      revoke('web')
+      node.release()
+      read.pass()
+      expect.equal(
+        (await client.replies(11)).map((reply) => reply.split(' ')[0]),
+        ['+OK', '-NOAUTH', '-NOAUTH', '-NOAUTH', '+OK', '+QUEUED', '-NOAUTH', '+OK', '1', 'nil', 'nil']
+      )
+    }))
+})

@@ -1,0 +1,324 @@
+/**
+ * No token can stall a node. Each route and command that needs no administrator is sent 128 times in a pipeline, with
+ * its costliest arguments, while another client writes. Nothing here depends on the machine's speed: the clock moves
+ * only when the node reads it, so work that the node does not time costs nothing, and shows as a whole pipeline in one
+ * turn.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { needOf, paths } from '../../../src/server/http/router.js'
+import { splitPath } from '../../../src/server/http/paths.js'
+import { SCAN_LIMIT_MAX, WATCH_TARGET_COUNT_MAX } from '../../../src/ports/index.js'
+import { COMMANDS } from '../../../src/server/redis/commands/table.js'
+import { expect, suite } from '../../harness.js'
+import { RawClient } from '../http/fixture.js'
+import { converse, startGatedNode } from '../redis/fixture.js'
+import { GatedNode } from '../redis/gated-node.js'
+import { until } from '../../waiting.js'
+import { withGuarded } from './fixture.js'
+import type { Guarded } from './fixture.js'
+import { commandsOf } from './fuzz-mutants.js'
+import { REDIS_SAMPLES } from './fuzz-samples.js'
+
+const PIPELINE_COUNT = 128
+/** A slice of 10 ms has room for 20 readings of the clock, and each request takes at least one. */
+const MS_PER_READING = 0.5
+const PER_TURN_MAX = 24
+/** One turn to arrive, and two to be served. */
+const WRITE_TURNS_MAX = 3
+
+const times = <Item>(count: number, item: (at: number) => Item): Item[] =>
+  Array.from({ length: count }, (_, at) => item(at))
+const KEYS = times(128, (at) => `k${at}`)
+const FORM = 'Content-Type: application/x-www-form-urlencoded'
+
+interface Flood {
+  /** `METHOD TARGET` */
+  readonly request: string
+  readonly header?: string
+  readonly body?: string
+  /** How many calls of the node one request makes. Default: 1. */
+  readonly callCount?: number
+  /** Whether it is never answered. */
+  readonly lasts?: true
+}
+
+const HTTP_FLOODS: readonly Flood[] = [
+  ...[
+    '/',
+    '/page.js',
+    '/page.css',
+    '/openapi.json',
+    '/livez',
+    '/readyz?verbose&caught-up',
+    '/status',
+    '/get?key=big',
+    '/v1/kv/big'
+  ].map((target) => ({ request: `GET ${target}` })),
+  ...[
+    'health',
+    'overview',
+    'activity',
+    'members',
+    'members?verbose',
+    'partitions',
+    'rights',
+    'lab',
+    'cluster/config',
+    'cluster/plan',
+    'cluster/map',
+    'cluster/map?after=0',
+    'databases/0',
+    `kv?limit=${SCAN_LIMIT_MAX}`,
+    `kv?limit=${SCAN_LIMIT_MAX}&order=any`
+  ].map((target) => ({ request: `GET /v1/${target}` })),
+  { request: 'GET /metrics', callCount: 2 },
+  { request: 'GET /v1/kv?prefix=k', header: 'Accept: application/x-ndjson' },
+  { request: 'GET /v1/kv/absent?wait=600', header: 'If-None-Match: "0"', callCount: 3, lasts: true },
+  { request: 'GET /v1/overview', header: 'Accept: text/event-stream', lasts: true },
+  { request: 'GET /v1/cluster/map?after=1000&timeout=60000', lasts: true },
+  { request: 'GET /v1/watch?since=start', lasts: true },
+  {
+    request: 'POST /v1/watch?since=start',
+    header: FORM,
+    body: times(WATCH_TARGET_COUNT_MAX, (at) => `prefix=${at}`).join('&'),
+    lasts: true
+  },
+  {
+    request: 'POST /v1/batch',
+    body: JSON.stringify({ atomic: false, operations: KEYS.map((key) => ({ op: 'get', key })) }),
+    callCount: KEYS.length
+  },
+  {
+    request: 'POST /v1/batch',
+    body: JSON.stringify({ db: 1, operations: KEYS.map((key) => ({ op: 'set', key, value: 'v' })) })
+  },
+  { request: 'POST /set', header: FORM, body: `key=x&value=${'%41'.repeat(1000)}` },
+  { request: 'POST /delete', header: FORM, body: 'key=x' },
+  ...['PUT /v1/kv/x', 'PUT /v1/kv?key=x'].map((request) => ({ request, body: 'v'.repeat(3000) })),
+  ...['/delete?key=x', '/v1/kv/x', '/v1/kv?prefix=x', '/v1/kv?db=2&all=true'].map((target) => ({
+    request: `DELETE ${target}`
+  }))
+]
+
+const PATTERN = `${'*k'.repeat(50)}x`
+const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
+  ...[
+    ['KEYS', PATTERN],
+    ['SCAN', '0', 'COUNT', '1000', 'MATCH', PATTERN],
+    ['INFO', 'everything'],
+    ['COMMAND'],
+    ['COMMAND', 'DOCS'],
+    ['MGET', ...KEYS],
+    ['WATCH', ...KEYS],
+    ['CONFIG', 'GET', ...times(64, () => PATTERN)],
+    ['GETRANGE', 'big', '0', '-1']
+  ].map((command) => [command]),
+  // Runs of plain GETs and SETs are taken as one command, and QUIT ends a pipeline. An ECHO divides the runs.
+  ...REDIS_SAMPLES.filter((sample) => !/^QUIT|\$/.test(sample)).map((sample) => [...commandsOf(sample), ['ECHO', 'a']]),
+  [['HELLO', '2', 'AUTH', 'default', 'gkdb_wrong']],
+  [['AUTH', 'gkdb_wrong']]
+]
+
+/**
+ * Counts what the greedy client makes the node do. The other client's write is a call of `write` for the key `mine`.
+ */
+class CountingNode extends GatedNode {
+  readonly calls = new Map<string, number>()
+  workCount = 0
+
+  override get api(): GatedNode['api'] {
+    const counting = <Api extends object>(api: Api): Api =>
+      new Proxy(api, {
+        get: (target, name) => {
+          const found: unknown = Reflect.get(target, name)
+          if (name === 'store') return counting(found as object)
+          return (...args: Array<{ readonly key?: Uint8Array }>): unknown => {
+            const what = String(args[0]?.key) === 'mine' ? 'mine' : String(name)
+            this.calls.set(what, (this.calls.get(what) ?? 0) + 1)
+            if (what !== 'mine') this.workCount++
+            return Reflect.apply(found as () => unknown, target, args)
+          }
+        }
+      })
+    return counting(super.api)
+  }
+}
+
+interface Scene extends Guarded {
+  readonly node: CountingNode
+  readonly greedy: string
+  /** The greedy client's HTTP requests so far. */
+  readonly counts: { answered: number; failed: number }
+  /**
+   * Runs turns until `isOver`, with the clock that moves by readings, while the other client keeps writing.
+   * @param spent each returns a count of the greedy client's requests so far
+   */
+  readonly watch: (
+    what: string,
+    spent: ReadonlyArray<() => number>,
+    isOver: () => boolean,
+    msPerReading?: number
+  ) => Promise<void>
+}
+
+async function withScene(body: (scene: Scene) => Promise<void>): Promise<void> {
+  const node = new CountingNode((await startGatedNode()).world)
+  const counts = { answered: 0, failed: 0 }
+  const middleware = [
+    {
+      onAnswer: ({ principal, status }: { readonly principal: { readonly name: string }; readonly status: number }) => {
+        if (principal.name !== 'greedy') return
+        counts.answered++
+        if (status >= 400 && status !== 429 && status !== 499) counts.failed++
+      }
+    }
+  ]
+  const { now } = performance
+  await withGuarded({ node, middleware }, async (guarded) => {
+    const [greedy, modest] = [guarded.grant('greedy', { write: ['*'] }), guarded.grant('modest', { write: ['mine'] })]
+    await converse(guarded.connect(), [
+      [`AUTH ${greedy}`, '+OK'],
+      [['MSET', 'big', 'x'.repeat(20_000), ...KEYS.flatMap((key) => [key, 'v'])], '+OK']
+    ])
+    const writer = new RawClient(guarded.port)
+    const write = (): Promise<{ readonly status: number }> =>
+      writer.send(`DELETE /delete?key=mine HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${modest}\r\n\r\n`).answer()
+    await write()
+    let nowMs = performance.now()
+    const watch: Scene['watch'] = async (what, spent, isOver, msPerReading = MS_PER_READING) => {
+      performance.now = () => (nowMs += msPerReading)
+      let before = spent.map((count) => count())
+      for (let round = 0; !isOver(); round++) {
+        expect.ok(round < 5000, `${what}: it never ends`)
+        const writtenCount = node.calls.get('mine')
+        let status: number | undefined
+        write().then(
+          (answer) => {
+            status = answer.status
+          },
+          () => {
+            status = 0
+          }
+        )
+        for (let turn = 1; status === undefined; turn++) {
+          await nextTurn()
+          node.advance(10)
+          const after = spent.map((count) => count())
+          for (const [at, count] of after.entries())
+            expect.ok(
+              count - (before[at] as number) <= PER_TURN_MAX,
+              `${what}: ${count - (before[at] as number)} in one turn`
+            )
+          before = after
+          expect.ok(
+            turn < WRITE_TURNS_MAX || node.calls.get('mine') !== writtenCount,
+            `${what}: the other client's write still waits after ${turn} turns`
+          )
+        }
+        expect.is(status, 200, what)
+      }
+    }
+    try {
+      await body({ ...guarded, node, greedy, counts, watch })
+    } finally {
+      performance.now = now
+      writer.close()
+    }
+  })
+}
+
+const bytesOf = ({ request, header, body = '' }: Flood, token: string): string =>
+  `${request} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n${header === undefined ? '' : `${header}\r\n`}Content-Length: ${body.length}\r\n\r\n${body}`
+
+suite('a pipeline of 128 requests', ({ test }) => {
+  test('is tried for every route and command that needs no administrator', () =>
+    withGuarded({}, async ({ port }) => {
+      const tried = new Set(
+        HTTP_FLOODS.map(({ request }) => request.split(/[ ?]/)).map(
+          ([method, path = '']) => `${method} ${splitPath(path)[0]}`
+        )
+      )
+      const client = new RawClient(port)
+      for (const path of paths()) {
+        const { headers } = await client.send(`OPTIONS ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
+        const methods =
+          headers
+            .get('allow')
+            ?.split(', ')
+            .filter((method) => method !== 'HEAD' && method !== 'OPTIONS') ?? []
+        expect.ok(methods.length > 0, path)
+        expect.equal(
+          methods.filter((method) => needOf(method, path) !== 'admin' && !tried.has(`${method} ${path}`)),
+          [],
+          path
+        )
+      }
+      client.close()
+      const sent = new Set(REDIS_FLOODS.flat().map(([name]) => name?.toLowerCase()))
+      expect.equal(
+        [...COMMANDS.keys()].filter((name) => !sent.has(name)),
+        ['quit']
+      )
+    }))
+
+  test("over HTTP is spread over many turns, and another client's write waits for two at most", () =>
+    withScene(async ({ node, counts, connect, limits, watch, grant, revoke }) => {
+      for (const flood of HTTP_FLOODS) {
+        const { request, callCount = 1, lasts = false } = flood
+        const first = { ...counts }
+        const { socket } = connect().write(bytesOf(flood, grant('greedy', { write: ['*'] })).repeat(PIPELINE_COUNT))
+        socket.removeAllListeners('data').resume()
+        let roundCount = 0
+        // Not all streams begin: node:http stops reading when the events of those behind the first fill its buffer.
+        const isOver = (): boolean =>
+          lasts ? heldStreams(limits) > 0 && ++roundCount > 50 : counts.answered - first.answered === PIPELINE_COUNT
+        await watch(request, [() => node.workCount / callCount, () => counts.answered], isOver)
+        expect.is(counts.failed, first.failed, request)
+        revoke('greedy')
+        await until('all requests have ended', () => heldStreams(limits) === 0)
+        socket.destroy()
+      }
+    }))
+
+  test('over the Redis protocol is too', () =>
+    withScene(async ({ greedy, connect, redis, watch }) => {
+      for (const commands of REDIS_FLOODS) {
+        const client = connect().send(`AUTH ${greedy}`, ...times(PIPELINE_COUNT, () => commands).flat())
+        const endCount = redis.counts.commandCount + 1 + PIPELINE_COUNT * commands.length
+        client.socket.removeAllListeners('data').resume()
+        await watch(
+          commands.flat().join(' ').slice(0, 60),
+          [() => redis.counts.commandCount],
+          () => redis.counts.commandCount === endCount && redis.held.commandCount === 0
+        )
+        client.socket.destroy()
+      }
+    }))
+
+  test('for a report is computed once, if all of it arrives within one slice', () =>
+    withScene(async ({ node, greedy, counts, connect, watch }) => {
+      const calls = {
+        '/metrics': 'measurements',
+        '/status': 'status',
+        '/v1/members': 'members',
+        '/v1/members?verbose': 'surveyMembers',
+        '/v1/partitions': 'surveyPartitions',
+        '/v1/cluster/plan': 'plan',
+        '/v1/cluster/config': 'settings',
+        '/v1/cluster/map': 'map'
+      }
+      for (const [target, call] of Object.entries(calls)) {
+        const endCount = counts.answered + PIPELINE_COUNT
+        node.calls.delete(call)
+        connect()
+          .write(bytesOf({ request: `GET ${target}` }, greedy).repeat(PIPELINE_COUNT))
+          .socket.removeAllListeners('data')
+          .resume()
+        await watch(target, [], () => counts.answered === endCount, 0)
+        expect.equal([node.calls.get(call), counts.failed], [1, 0], target)
+      }
+    }))
+})
+
+const heldStreams = (limits: Guarded['limits']): number =>
+  limits.uses().find(({ name }) => name === 'http_streams')?.used ?? 0

@@ -1,0 +1,85 @@
+import { BodyQueue } from '../../../src/server/http/body-queue.js'
+import { expect, suite } from '../../harness.js'
+
+const MIB = 1024 * 1024
+
+/** A queue with a capacity of 2 MiB and fake timers, which the test fires by hand. */
+class Rig {
+  readonly paused = new Set<string>()
+  readonly refused: string[] = []
+  /** Bodies that are not listed have arrived completely. */
+  readonly readBytes = new Map<string, number>()
+  readonly timers = new Set<{ readonly ms: number; readonly body: () => void }>()
+  readonly #queue = new BodyQueue(2 * MIB, (ms, body) => {
+    const timer = { ms, body }
+    this.timers.add(timer)
+    return () => {
+      this.timers.delete(timer)
+    }
+  })
+
+  enter(name: string, sizeBytes: number): (() => void) | undefined {
+    const body = {
+      pause: () => this.paused.add(name),
+      resume: () => this.paused.delete(name),
+      readBytes: () => this.readBytes.get(name) ?? sizeBytes
+    }
+    return this.#queue.enter(body, sizeBytes, () => this.refused.push(name))
+  }
+
+  /** Fires the oldest timer of this length. */
+  fire(ms: number): void {
+    const found = [...this.timers].find((timer) => timer.ms === ms)
+    if (found !== undefined) this.timers.delete(found)
+    found?.body()
+  }
+}
+
+suite('the queue of large bodies', ({ test }) => {
+  test('lets them in by order of arrival as others are answered, and leaves no timer behind', () => {
+    const rig = new Rig()
+    const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => rig.enter(name, MIB))
+    expect.equal([...rig.paused], ['c', 'd'])
+    b?.()
+    b?.()
+    expect.equal([...rig.paused], ['d'])
+    for (const leave of [d, a, c]) leave?.()
+    expect.equal([rig.paused.size, rig.timers.size], [0, 0])
+  })
+
+  test('lets a body in that is larger than the whole queue, and never holds a small one or one of unknown size', () => {
+    const rig = new Rig()
+    rig.enter('huge', 6 * MIB)
+    expect.equal([rig.enter('small', 1000), rig.enter('chunked', NaN), rig.paused.size], [undefined, undefined, 0])
+  })
+
+  test('gives the place of a slow request to the next, and refuses a body that has waited too long', () => {
+    const rig = new Rig()
+    for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB)
+    for (let ms = 0; ms < 2000; ms += 250) {
+      expect.is(rig.paused.size, 2)
+      rig.fire(250)
+    }
+    expect.equal([...rig.paused], ['last'])
+    rig.fire(5000)
+    expect.equal(rig.refused, ['last'])
+  })
+
+  test('gives the place of a body to the next as soon as it stops arriving', () => {
+    const rig = new Rig()
+    rig.readBytes.set('stalled', 0)
+    for (const name of ['stalled', 'next']) rig.enter(name, 2 * MIB)
+    rig.readBytes.set('stalled', 100_000)
+    rig.fire(250)
+    expect.equal([...rig.paused], ['next'])
+    rig.readBytes.set('stalled', 100_001)
+    rig.fire(250)
+    expect.equal([...rig.paused], [])
+  })
+
+  test('holds a limited number of bodies, and refuses the others', () => {
+    const rig = new Rig()
+    for (let i = 0; i < 1000; i++) rig.enter(String(i), MIB)
+    expect.equal([rig.paused.size, rig.refused.length], [64, 934])
+  })
+})

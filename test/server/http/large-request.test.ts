@@ -1,0 +1,39 @@
+import { LargeRequest } from '../../../src/server/http/fast/large-request.js'
+import { expect, suite } from '../../harness.js'
+import { RawClient, post, withFixture } from './fixture.js'
+
+suite('a request that takes several reads', ({ test }) => {
+  test('shows only the bytes that have arrived, and gives its room back', () => {
+    const room = { freeBytes: 10 }
+    const request = new LargeRequest(room, 6, () => {})
+    expect.equal([LargeRequest.fits(room, 4), LargeRequest.fits(room, 5)], [true, false])
+    expect.equal([String(request.add(Buffer.from('abcd'))), request.isComplete], ['abcd', false])
+    expect.equal([String(request.add(Buffer.from('efgh'))), request.isComplete], ['abcdefgh', true])
+    request.end()
+    expect.is(room.freeBytes, 10)
+  })
+
+  test('keeps its bytes and its place in a pipeline', () =>
+    withFixture({}, async ({ port }) => {
+      const values = [70_000, 200_000, 5000, 300_000].map((size) => `${size}-`.repeat(size).slice(0, size))
+      const client = new RawClient(port).send(
+        Buffer.concat(
+          values.flatMap((value) => [
+            post('/set', `key=a&value=${value}`),
+            Buffer.from('GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n')
+          ])
+        )
+      )
+      for (const value of values) {
+        expect.is((await client.answer()).status, 200)
+        expect.ok(String((await client.answer()).body) === value)
+      }
+    }))
+
+  test('is refused by its head if the body does not come', () =>
+    withFixture({}, async ({ port }) => {
+      const client = new RawClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
+      expect.is((await client.answer()).status, 400)
+      client.socket.destroy()
+    }))
+})

@@ -1,0 +1,479 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { Worker } from 'node:worker_threads'
+import { AssertionError, silentLogger } from '../../../src/base/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { ListenError } from '../../../src/net/sockets/index.js'
+import { expect, skipped, suite } from '../../harness.js'
+import { FakeNode } from './fake-node.js'
+import { RawClient, errorOf, post, startFixture, withFixture } from './fixture.js'
+import { until } from '../../waiting.js'
+
+const COUNT = 1000
+/** The code of a thread that opens connections, counts them and keeps them open. */
+const CONNECTING = `
+const { connect } = require('node:net')
+const { port, count, connected } = require('node:worker_threads').workerData
+const total = new Int32Array(connected)
+for (let i = 0; i < count; i++) connect(port, '127.0.0.1', () => { Atomics.add(total, 0, 1); Atomics.notify(total, 0) })
+`
+
+const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\n\r\n`
+/**
+ * A request that the server's own parser (the fast path) leaves to node:http, which then handles all later requests of
+ * the connection.
+ */
+const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
+
+async function listenError(host: string, port: number): Promise<ListenError> {
+  const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+  try {
+    await server.listen(host, port)
+  } catch (error) {
+    await server.stop(0)
+    if (error instanceof ListenError) return error
+    throw error
+  }
+  await server.stop(0)
+  throw new Error('it listens')
+}
+
+suite('listening', ({ test }) => {
+  test('with port 0 the server uses a free port, and reports it in the address', async () => {
+    const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+    const address = await server.listen('127.0.0.1', 0)
+    expect.is(address.host, '127.0.0.1')
+    expect.ok(address.port > 0)
+    expect.is((await fetch(`http://127.0.0.1:${address.port}/livez`)).status, 200)
+    await server.stop(0)
+  })
+
+  test('an address that is in use, or belongs to another machine, causes an error that names the address', () =>
+    withFixture({}, async ({ port }) => {
+      const taken = await listenError('127.0.0.1', port)
+      expect.is(taken.code, 'EADDRINUSE')
+      expect.match(taken.message, `127.0.0.1:${port}`)
+      expect.match(taken.message, 'another process')
+      const foreign = await listenError('192.0.2.1', 0)
+      expect.is(foreign.code, 'EADDRNOTAVAIL')
+      expect.match(foreign.message, '192.0.2.1:0')
+      expect.match((await listenError('2001:db8::1', 80)).message, '[2001:db8::1]:80')
+    }))
+
+  test('options that contradict each other are refused', () => {
+    const create = (options: object) => () =>
+      createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
+    const refused = (error: Error): boolean => error instanceof AssertionError
+    expect.throws(create({ headersTimeoutMs: 40_000 }), refused)
+    expect.throws(create({ checkIntervalMs: 20_000 }), refused)
+    expect.throws(create({ connectionsMax: 0 }), refused)
+    expect.throws(create({ bodiesBytesMax: Number.NaN }), refused)
+  })
+
+  for (const path of ['/get?key=a', '/livez']) {
+    test(`at the maximum, connections that have been idle since ${path} are closed to admit new ones`, () =>
+      withFixture({ connectionsMax: 2 }, async ({ port, log }) => {
+        const idle = [new RawClient(port), new RawClient(port)] as const
+        for (const client of idle) await client.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
+        await new RawClient(port).send(get('a')).answer()
+        await Promise.race(idle.map(({ closed }) => closed))
+        expect.is(idle.filter(({ socket }) => socket.writable).length, 1)
+        expect.equal(
+          log.map(({ level }) => level),
+          ['warn']
+        )
+      }))
+  }
+
+  const strays = {
+    'a line end': [livez, '\r\n'],
+    'the body of a refused request': ['POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n', 'a=b']
+  } as const
+  for (const [what, [request, stray]] of Object.entries(strays)) {
+    test(`at the maximum, idle connections are also closed if the last input was ${what}`, () =>
+      withFixture({ connectionsMax: 2, headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port }) => {
+        const idle = [new RawClient(port), new RawClient(port)] as const
+        for (const client of idle) {
+          await client.send(request).answer()
+          client.send(stray)
+        }
+        await until('one is closed for a new connection', () => {
+          new RawClient(port).send(get('a'))
+          return idle.some(({ socket }) => !socket.writable)
+        })
+        expect.equal(
+          idle.map(({ rest }) => rest.length),
+          [0, 0]
+        )
+      }))
+  }
+
+  test('if all connections are busy, a few more connections are served, and any further ones are closed', () =>
+    withFixture({ connectionsMax: 1 }, async ({ port, node }) => {
+      node.mode = { kind: 'never' }
+      const busy: RawClient[] = []
+      let isFull = false
+      while (!isFull) {
+        const client = new RawClient(port).send(get('a'))
+        void client.closed.then(() => {
+          isFull = true
+        })
+        await until(
+          'the request waits, or its connection is closed',
+          () => isFull || node.unanswered.length > busy.length
+        )
+        if (!isFull) busy.push(client)
+      }
+      expect.ok(busy.length > 1 && busy.length < 100, `${busy.length} were served`)
+      node.answerAll()
+      for (const client of busy) await client.answer()
+      node.mode = { kind: 'at-once' }
+      const next = new RawClient(port).send(get('a'))
+      await next.answer()
+      for (const client of [next, ...busy]) client.close()
+    }))
+})
+
+suite('connections', ({ test }) => {
+  test('get all answers after the client has closed its side, and then end', () =>
+    withFixture({}, async ({ port, node }) => {
+      for (const first of ['', livez]) {
+        node.mode = { kind: 'never' }
+        const client = new RawClient(port).send(first, get('a'), get('b'))
+        client.socket.end()
+        await until('both wait', () => node.unanswered.length === 2)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 20)
+        })
+        for (const answer of node.unanswered.splice(0)) answer()
+        if (first !== '') await client.answer()
+        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 404])
+        await client.closed
+      }
+    }))
+
+  for (const [way, first] of [
+    ['fast path', ''],
+    ['node:http', livez]
+  ] as const) {
+    test(`get an error if the client closes its side in the middle of a request, however long the previous request takes, through the ${way}`, () =>
+      withFixture({ headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port, node }) => {
+        const client = new RawClient(port)
+        if (first !== '') await client.send(first).answer()
+        node.mode = { kind: 'never' }
+        client.send(get('a'), 'GET /get?key=b')
+        client.socket.end()
+        await until('the first waits', () => node.unanswered.length === 1)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 50)
+        })
+        node.answerAll()
+        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 400])
+        await client.closed
+      }))
+  }
+
+  test('may be opened by a thousand clients while the process is busy', async () => {
+    if (Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) < COUNT)
+      return skipped(`the system queues fewer than ${COUNT} connections (net.core.somaxconn)`)
+    await withFixture({}, async ({ port }) => {
+      const connected = new SharedArrayBuffer(4)
+      const clients = new Worker(CONNECTING, { eval: true, workerData: { port, count: COUNT, connected } })
+      const count = new Int32Array(connected)
+      // This blocks the event loop, so the server accepts no connection: all must fit into the listen backlog. A client
+      // that does not fit retries only after a second, and finds the backlog still full.
+      for (let at = 0; at < COUNT; at = Atomics.load(count, 0))
+        if (Atomics.wait(count, 0, at, 30_000) === 'timed-out') break
+      expect.is(Atomics.load(count, 0), COUNT)
+      await clients.terminate()
+    })
+  })
+
+  test('of node:http answer a request that came just before the end of the idle time, and are closed later', () =>
+    withFixture({ keepAliveTimeoutMs: 60 }, async ({ port }) => {
+      const client = new RawClient(port)
+      await client.send(livez).answer()
+      client.send(get('a'))
+      const endMs = performance.now() + 1200 // node:http adds a second to the idle time
+      while (performance.now() < endMs); // the server is busy, so it checks the idle time before it reads the request
+      expect.is((await client.answer()).status, 404)
+      await client.closed
+    }))
+
+  const kinds = { 'after an answer': get('a'), 'after one of node:http': livez, 'before their first request': '' }
+  for (const [kind, request] of Object.entries(kinds)) {
+    test(`use TCP keep-alive while they are idle ${kind}`, () =>
+      withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
+        const client = new RawClient(port).send(request)
+        if (request !== '') await client.answer()
+        else await once(client.socket, 'connect')
+        const sides = [port, client.socket.localPort ?? 0]
+          .map((side) => `0100007F:${side.toString(16).toUpperCase().padStart(4, '0')}`)
+          .join(' ')
+        const line = (): string =>
+          readFileSync('/proc/net/tcp', 'utf8')
+            .split('\n')
+            .find((each) => each.includes(sides)) ?? ''
+        await until('the timer for probes runs', () => / 01 \w+:\w+ 02:/.test(line()))
+        client.close()
+      }))
+  }
+
+  test('that have been idle for longest are closed first', () =>
+    withFixture({ connectionsMax: 3, checkIntervalMs: 5 }, async ({ port }) => {
+      const clients = [new RawClient(port), new RawClient(port), new RawClient(port)]
+      for (const index of [0, 1, 2, 0, 1]) {
+        await clients[index]?.send(get('a')).answer()
+        await new Promise((resolve) => {
+          setTimeout(resolve, 30)
+        })
+      }
+      const next = new RawClient(port).send(get('a'))
+      await next.answer()
+      await clients[2]?.closed
+      expect.equal(
+        clients.map(({ socket }) => socket.writable),
+        [true, true, false]
+      )
+      for (const client of [next, ...clients]) client.close()
+    }))
+})
+
+suite('stopping', ({ test }) => {
+  test('a server that never listened can be stopped, and a second stop has no further effect', async () => {
+    const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+    const stopped = server.stop(1000)
+    expect.is(server.stop(1000), stopped)
+    await stopped
+  })
+
+  test('a draining server answers all requests, and closes each connection after its answer', async () => {
+    const { server, port } = await startFixture()
+    const kept = new RawClient(port).send(get('a'))
+    await kept.answer()
+    server.drain()
+    for (const [client, request] of [
+      [kept, get('a')],
+      [new RawClient(port), get('a')],
+      [new RawClient(port), `${get('a')}\r\n`]
+    ] as const) {
+      client.send(request)
+      expect.is((await client.answer()).headers.get('connection'), 'close')
+      await client.closed
+    }
+    await server.stop(1000)
+  })
+
+  test('connections that open after a limited drain stay open, and are closed after their last answer when the server stops', async () => {
+    const { server, port } = await startFixture()
+    const client = new RawClient(port).send(get('a'))
+    await client.answer()
+    server.drainFor(20)
+    expect.is((await client.send(get('a')).answer()).headers.get('connection'), 'close')
+    await new Promise((resolve) => {
+      setTimeout(resolve, 50)
+    })
+    const back = [get('a'), livez].map((request) => new RawClient(port).send(request))
+    for (const each of back) expect.is((await each.answer()).headers.get('connection'), 'keep-alive')
+    const stopped = server.stop(10_000, 5000)
+    await new Promise((resolve) => {
+      setTimeout(resolve, 200)
+    })
+    for (const each of back) expect.is((await each.send(get('a')).answer()).headers.get('connection'), 'close')
+    await stopped
+  })
+
+  test('idle connections are closed at once, used or not', async () => {
+    const { server, port } = await startFixture()
+    const [used, fresh] = [new RawClient(port).send(get('a')), new RawClient(port)]
+    await used.answer()
+    const startMs = performance.now()
+    await server.stop(10_000)
+    await Promise.all([used.closed, fresh.closed])
+    expect.ok(performance.now() - startMs < 10_000, 'the server does not wait for the end of the grace period')
+    expect.is(
+      await fetch(`http://127.0.0.1:${port}/livez`).then(
+        () => 'answered',
+        () => 'refused'
+      ),
+      'refused'
+    )
+  })
+
+  test('the end of a limited drain does not end an unlimited drain that began later', () =>
+    withFixture({}, async ({ server, port }) => {
+      server.drainFor(20)
+      server.drain()
+      await new Promise((resolve) => {
+        setTimeout(resolve, 60)
+      })
+      expect.is((await new RawClient(port).send(get('a')).answer()).headers.get('connection'), 'close')
+    }))
+
+  test('a line end without a request does not delay the stop', async () => {
+    const { server, port } = await startFixture()
+    const client = new RawClient(port)
+    await client.send(post('/delete', 'key=a')).answer()
+    client.send('\r\n')
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20)
+    })
+    const startMs = performance.now()
+    await server.stop(60_000)
+    expect.ok(performance.now() - startMs < 60_000, 'the server does not wait for the end of the grace period')
+  })
+
+  test('a client that connected before the port was closed can still send a request', async () => {
+    const { server, port } = await startFixture()
+    const client = new RawClient(port)
+    await once(client.socket, 'connect')
+    const stopped = server.stop(10_000)
+    expect.is((await client.send(get('a')).answer()).headers.get('connection'), 'close')
+    await stopped
+  })
+
+  test('received requests are answered, and then their connections end', async () => {
+    const { server, port, node } = await startFixture()
+    node.mode = { kind: 'never' }
+    const [setting, reading] = [
+      new RawClient(port).send(post('/set', 'key=a&value=b')),
+      new RawClient(port).send(get('a'))
+    ]
+    const half = post('/set', 'key=half&value=1')
+    const sending = new RawClient(port).send(half.subarray(0, half.length - 1))
+    await until('two requests wait', () => node.calls.length === 2)
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20)
+    })
+    const stopped = server.stop(10_000)
+    sending.send(half.subarray(half.length - 1))
+    await until('three requests wait', () => node.calls.length === 3)
+    node.answerAll()
+    for (const client of [setting, reading, sending]) {
+      const answer = await client.answer()
+      expect.is(answer.status, 200)
+      expect.is(answer.headers.get('connection'), 'close')
+      await client.closed
+    }
+    await stopped
+  })
+
+  test('all pipelined requests are answered, even if the node answers the last one first', async () => {
+    const { server, port, node } = await startFixture()
+    node.mode = { kind: 'never' }
+    const client = new RawClient(port).send(post('/set', 'key=a&value=b'), get('z'), post('/set', 'key=c&value=d'))
+    await until('all wait', () => node.calls.length === 3)
+    const stopped = server.stop(10_000)
+    for (const answer of node.unanswered.splice(0).toReversed()) answer()
+    expect.match((await client.answer()).body.toString(), '"revision":2')
+    expect.is((await client.answer()).status, 404)
+    expect.match((await client.answer()).body.toString(), '"revision":1')
+    await client.closed
+    await stopped
+  })
+
+  test('slow readers get all of their large answers, and then their connections end', async () => {
+    const size = 1024 * 1024
+    const { server, port, node } = await startFixture()
+    const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(size)}`)) // from here on node:http handles this connection
+    await setter.answer()
+    node.mode = { kind: 'never' }
+    const readers = [setter, new RawClient(port)]
+    for (const { socket } of readers) socket.pause()
+    for (const reader of readers) reader.send(...Array.from({ length: 8 }, () => get('a')))
+    await until('all wait', () => node.unanswered.length === 16)
+    node.answerAll()
+    const stopped = server.stop(60_000)
+    await new Promise((resolve) => {
+      setTimeout(resolve, 200)
+    })
+    const startMs = performance.now()
+    for (const reader of readers) {
+      reader.socket.resume()
+      for (let answers = 0; answers < 8; answers++) expect.is((await reader.answer()).body.length, size)
+      await reader.closed
+    }
+    await stopped
+    expect.ok(performance.now() - startMs < 60_000, 'the server does not wait for the end of the grace period')
+  })
+
+  test('a CONNECT does not delay the stop, even if the client has not read the answers before it', async () => {
+    const answerTimeoutMs = 60_000
+    const { server, port, node } = await startFixture({ answerTimeoutMs })
+    const client = new RawClient(port)
+    await client.send(livez, post('/set', `key=a&value=${'v'.repeat(1024 * 1024)}`)).answer()
+    await client.answer()
+    client.socket.pause()
+    client.send(`${get('a').repeat(16)}CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n`)
+    await until('all are read', () => node.calls.length === 17)
+    const startMs = performance.now()
+    await server.stop(100)
+    expect.ok(
+      performance.now() - startMs < answerTimeoutMs,
+      'the server does not wait until the client has read its answers'
+    )
+    client.close()
+  })
+
+  test('requests that are pending after the grace period are aborted, and the answers say whether they may have taken effect', async () => {
+    const { server, port, node } = await startFixture()
+    node.mode = { kind: 'never' }
+    const first = new RawClient(port).send(post('/set', 'key=a&value=1'), get('a'), post('/set', 'key=a&value=2'))
+    const second = new RawClient(port).send(post('/delete', 'key=b'), 'HEAD /get?key=b HTTP/1.1\r\nHost: x\r\n\r\n')
+    const sending = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nkey')
+    await until('two wait', () => node.calls.length === 2)
+    const startMs = performance.now()
+    await server.stop(200)
+    const tookMs = performance.now() - startMs
+    expect.ok(tookMs >= 190, `${tookMs} ms`)
+    const outcomes = [await first.answer(), await first.answer(), await first.answer(), await second.answer()].map(
+      ({ status, body }) => [status, errorOf(body).outcome]
+    )
+    expect.equal(outcomes, [
+      [504, 'unknown'],
+      [503, 'unchanged'],
+      [503, 'unchanged'],
+      [504, 'unknown']
+    ])
+    expect.is((await second.answer({ head: true })).status, 503)
+    await Promise.all([first, second, sending].map(({ closed }) => closed))
+    expect.is(node.calls.length, 2)
+    node.answerAll()
+  })
+
+  for (const [way, first] of [
+    ['fast path', ''],
+    ['node:http', livez]
+  ] as const) {
+    test(`no further request is started after the grace period, through the ${way}`, async () => {
+      const { server, port, node } = await startFixture()
+      const client = new RawClient(port)
+      if (first !== '') await client.send(first).answer()
+      node.mode = { kind: 'never' }
+      client.send(Buffer.concat(Array.from({ length: 300 }, (_, index) => post('/set', `key=${index}&value=`))))
+      await until('128 wait', () => node.calls.length === 128)
+      await server.stop(50)
+      await client.closed
+      expect.is(node.calls.length, 128)
+      for (let answers = 0; answers < 128; answers++) expect.is((await client.answer()).status, 504)
+    })
+  }
+
+  test('an answer for a disconnected client has no effect', () =>
+    withFixture({}, async ({ port, url, node, log }) => {
+      node.mode = { kind: 'never' }
+      const clients = [
+        new RawClient(port).send(get('a')),
+        new RawClient(port).send(post('/set', 'key=a&value=b')),
+        new RawClient(port).send(get('a'), get('b'))
+      ]
+      await until('all wait', () => node.calls.length === 4)
+      for (const client of clients) client.close()
+      await Promise.all(clients.map((client) => client.closed))
+      node.answerAll()
+      node.mode = { kind: 'at-once' }
+      expect.is((await fetch(`${url}/livez`)).status, 200)
+      node.answerAll()
+      expect.equal(log, [])
+    }))
+})

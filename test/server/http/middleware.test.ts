@@ -1,0 +1,193 @@
+import { QuietLog } from '../../../src/server/access/index.js'
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import { WebPages, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { AccessLog } from '../../../src/server/http/middleware/access-log.js'
+import type { AnsweredRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.js'
+import { expect, suite } from '../../harness.js'
+import { FakeNode } from './fake-node.js'
+import { RawClient, post } from './fixture.js'
+import { until } from '../../waiting.js'
+
+/**
+ * A stand-in for future middlewares (access tokens, quotas, metrics). It refuses requests without the right token, and
+ * records all answers.
+ */
+class Planted implements Middleware {
+  readonly answered: string[] = []
+  readonly durationsMs: number[] = []
+
+  onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
+    request.addHeaders('X-Planted', request.path)
+    return request.header('authorization') === 'Bearer right'
+      ? undefined
+      : { code: 'origin_refused', origin: 'nowhere' }
+  }
+
+  onAnswer({ method, path, status, durationMs }: AnsweredRequest): void {
+    this.answered.push(`${method} ${path} ${status}`)
+    this.durationsMs.push(durationMs)
+  }
+}
+
+interface Parts {
+  readonly planted: Planted
+  readonly node: FakeNode
+  readonly port: number
+  readonly lines: string[]
+}
+
+async function withPlanted(body: (parts: Parts) => Promise<void>): Promise<void> {
+  const planted = new Planted()
+  const node = new FakeNode()
+  const lines: string[] = []
+  const say = (message: string, fields: object = {}): void => {
+    lines.push(`${message} ${JSON.stringify(fields)}`)
+  }
+  const log = { debug: say, info: say, warn: say, error: say }
+  const server = createHttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
+    new WebPages([], []),
+    planted,
+    new AccessLog(log, new QuietLog(log))
+  ])
+  const { port } = await server.listen('127.0.0.1', 0)
+  try {
+    await body({ planted, node, port, lines })
+  } finally {
+    await server.stop(0)
+  }
+}
+
+const RIGHT = { Authorization: 'Bearer right' }
+const get = (line: string, headers: Readonly<Record<string, string>> = {}): string =>
+  `${line} HTTP/1.1\r\nHost: x\r\n${Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}\r\n`)
+    .join('')}\r\n`
+const chunked = 'POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nd\r\nkey=a&value=b\r\n0\r\n\r\n'
+
+suite('a middleware', ({ test }) => {
+  test('can refuse, count and measure the requests of both paths', () =>
+    withPlanted(async ({ planted, node, port }) => {
+      const asked = [
+        // served by the fast path, which bypasses node:http
+        get('GET /get?key=a'),
+        post('/set', 'key=a&value=b'),
+        // served by node:http
+        chunked,
+        get('HEAD /get?key=a'),
+        get('DELETE /delete?key=a'),
+        post('/v1/cluster/leave', ''),
+        get('GET /status'),
+        get('GET /nowhere'),
+        get('PUT /set')
+      ]
+      for (const request of asked) {
+        const client = new RawClient(port)
+        const { status, headers } = await client.send(request).answer({ head: request.includes('HEAD') })
+        client.close()
+        expect.is(status, 403, String(request))
+        expect.is(headers.get('x-planted'), /\/[^ ?]*/.exec(String(request))?.[0])
+      }
+      expect.equal(node.calls, [])
+      expect.equal(planted.answered, [
+        'GET /get 403',
+        'POST /set 403',
+        'POST /set 403',
+        'HEAD /get 403',
+        'DELETE /delete 403',
+        'POST /v1/cluster/leave 403',
+        'GET /status 403',
+        'GET /nowhere 403',
+        'PUT /set 403'
+      ])
+    }))
+
+  test('lets accepted requests through, on both paths', () =>
+    withPlanted(async ({ planted, port }) => {
+      const client = new RawClient(port).send(
+        post('/set', 'key=a&value=b', RIGHT),
+        get('GET /get?key=a', RIGHT),
+        get('GET /livez', RIGHT),
+        get('GET /get?key=none', RIGHT)
+      )
+      for (const status of [200, 200, 200, 404]) expect.is((await client.answer()).status, status)
+      expect.equal(planted.answered, ['POST /set 200', 'GET /get 200', 'GET /livez 200', 'GET /get 404'])
+      client.close()
+    }))
+
+  test('receives one report for each request, even if the request was malformed or the client has disconnected', () =>
+    withPlanted(async ({ planted, node, port }) => {
+      const malformed = [
+        'nonsense\r\n\r\n',
+        get('CONNECT /'),
+        // node:http has read the head, and the body is malformed
+        `${get('POST /set', { ...RIGHT, 'Transfer-Encoding': 'chunked' })}nonsense\r\n`
+      ]
+      for (const request of malformed) {
+        const client = new RawClient(port).send(request)
+        await client.answer()
+        await client.closed
+      }
+      expect.equal(planted.answered.splice(0), ['  400', '  405', 'POST /set 400'])
+      node.mode = { kind: 'never' }
+      for (const before of ['', get('GET /livez', RIGHT)]) {
+        const client = new RawClient(port)
+        if (before !== '') await client.send(before).answer()
+        client.send(get('GET /get?key=a', RIGHT))
+        await until('the node is asked', () => node.unanswered.length === 1)
+        client.socket.resetAndDestroy()
+        await new Promise((resolve) => {
+          setTimeout(resolve, 50)
+        })
+        node.answerAll()
+      }
+      expect.equal(planted.answered, ['GET /get 499', 'GET /livez 200', 'GET /get 499'])
+    }))
+
+  test('receives the time that the node took', () =>
+    withPlanted(async ({ planted, node, port }) => {
+      node.mode = { kind: 'never' }
+      const client = new RawClient(port)
+      for (const request of [get('GET /get?key=a', RIGHT), get('HEAD /get?key=a', RIGHT)]) {
+        client.send(request)
+        await until('the node is asked', () => node.unanswered.length === 1)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 30)
+        })
+        node.answerAll()
+        await client.answer({ head: request.startsWith('HEAD') })
+      }
+      expect.ok(
+        planted.durationsMs.length === 2 && planted.durationsMs.every((ms) => ms >= 25),
+        planted.durationsMs.join()
+      )
+      client.close()
+    }))
+})
+
+suite('the access log', ({ test }) => {
+  test('has a line for each request, without keys and values', () =>
+    withPlanted(async ({ port, lines }) => {
+      const client = new RawClient(port).send(
+        post('/set', 'key=secret&value=secret', RIGHT),
+        get('GET /get?key=secret', RIGHT),
+        get('HEAD /get?key=secret', RIGHT)
+      )
+      for (const head of [false, false, true]) await client.answer({ head })
+      client.close()
+      expect.is(lines.length, 3)
+      expect.ok(lines.every((line) => !line.includes('secret')))
+      expect.match(
+        lines[0] ?? '',
+        /^http request \{"method":"POST","path":"\/set","who":"\(local\)","clientAddress":"127\.0\.0\.1","status":200,"bodyBytes":23,"answerBytes":\d+,"durationMs":[\d.]+\}$/
+      )
+    }))
+
+  test('counts the bytes of an error, not its characters', () =>
+    withPlanted(async ({ node, port, lines }) => {
+      node.mode = { kind: 'fails', detail: { code: 'read_timeout', reason: 'zu spät' } }
+      const client = new RawClient(port).send(get('GET /get?key=a', RIGHT))
+      const { headers } = await client.answer()
+      client.close()
+      expect.match(lines[0] ?? '', `"answerBytes":${headers.get('content-length')},`)
+    }))
+})

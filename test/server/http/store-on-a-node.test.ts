@@ -1,0 +1,137 @@
+import type { RunningNode } from '../../../src/index.js'
+import { expect, suite } from '../../harness.js'
+import { errorOf } from './fixture.js'
+import { startRealNode } from './real-node.js'
+import { EventReader } from './server-events.js'
+
+interface Page {
+  readonly keys: ReadonlyArray<{ readonly key: string; readonly keyEncoding?: string }>
+  readonly cursor?: string
+}
+
+suite("the store's routes on a real node", ({ test, before, after }) => {
+  let node: RunningNode
+  before(async () => {
+    node = await startRealNode('node1', '--partitions', '4')
+  })
+  after(() => node.stop())
+
+  const ask = (method: string, path: string, body: string | null = null, headers = {}): Promise<Response> =>
+    fetch(`${node.http}/v1/${path}`, { method, body, headers })
+  const batch = (body: object): Promise<Response> =>
+    ask('POST', 'batch', JSON.stringify(body), { 'content-type': 'application/json' })
+  const nextChange = async (
+    reader: EventReader
+  ): Promise<{ readonly id: string | undefined; readonly text: string }> => {
+    const event = (await reader.until('message')).at(-1)
+    return { id: event?.id, text: JSON.stringify(event?.data) }
+  }
+
+  test('a waiting read sees a key come, change and end', async () => {
+    const created = ask('GET', 'kv/waited?wait=60')
+    await ask('PUT', 'kv/waited', 'first')
+    const etag = (await created).headers.get('etag') ?? ''
+    const changed = ask('GET', 'kv/waited?wait=60', null, { 'if-none-match': etag })
+    await ask('PUT', 'kv/waited', 'second', { 'if-match': etag })
+    expect.is(await (await changed).text(), 'second')
+    await ask('PUT', 'kv/waited?ttl=0.2', 'last')
+    expect.is((await ask('GET', 'kv/waited?wait=60', null, { 'if-none-match': '*' })).status, 404)
+  })
+
+  test('keys of any bytes are written anywhere by one batch, and come back in byte order, in pages and as a stream', async () => {
+    const keys = Array.from({ length: 128 }, (_, index) => Buffer.from([0xff, index * 2]).toString('base64'))
+    expect.is(
+      (
+        await batch({
+          atomic: false,
+          operations: keys.map((key) => ({ op: 'set', key, keyEncoding: 'base64', value: '' }))
+        })
+      ).status,
+      200
+    )
+    const paged: string[] = []
+    for (let cursor: string | undefined = ''; cursor !== undefined;) {
+      const page = (await (await ask('GET', `kv?prefix=%FF&limit=50&cursor=${cursor}`)).json()) as Page
+      paged.push(...page.keys.map(({ key }) => key))
+      cursor = page.cursor
+    }
+    expect.equal(paged, keys)
+    const lines = await (
+      await ask('GET', 'kv?prefix=%FF&reverse=true', null, { accept: 'application/x-ndjson' })
+    ).text()
+    expect.equal(
+      lines
+        .trimEnd()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as Page['keys'][number]).key),
+      keys.toReversed()
+    )
+    expect.is((await fetch(`${node.http}/get?key=%FF%00`)).status, 200)
+  })
+
+  test('what the node refuses has the status of the contract', async () => {
+    await ask('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
+    const table: Array<[Response, number, RegExp]> = [
+      [
+        await batch({
+          operations: [
+            { op: 'get', key: 'a' },
+            { op: 'delete', key: 'b' }
+          ]
+        }),
+        400,
+        /"a" and "b".*\{tag\}.*database/
+      ],
+      [await batch({ operations: [{ op: 'add', key: 'text' }] }), 409, /not a signed 64-bit integer/],
+      [await ask('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
+      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],
+      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"999"' }), 412, /"text"/],
+      [await ask('GET', 'kv?cursor=nonsense'), 400, /^cursor: .*nonsense/],
+      [await ask('GET', 'watch?since=nonsense'), 400, /^since: .*nonsense/],
+      [await ask('GET', `kv?prefix=${'p'.repeat(1025)}`), 400, /^prefix: .*1024/]
+    ]
+    for (const [response, status, message] of table) {
+      expect.match(errorOf(await response.text()).message, message)
+      expect.is(response.status, status, String(message))
+    }
+    expect.is(await (await ask('GET', 'kv/text')).text(), 'abc')
+  })
+
+  test('a cursor and a position of another cluster are refused', async () => {
+    const other = await startRealNode('node1', '--partitions', '4')
+    try {
+      const reader = new EventReader(await ask('GET', 'watch?prefix=own/'))
+      for (const key of ['own/a', 'own/b']) await ask('PUT', `kv/${key}`, '')
+      const { id = '' } = await nextChange(reader)
+      await reader.close()
+      const { cursor = '' } = (await (await ask('GET', 'kv?prefix=own/&limit=1')).json()) as Page
+      const table = [
+        [`kv?prefix=own/&cursor=${cursor}`, {}],
+        [`watch?prefix=own/&since=${encodeURIComponent(id)}`, {}],
+        ['watch?prefix=own/', { 'last-event-id': id }]
+      ] as const
+      for (const [path, headers] of table) {
+        const response = await fetch(`${other.http}/v1/${path}`, { headers })
+        expect.is(response.status, 400, path)
+        expect.match(errorOf(await response.text()).message, /^(?:cursor|since): .*another cluster/)
+      }
+    } finally {
+      await other.stop()
+    }
+  })
+
+  test('a watch continues after Last-Event-ID, and ends with its position when the node stops', async () => {
+    const first = new EventReader(await ask('GET', 'watch?prefix=feed/'))
+    await ask('PUT', 'kv/feed/a', '1')
+    const { id } = await nextChange(first)
+    await first.close()
+    await ask('PUT', 'kv/feed/b', '2')
+    const second = new EventReader(await ask('GET', 'watch?prefix=feed/', null, { 'last-event-id': id }))
+    expect.match((await nextChange(second)).text, '"key":"feed/b"')
+    const stopped = node.stop()
+    const ended = (await second.until('ended')).at(-1)
+    expect.match(JSON.stringify(ended?.data), `"code":"stopping"`)
+    expect.equal([typeof ended?.id, await second.next()], ['string', undefined])
+    await stopped
+  })
+})

@@ -1,0 +1,112 @@
+import { WriteBudget } from '../../../src/server/redis/execution/write-window.js'
+import type { Write } from '../../../src/server/redis/execution/write-window.js'
+import { expect, suite } from '../../harness.js'
+import { pause, until } from '../../waiting.js'
+import { withRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import type { StoreCall } from './gated-node.js'
+
+const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length: count }, (_each, at) => make(at))
+const keyCount = (calls: readonly StoreCall[]): number =>
+  calls.reduce((count, { transaction }) => count + (transaction?.operations.length ?? 0), 0)
+
+/** Sends commands on a new connection, and waits until the node has taken them all and begun what it will. */
+async function taken(
+  { connect, redis }: RedisFixture,
+  commands: ReadonlyArray<string | string[]>
+): Promise<{ readonly replies: Promise<string[]> }> {
+  const count = redis.held.commandCount + commands.length
+  const replies = connect().pipeline(commands)
+  await until('all are taken', () => redis.held.commandCount === count)
+  return { replies }
+}
+
+const sets = (count: number, prefix = 'k'): string[] => times(count, (at) => `SET ${prefix}${at} v`)
+
+suite('Redis writes in a cluster that is busy', ({ test }) => {
+  test('begin a part of a deep pipeline at a time, and another client does not wait for it', () =>
+    withRedis({}, async (fixture) => {
+      const { node } = fixture
+      node.hold()
+      const deep = await taken(fixture, sets(400))
+      const begunCount = node.held.length
+      expect.ok(keyCount(node.held) >= 128 && keyCount(node.held) < 140, `${keyCount(node.held)} writes are under way`)
+      const short = await taken(fixture, ['SET a 1', 'SET b 1', 'SET c 1'])
+      expect.is(node.held.length, begunCount + 3)
+      node.release()
+      expect.equal(
+        [...(await deep.replies), ...(await short.replies)],
+        times(403, () => '+OK')
+      )
+    }))
+
+  test('are limited for all connections together, and for the keys of one command', () =>
+    withRedis({}, async (fixture) => {
+      fixture.node.hold()
+      const clients = []
+      for (let client = 0; client < 8; client++)
+        clients.push(await taken(fixture, [['MSET', ...times(200, (at) => [`${client}:${at}`, 'v']).flat()]]))
+      expect.ok(keyCount(fixture.node.held) < 280, `${keyCount(fixture.node.held)} writes are under way`)
+      fixture.node.release()
+      for (const { replies } of clients) expect.equal(await replies, ['+OK'])
+    }))
+
+  test('all begin after a timeout, so that without a quorum they do not fail a few at a time', () =>
+    withRedis({}, async (fixture) => {
+      fixture.node.hold()
+      await taken(fixture, sets(400))
+      ;(await fixture.node.nextHeld()).fail({ code: 'no_quorum', partition: 1, reason: 'test' })
+      expect.ok(keyCount(fixture.node.held) > 300)
+    }))
+
+  test('do not give up at their first conflict because they have waited for their turn', () =>
+    withRedis({ timeoutMs: 20, database: 1 }, async ({ connect, node }) => {
+      node.hold(({ isWrite }) => isWrite)
+      const replies = connect().pipeline([['SET', 'first', 'v'.repeat(300 * 1024)], 'APPEND a x'])
+      const first = await node.nextHeld()
+      await pause(40)
+      first.pass()
+      const append = await node.nextHeld()
+      node.release()
+      await connect().ask('SET a v')
+      append.pass()
+      expect.equal(await replies, ['+OK', '2'])
+    }))
+
+  test('read few large values at a time, also to compose new ones', () =>
+    withRedis({}, async (fixture) => {
+      fixture.node.hold()
+      await taken(
+        fixture,
+        times(100, (at) => `APPEND k${at} v`)
+      )
+      expect.is(fixture.node.held.length, 16)
+    }))
+})
+
+suite('the limit of Redis writes under way', ({ test }) => {
+  /**
+   * Fills the budget again and again, for a cluster that does this many writes in a second.
+   * @returns the ms that each round took
+   */
+  function rounds(budget: WriteBudget, clock: { ms: number }, writesPerSecond: number): number[] {
+    budget.writerCount = 1
+    return times(12, () => {
+      const writes: Write[] = []
+      while (budget.admits(writes.length)) writes.push(budget.begin(1, clock.ms))
+      const ms = Math.round((1000 * writes.length) / writesPerSecond)
+      clock.ms += ms
+      for (const write of writes) budget.end(write, true, clock.ms)
+      return ms
+    })
+  }
+
+  test('follows what the cluster does in a tenth of the timeout, and begins anew after a rest', () => {
+    const [budget, clock] = [new WriteBudget(5000), { ms: 0 }]
+    expect.equal(rounds(budget, clock, 4000).slice(0, 6), [32, 64, 128, 256, 500, 500])
+    expect.equal(rounds(budget, clock, 1000).slice(0, 3), [2000, 128, 256])
+    clock.ms += 1000
+    expect.equal(rounds(budget, clock, 100).slice(0, 2), [1280, 1280])
+  })
+})

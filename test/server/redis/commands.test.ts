@@ -1,0 +1,480 @@
+import { readFileSync } from 'node:fs'
+import { COMMANDS } from '../../../src/server/redis/commands/table.js'
+import { expect, suite } from '../../harness.js'
+import { converse, startRedis } from './fixture.js'
+import type { Dialogue, RedisFixture } from './fixture.js'
+import type { RespClient } from './resp-client.js'
+import { SUMS } from './script-sums.js'
+
+const [OK, QUEUED, SYNTAX, NO_INTEGER] = [
+  '+OK',
+  '+QUEUED',
+  '-ERR syntax error',
+  '-ERR value is not an integer or out of range'
+]
+const [CROSSSLOT, EXECABORT, TOO_LONG, BAD_TIME] = [
+  /^-CROSSSLOT /,
+  /^-EXECABORT /,
+  /^-ERR string exceeds maximum allowed size/,
+  /^-ERR invalid expire time in/
+]
+/** What is left of 100 s, in ms. The simulated clock moves a little with each command. */
+const LEFT = '(?:99\\d{3}|100000)'
+const MIB = 'v'.repeat(1024 * 1024)
+const numbered = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
+
+/** Each begins in an empty database 1. */
+const DIALOGUES: Readonly<Record<string, Dialogue>> = {
+  'SET has conditions, and returns the old value': [
+    ['SET a 1 XX', 'nil'],
+    ['SET a 1 NX', OK],
+    ['SET a 2 nx', 'nil'],
+    ['SET a 2 XX GET', '"1"'],
+    ['SET a 3 NX GET', '"2"'],
+    ['SET a 3 IFEQ 1', 'nil'],
+    ['SET a 3 IFEQ 1 GET', '"2"'],
+    ['SET a 3 IFEQ 2', OK],
+    ['SET a 4 GET IFEQ 3', '"3"'],
+    ['GET a', '"4"'],
+    ['SET b 1 IFEQ 1 GET', 'nil'],
+    ['SET b 1 XX GET', 'nil'],
+    ['SET b 2 NX GET', 'nil'],
+    ['GETSET b 3', '"2"'],
+    ['SETNX b 4', '0'],
+    ['SETNX c 4', '1'],
+    ['SET a 1 NX XX', SYNTAX],
+    ['SET a 1 IFEQ', SYNTAX],
+    ['DELIFEQ c 5', '0'],
+    ['DELIFEQ c 4', '1'],
+    ['GETDEL b', '"3"'],
+    ['MGET b c', '[nil, nil]']
+  ],
+  'SET gives, keeps and removes an expiry': [
+    ['SET a 1 EX 100', OK],
+    ['TTL a', '100'],
+    ['SET a 2 KEEPTTL', OK],
+    ['PTTL a', new RegExp(`^${LEFT}$`)],
+    ['SET a 3', OK],
+    ['TTL a', '-1'],
+    ['SET a 1 PX 7700', OK],
+    ['TTL a', '8'],
+    ['SET a 1 EXAT 4000000000', OK],
+    ['PEXPIRETIME a', '4000000000000'],
+    ['SET a 1 PXAT 4000000000400', OK],
+    ['EXPIRETIME a', '4000000000'],
+    ['GETSET a 2', '"1"'],
+    ['EXPIRETIME a', '-1'],
+    ['SET a 1 PXAT 1', OK],
+    ['TTL a', '-2'],
+    ['SETEX a 50 v', OK],
+    ['TTL a', '50'],
+    ['PSETEX a 60000 v', OK],
+    ['TTL a', '60'],
+    ['SET a 1 EX 0', BAD_TIME],
+    ['SETEX a -1 v', BAD_TIME],
+    ['SET a 1 EX 9223372036854775807', BAD_TIME],
+    ['SET a 1 EX x', NO_INTEGER],
+    ['SET a 1 EX 1 PX 1', SYNTAX],
+    ['SET a 1 KEEPTTL EX 1', SYNTAX],
+    ['SET a 1 EX', SYNTAX]
+  ],
+  'EXPIRE has options, and a time that is past deletes': [
+    ['EXPIRE a 100', '0'],
+    ['SET a 1', OK],
+    ['EXPIRE a 100 XX', '0'],
+    ['EXPIRE a 100 GT', '0'],
+    ['EXPIRE a 100 LT', '1'],
+    ['EXPIRE a 200 NX', '0'],
+    ['EXPIRE a 200 LT', '0'],
+    ['PEXPIRE a 200000 XX GT', '1'],
+    ['TTL a', '200'],
+    ['EXPIREAT a 4000000000', '1'],
+    ['EXPIREAT a 4000000000 GT', '0'],
+    ['PEXPIREAT a 4000000000000 LT', '0'],
+    ['PERSIST a', '1'],
+    ['PERSIST a', '0'],
+    ['EXPIRE a 100 NX', '1'],
+    ['EXPIRE a 1 NX XX', /^-ERR NX and XX/],
+    ['EXPIRE a 1 GT LT', /^-ERR GT and LT/],
+    ['EXPIRE a 1 x', '-ERR Unsupported option x'],
+    ['GETEX a', '"1"'],
+    ['TTL a', '100'],
+    ['GETEX a PERSIST', '"1"'],
+    ['TTL a', '-1'],
+    ['GETEX a EX 7', '"1"'],
+    ['TTL a', '7'],
+    ['GETEX a EX', SYNTAX],
+    ['GETEX a EX 0', BAD_TIME],
+    ['GETEX x EX 0', 'nil'],
+    ['GETEX a EX x EX 9', '"1"'],
+    ['TTL a', '9'],
+    ['GETEX a PERSIST PERSIST', '"1"'],
+    ['GETEX a EX 1 PX 1', SYNTAX],
+    ['GETEX a x', SYNTAX],
+    ['EXPIRE a -1', '1'],
+    ['EXISTS a', '0'],
+    ['SET a 1', OK],
+    ['EXPIREAT a 1', '1'],
+    ['EXISTS a', '0']
+  ],
+  'parts of values are read and written, and the expiry stays': [
+    ['STRLEN a', '0'],
+    ['GETRANGE a 0 -1', '""'],
+    ['APPEND a Hello', '5'],
+    ['EXPIRE a 100', '1'],
+    ['APPEND a World', '10'],
+    ['GETRANGE a 0 3', '"Hell"'],
+    ['SUBSTR a -3 -1', '"rld"'],
+    ['GETRANGE a 5 99', '"World"'],
+    ['GETRANGE a -99 0', '"H"'],
+    ['GETRANGE a 5 3', '""'],
+    ['GETRANGE a -20 -30', '""'],
+    ['SETRANGE a 1 a', '10'],
+    ['SETRANGE a 12 !', '13'],
+    ['GET a', '"HalloWorld\0\0!"'],
+    ['TTL a', '100'],
+    ['STRLEN a', '13'],
+    [['SETRANGE', 'b', 5, ''], '0'],
+    ['EXISTS b', '0'],
+    ['SETRANGE a -1 x', '-ERR offset is out of range']
+  ],
+  'counters have 64 bits': [
+    ['INCR a', '1'],
+    ['EXPIRE a 100', '1'],
+    ['INCRBY a 9223372036854775806', '9223372036854775807'],
+    ['INCR a', '-ERR increment or decrement would overflow'],
+    ['TTL a', '100'],
+    ['DECR b', '-1'],
+    ['DECRBY b -3', '2'],
+    ['DECRBY b -9223372036854775808', '-ERR decrement would overflow'],
+    ['INCRBY b 1.5', NO_INTEGER],
+    ['INCRBYFLOAT b 0.1', '"2.1"'],
+    ['INCR b', NO_INTEGER],
+    ['INCRBYFLOAT b inf', /NaN or Infinity/],
+    ['INCRBYFLOAT b x', /not a valid float/],
+    ['SET c x', OK],
+    ['INCRBYFLOAT c 1', /not a valid float/],
+    ['GET b', '"2.1"']
+  ],
+  'keys are counted, renamed, copied and deleted': [
+    ['MSET a 0 b 2 a 1', OK],
+    ['MSET a 1 b', /wrong number of arguments for 'mset'/],
+    ['MSETNX c 3 a 9', '0'],
+    ['EXISTS a a c', '2'],
+    ['MSETNX c 3 d 4', '1'],
+    ['TOUCH c x', '1'],
+    ['TYPE a', '+string'],
+    ['TYPE x', '+none'],
+    ['EXPIREAT a 4000000000', '1'],
+    ['RENAME a a', OK],
+    ['RENAMENX a a', '0'],
+    ['RENAMENX a b', '0'],
+    ['RENAME a b', OK],
+    ['RENAME a b', '-ERR no such key'],
+    ['RENAMENX b e', '1'],
+    ['COPY e c', '0'],
+    ['COPY e c REPLACE DB 1', '1'],
+    ['EXPIRETIME c', '4000000000'],
+    ['COPY x y', '0'],
+    ['COPY e e', /are the same/],
+    ['COPY e f DB 2', CROSSSLOT],
+    ['MGET a b c d e', '[nil, nil, "1", "4", "1"]'],
+    ['MEMORY USAGE c', '2'],
+    ['MEMORY USAGE x', 'nil'],
+    ['DEL c c x', '1'],
+    ['UNLINK d e', '2'],
+    ['DBSIZE', '0']
+  ],
+  'databases are listed and cleared each by itself': [
+    ['RANDOMKEY', 'nil'],
+    ['SET ab 1', OK],
+    ['RANDOMKEY', '"ab"'],
+    ['SET b 1', OK],
+    ['KEYS a*', '["ab"]'],
+    ['KEYS ?', '["b"]'],
+    ['SCAN 0 MATCH *a? TYPE string', '["0", ["ab"]]'],
+    ['SCAN 0 TYPE list', '["0", []]'],
+    ['SCAN x', '-ERR invalid cursor'],
+    ['SCAN 0 COUNT 0', SYNTAX],
+    ['SCAN 0 MATCH', SYNTAX],
+    ['INFO keyspace', /db1:keys=2,/],
+    ['SELECT 2', OK],
+    ['GET b', 'nil'],
+    ['SET c 1', OK],
+    ['FLUSHDB x', SYNTAX],
+    ['FLUSHDB ASYNC', OK],
+    ['DBSIZE', '0'],
+    ['SET c 1', OK],
+    ['SELECT 1', OK],
+    ['DBSIZE', '2'],
+    ['FLUSHALL', OK],
+    ['SELECT 2', OK],
+    ['GET c', 'nil']
+  ],
+  'database 0 does some commands key by key, and refuses others without a common tag': [
+    ['SELECT 0', OK],
+    ['MSET a 1 b 2 c 3', OK],
+    ['MGET c x a', '["3", nil, "1"]'],
+    ['EXISTS a b x a', '3'],
+    ['RENAME a b', /^-CROSSSLOT .*"a" and "b" a common \{tag\}.*SELECT 1/],
+    ['MSETNX x 1 y 1', CROSSSLOT],
+    ['RENAME a {a}b', OK],
+    ['MULTI', OK],
+    ['SET b 9', QUEUED],
+    ['SET c 9', QUEUED],
+    ['EXEC', CROSSSLOT],
+    ['GET b', '"2"'],
+    ['WATCH b', OK],
+    ['MULTI', OK],
+    ['SET c 9', QUEUED],
+    ['EXEC', CROSSSLOT],
+    ['DEL a b c {a}b', '3']
+  ],
+  'limits are errors that change nothing': [
+    [['GET', ''], /^-ERR key/],
+    [['SET', 'k'.repeat(1025), 1], /^-ERR the key has 1025 bytes/],
+    [['SET', 'k'.repeat(1024), 1], OK],
+    [['SET', 'a', `${MIB}v`], TOO_LONG],
+    [['SET', 'a', MIB], OK],
+    ['APPEND a v', TOO_LONG],
+    ['SETRANGE a 1048576 v', TOO_LONG],
+    ['SETRANGE a 1048575 v', '1048576'],
+    ['MGET a a a a a', `[${Array.from({ length: 5 }, () => `"${MIB}"`).join(', ')}]`],
+    [['MSET', ...numbered(258)], /^-ERR the transaction has 129 operations/],
+    ['EXISTS k0', '0'],
+    [['MSET', ...numbered(256)], OK],
+    [['DEL', ...numbered(300)], '128'],
+    [['WATCH', ...numbered(129)], /^-ERR at most 128/],
+    ['UNWATCH', OK],
+    ['SELECT 0', OK],
+    [['MSET', ...numbered(258, '{t}')], OK],
+    ['DBSIZE', '129']
+  ],
+  'the connection has a protocol, a name and a database, until RESET': [
+    ['PING', '+PONG'],
+    ['PING a', '"a"'],
+    ['PING a b', /wrong number/],
+    ['ECHO \xff', '"\xff"'],
+    ['HELLO 4', /^-NOPROTO/],
+    ['HELLO', /^\["server", "redis", "version", "7.0.15", "proto", 2,/],
+    ['HELLO 3 AUTH x y', /^-WRONGPASS/],
+    ['HELLO 3 AUTH default y SETNAME me', /^\{"server".*"proto", 3, .*"mode", "standalone"/],
+    ['CLIENT GETNAME', '"me"'],
+    ['AUTH x', /without any password/],
+    ['AUTH default x', OK],
+    [['CLIENT', 'SETNAME', 'a b'], /cannot contain spaces/],
+    ['CLIENT SETINFO lib-name x', OK],
+    ['CLIENT INFO', /^="txt:id=\d+ .*name=me .*db=1 .*resp=3 lib-name=x/],
+    ['CLIENT ID', /^\d+$/],
+    ['CLIENT LIST', /name=me/],
+    ['CLIENT constructor', /^-ERR unknown subcommand/],
+    ['CLIENT ID 1', /'client\|id'/],
+    ['MULTI', OK],
+    ['RESET', '+RESET'],
+    ['CLIENT INFO', /^"id=.* name= .*db=0 multi=-1 .*resp=2/],
+    ['QUIT', OK],
+    ['PING', 'closed']
+  ],
+  'tools get the answers that they need': [
+    ['INFO', /redis_version:7\.0\.15\r\n[^]*loading:0\r\n[^]*role:master/],
+    ['INFO cluster', '"# Cluster\r\ncluster_enabled:0\r\n"'],
+    ['CONFIG GET MAXMEMORY-p*', '["maxmemory-policy", "noeviction"]'],
+    ['CONFIG SET a b', /^-ERR unknown subcommand/],
+    ['TIME', /^\["18934560\d\d", "\d{1,6}"\]$/],
+    ['COMMAND COUNT', String(COMMANDS.size)],
+    ['COMMAND', /^\[\["set", -3, \[\+write/],
+    ['COMMAND INFO mset x', /^\[\["mset", -3, \[\+write\], 1, -1, 2, .*, nil\]$/],
+    ['COMMAND DOCS get', /^\["get", \["summary", /],
+    ['MODULE LIST', '[]'],
+    ['LATENCY LATEST', '[]'],
+    ['FUNCTION FLUSH', OK],
+    ['SLOWLOG RESET', OK],
+    ['SLOWLOG GET 0', '[]'],
+    ['NOSUCH a', "-ERR unknown command 'NOSUCH', with args beginning with: 'a' "],
+    [['NOSUCH', 'a', 'x'.repeat(200), 'b'], /with: 'a' 'x{124}' $/],
+    ['DELEX a IFEQ b', /^-ERR unknown command 'DELEX', .*DELIFEQ key value/],
+    ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with SCAN/],
+    ['LPUSH a b', /^-ERR unknown command 'LPUSH', .*no lists/],
+    ['GET', "-ERR wrong number of arguments for 'get' command"],
+    ['GET a b', /wrong number/],
+    ['SET a', /wrong number/]
+  ],
+  'a transaction sees its own writes, and goes on after an impossible operation': [
+    ['MULTI', OK],
+    ['SET a 1', QUEUED],
+    ['SETNX a 2', QUEUED],
+    ['INCR a', QUEUED],
+    ['APPEND a x', QUEUED],
+    ['INCR a', QUEUED],
+    ['SET a 1 x', QUEUED],
+    ['PING', QUEUED],
+    ['RENAME a b', QUEUED],
+    ['MULTI', /can not be nested/],
+    ['WATCH a', /inside MULTI/],
+    ['MGET a b', QUEUED],
+    ['EXEC', `[+OK, 0, 2, 2, ${NO_INTEGER}, ${SYNTAX}, +PONG, +OK, [nil, "2x"]]`],
+    ['EXEC', '-ERR EXEC without MULTI'],
+    ['DISCARD', '-ERR DISCARD without MULTI'],
+    ['MULTI', OK],
+    ['EXEC x', /^-EXECABORT .* because of: wrong number/],
+    ['MULTI', OK],
+    ['EXEC', '[]']
+  ],
+  'an addition that overflows leaves the value as it was for the rest of the transaction': [
+    ['MULTI', OK],
+    ['SET a 9223372036854775807', QUEUED],
+    ['INCR a', QUEUED],
+    ['DELIFEQ a 9223372036854775807', QUEUED],
+    ['EXEC', /^\[\+OK, -ERR .*overflow, 1\]$/]
+  ],
+  'a transaction that lacks a command is not carried out': ['NOSUCH', 'GET', 'GET ', 'KEYS *', 'HELLO 3'].flatMap(
+    (refused): Dialogue => [
+      ['MULTI', OK],
+      ['SET a 1', QUEUED],
+      [refused, /^-ERR/],
+      ['SET a 2', QUEUED],
+      ['EXEC', EXECABORT],
+      ['MULTI', OK],
+      ['SET a 1', QUEUED],
+      ['DISCARD', OK],
+      ['GET a', 'nil']
+    ]
+  ),
+  "the limiters' scripts count within a window, and repair a counter without one": [
+    [`EVALSHA ${SUMS.readHits} 1 a`, '[nil, -2]'],
+    [`EVALSHA ${SUMS.countHit} 1 a 100000`, new RegExp(`^\\[1, ${LEFT}\\]$`)],
+    [`EVALSHA ${SUMS.countHit} 1 a 5`, new RegExp(`^\\[2, ${LEFT}\\]$`)],
+    [`EVALSHA ${SUMS.readHits} 1 a`, new RegExp(`^\\["2", ${LEFT}\\]$`)],
+    ['PERSIST a', '1'],
+    [`EVALSHA ${SUMS.countHit} 1 a 7000`, '[1, 7000]'],
+    ['TTL a', '7'],
+    [`EVALSHA ${SUMS.consumePoints} 1 b 3 100`, new RegExp(`^\\[3, ${LEFT}\\]$`)],
+    [`EVALSHA ${SUMS.consumePoints} 1 b 4 5`, new RegExp(`^\\[7, ${LEFT}\\]$`)],
+    ['PERSIST b', '1'],
+    [`EVALSHA ${SUMS.consumePoints} 1 b 1 9`, '[8, 9000]'],
+    ['TTL b', '9']
+  ],
+  ...Object.fromEntries(
+    [
+      ['redlock', SUMS.lock, SUMS.extend, SUMS.release, '', 1],
+      ['@sesamecare-oss/redlock', SUMS.lockIn, SUMS.extendIn, SUMS.releaseIn, '2 ', 2]
+    ].map(([library, lock, extend, release, first, database]): [string, Dialogue] => [
+      `the scripts of ${library} lock all keys or none, and release only their own`,
+      [
+        [`EVALSHA ${lock} 2 a b ${first}mine 5000`, '2'],
+        [`EVALSHA ${lock} 2 c b ${first}other 5000`, '0'],
+        [`EVALSHA ${extend} 2 a b ${first}other 9000`, '0'],
+        [`EVALSHA ${extend} 2 a c ${first}mine 9000`, '0'],
+        [`EVALSHA ${extend} 1 b ${first}mine 7000`, '1'],
+        [`EVALSHA ${release} 1 a ${first}other`, '0'],
+        [`SELECT ${database}`, OK],
+        ['TTL a', '5'],
+        ['TTL b', '7'],
+        ['SET c other NX', OK],
+        [`EVALSHA ${release} 3 a a c ${first}mine`, '1'],
+        [`EVALSHA ${release} 1 b ${first}mine`, '1'],
+        ['KEYS *', '["c"]']
+      ]
+    ])
+  ),
+  'other scripts are refused': [
+    [['SCRIPT', 'EXISTS', ...Object.values(SUMS), 'f'.repeat(40)], '[1, 1, 1, 1, 1, 1, 1, 1, 1, 0]'],
+    [`EVALSHA ${'f'.repeat(40)} 0`, /^-NOSCRIPT/],
+    [['EVAL', 'return 1', 0], /^-ERR .*runs no Lua.*DELIFEQ/],
+    [['SCRIPT', 'LOAD', 'return 1'], /runs no Lua/],
+    ['SCRIPT FLUSH', OK],
+    [`EVALSHA ${SUMS.lock} 0`, /^-ERR/],
+    [`EVALSHA ${SUMS.lock} 2 a`, /greater than/],
+    [`EVALSHA ${SUMS.lock} 1 a`, /^-ERR/]
+  ]
+}
+
+suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
+  let fixture: RedisFixture
+  let client: RespClient
+  before(async () => {
+    fixture = await startRedis()
+  })
+  after(() => fixture.stop())
+  beforeEach(async () => {
+    client = fixture.connect()
+    await converse(client, [
+      ['FLUSHALL', OK],
+      ['SELECT 1', OK]
+    ])
+  })
+  afterEach(() => {
+    client.socket.destroy()
+  })
+
+  for (const [name, dialogue] of Object.entries(DIALOGUES)) test(name, () => converse(client, dialogue))
+
+  test('EXEC fails if another client has changed a watched key or its expiry, or the key has ended', async () => {
+    const other = fixture.connect()
+    await other.ask('SELECT 1')
+    const table = [
+      ['SET a 1 KEEPTTL', 'nil[]'],
+      ['DEL a', 'nil[]'],
+      ['EXPIRE a 50', 'nil[]'],
+      ['PERSIST a', 'nil[]'],
+      ['SET new 1', 'nil[]'],
+      ['PING', 'nil[]'],
+      ['SET b 1', '[1]'],
+      ['SETNX a 2', '[1]']
+    ] as const
+    for (const [change, reply] of table) {
+      await converse(client, [
+        ['DEL new n', /^\d$/],
+        ['SET a 1 EX 1', OK],
+        ['WATCH a new', OK]
+      ])
+      await other.ask(change)
+      if (change === 'PING') fixture.node.advance(1000)
+      await converse(client, [
+        ['WATCH a', OK],
+        ['MULTI', OK],
+        ['UNWATCH', QUEUED],
+        ['APPEND n x', QUEUED],
+        ['EXEC', reply.replace('[1', '[+OK, 1')],
+        ['EXISTS n', reply === '[1]' ? '1' : '0']
+      ])
+    }
+    for (const end of [['UNWATCH'], ['MULTI', 'DISCARD'], ['MULTI', 'EXEC'], ['RESET', 'SELECT 1']]) {
+      expect.is(
+        (await client.pipeline(['WATCH a', ...end, 'SET a 2', 'MULTI', 'GET a', 'EXEC'])).at(-1),
+        '["2"]',
+        end.join()
+      )
+    }
+  })
+
+  for (const database of [0, 1]) {
+    test(`SCAN and KEYS list each key of database ${database} once, over several pages`, async () => {
+      const keys = numbered(1100).sort()
+      await client.pipeline([`SELECT ${database}`, ...keys.map((key) => ['SET', key, 1])])
+      const listed = (reply: string): string[] => reply.match(/k\d+/g) ?? []
+      const scanned: string[] = []
+      let cursor = '0'
+      do {
+        const reply = await client.ask(['SCAN', cursor, 'COUNT', 200])
+        cursor = /\d+/.exec(reply)?.[0] ?? '0'
+        expect.ok(scanned.push(...listed(reply)) <= keys.length && listed(reply).length <= 200)
+      } while (cursor !== '0')
+      expect.equal([scanned.sort(), listed(await client.ask('KEYS *')).sort()], [keys, keys])
+      expect.ok(new Set(await client.pipeline(Array.from({ length: 6 }, () => 'RANDOMKEY'))).size > 1)
+    })
+  }
+
+  test('docs/reference/redis.md lists exactly the commands and subcommands that there are', async () => {
+    const table = /\n## Commands\n(?:\|.*\n)+/.exec(readFileSync('docs/reference/redis.md', 'utf8'))?.[0] ?? ''
+    const listed = [...table.matchAll(/`([A-Z]+)`(?: \(([^)]*)\))?/g)]
+    expect.equal(listed.map(([, name]) => name?.toLowerCase() ?? '').sort(), [...COMMANDS.keys()].sort())
+    for (const [, name, subcommands] of listed.filter((found) => found[2]?.startsWith('`'))) {
+      expect.equal(
+        /GoKeyDB has \w+ (.*)\.$/.exec(await client.ask(`${name} nosuch`))?.[1],
+        subcommands?.replaceAll('`', ''),
+        name
+      )
+    }
+  })
+})

@@ -1,0 +1,293 @@
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import { expect, suite } from '../../harness.js'
+import { pause, until } from '../../waiting.js'
+import { converse, withRedis } from './fixture.js'
+import { SUMS } from './script-sums.js'
+
+const UNKNOWN: KvErrorDetail = { code: 'write_unknown', reason: 'the master is gone' }
+const NO_QUORUM: KvErrorDetail = { code: 'no_quorum', partition: 1, reason: 'it has no master' }
+const OVERLOADED: KvErrorDetail = { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 }
+
+suite('what a Redis client gets when the store fails', ({ test }) => {
+  test('an unknown outcome is an error of its own, the write is not sent again, and the connection stays open', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      const client = connect()
+      for (const commands of [['INCR a'], ['APPEND a 0'], ['MULTI', 'INCR a', 'EXEC']]) {
+        node.hold(({ isWrite }) => isWrite)
+        client.send(...commands)
+        const call = await node.nextHeld()
+        await call.carryOut()
+        node.release()
+        call.fail(UNKNOWN)
+        expect.is(
+          (await client.replies(commands.length)).at(-1),
+          '-UNKNOWN the write may or may not take effect: the master is gone'
+        )
+      }
+      expect.is(await client.ask('GET a'), '"11"')
+    }))
+
+  test('all commands that share a transaction share its unknown outcome', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      node.hold()
+      const client = connect().send('GET a', 'INCR a', 'INCR a')
+      await until('all are read', () => redis.held.commandCount === 3)
+      node.held.pop()?.pass()
+      const call = await node.nextHeld()
+      call.fail(UNKNOWN)
+      node.release()
+      expect.match((await client.replies(3)).join('\n'), /^nil\n-UNKNOWN .*\n-UNKNOWN /)
+    }))
+
+  test('SCAN does not end at a page that got nowhere', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const client = connect()
+      await client.ask('SET a 1')
+      node.hold()
+      client.send('SCAN 0')
+      const call = await node.nextHeld()
+      node.release()
+      call.answer({ kind: 'page', keys: [], cursor: '0' })
+      expect.is(await client.reply(), '["0", ["a"]]')
+    }))
+
+  test('SLOWLOG has the name of a command that waited, and not its key', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.hold()
+      const client = connect().send('INCR secret')
+      await until('it waits', () => node.held.length === 1)
+      await pause(110)
+      node.release()
+      expect.is(await client.reply(), '1')
+      expect.match(await client.ask('SLOWLOG GET'), /^\[\[0, \d+, \d{6,}, \["incr"\], "127.0.0.1:\d+", ""\]\]$/)
+    }))
+
+  test('the code says whether to try again, for every kind of command', () =>
+    withRedis({ timeoutMs: 1 }, async ({ connect, node }) => {
+      const client = connect()
+      const table: Array<[KvErrorDetail, RegExp]> = [
+        [NO_QUORUM, /^-TRYAGAIN /],
+        [{ code: 'stopping' }, /^-TRYAGAIN /],
+        [{ code: 'read_timeout', reason: '' }, /^-TRYAGAIN /],
+        [{ code: 'not_ready', reason: '' }, /^-TRYAGAIN /],
+        [OVERLOADED, /^-BUSY /],
+        [{ code: 'disk_full', reason: '' }, /^-ERR .*nearly full/]
+      ]
+      for (const [detail, reply] of table) {
+        node.onCall = (call) => {
+          call.fail(detail)
+        }
+        await converse(
+          client,
+          [
+            'GET a',
+            'SET a 1',
+            'SETNX a 1',
+            'APPEND a 1',
+            'MSET a 1 b 2',
+            'MGET a b',
+            'KEYS *',
+            'SCAN 0',
+            'DBSIZE',
+            'FLUSHDB'
+          ].map((command) => [command, reply])
+        )
+      }
+    }))
+
+  test('a call that the node refuses for now is repeated', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const refusals: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
+      node.onCall = (call) => {
+        if (refusals.length > 0) call.fail(refusals.pop() as KvErrorDetail)
+        else call.pass()
+      }
+      expect.is(await connect().ask('INCR a'), '1')
+      expect.is(node.callCount, 3)
+    }))
+
+  test('a write of several keys that fails in part does not say that nothing was changed', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        if (String(call.transaction?.operations[0]?.key) === 'b') call.fail(NO_QUORUM)
+        else call.pass()
+      }
+      await converse(connect(), [
+        ['MSET a 1 b 2', /^-UNKNOWN 1 of 2 keys were written(?!.*nothing was changed)/],
+        ['MGET a b', /^-TRYAGAIN/],
+        ['DEL b a', /^-UNKNOWN/]
+      ])
+      node.onCall = (call) => {
+        call.fail(String(call.transaction?.operations[0]?.key) === 'a' ? NO_QUORUM : UNKNOWN)
+      }
+      expect.match(await connect().ask('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
+    }))
+
+  test('a write whose results were lost in a failover says that it was carried out', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        call.answer({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
+      }
+      await converse(connect(), [
+        ['INCR a', /^-ANSWERLOST /],
+        ['GETDEL a', /^-ANSWERLOST /],
+        ['SET a 1', '+OK']
+      ])
+    }))
+
+  test("a limiter's script on a text gets the same error in MULTI as alone", () =>
+    withRedis({}, async ({ connect }) => {
+      const script = `EVALSHA ${SUMS.consumePoints} 1 a 1 60`
+      const replies = await connect().pipeline(['SET a text', script, 'MULTI', script, 'EXEC', 'TTL a'])
+      expect.equal(
+        [replies[1], replies[4], replies[5]],
+        ['-ERR value is not an integer or out of range', '[-ERR value is not an integer or out of range]', '-1']
+      )
+    }))
+
+  test('EXEC is refused after a WATCH that failed, even if another succeeded', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const client = connect()
+      node.onCall = (call) => {
+        call.fail(NO_QUORUM)
+      }
+      expect.match(await client.ask('WATCH a'), /^-TRYAGAIN/)
+      node.release()
+      await converse(client, [
+        ['WATCH {a}b', '+OK'],
+        ['MULTI', '+OK'],
+        ['SET a 1', '+QUEUED'],
+        ['EXEC', /^-EXECABORT/],
+        ['GET a', 'nil']
+      ])
+    }))
+
+  test('commands that have waited behind a failed one for the whole timeout fail with it', () =>
+    withRedis({ timeoutMs: 10 }, async ({ connect, node }) => {
+      node.hold()
+      const client = connect().send('SET a 1', 'GET a')
+      const call = await node.nextHeld()
+      await pause(20)
+      node.release()
+      call.fail(UNKNOWN)
+      expect.match((await client.replies(2)).join('\n'), /^-UNKNOWN .*\n-TRYAGAIN /)
+    }))
+
+  test('a delete passes a full disk, although a write before it in the pipeline does not', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        if (call.transaction?.operations.some(({ op }) => op === 'set') === true)
+          call.fail({ code: 'disk_full', reason: '' })
+        else call.pass()
+      }
+      expect.match((await connect().pipeline(['SET a 1', 'DEL a'])).join('\n'), /^-ERR .*\n0$/)
+    }))
+})
+
+suite('commands that read before they write', ({ test }) => {
+  test('begin again if another client changes what they have read', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      const [client, other] = [connect(), connect()]
+      const table: Array<[commands: string[], meanwhile: string, replies: string, after: string]> = [
+        [['APPEND a x'], 'SET a 22', '3', '["22x", nil]'],
+        [['APPEND b x'], 'SET b 22', '3', '["1", "22x"]'],
+        [['RENAME a b'], 'DEL a', '-ERR no such key', '[nil, nil]'],
+        [['RENAMENX a b'], 'SET b 2', '0', '["1", "2"]'],
+        [['COPY a b'], 'INCR a', '1', '["2", "2"]'],
+        [['EXPIRE a 100 NX'], 'EXPIRE a 50', '0', '["1", nil]'],
+        [['SET b 5', 'SET a 2 XX'], 'DEL a', '+OK,nil', '[nil, "5"]'],
+        [['SET b 5', 'DELIFEQ a 1'], 'SET a 2', '+OK,0', '["2", "5"]'],
+        [['WATCH b', 'MULTI', 'APPEND a x', 'EXEC'], 'SET a 22', '+OK,+OK,+QUEUED,[3]', '["22x", nil]']
+      ]
+      for (const [commands, meanwhile, replies, after] of table) {
+        await client.pipeline(['SET a 1', 'DEL b'])
+        node.hold(({ isWrite }) => isWrite)
+        client.send(...commands)
+        const write = await node.nextHeld()
+        node.release()
+        await other.ask(meanwhile)
+        write.pass()
+        expect.equal(
+          [(await client.replies(commands.length)).join(), await client.ask('MGET a b')],
+          [replies, after],
+          commands.join()
+        )
+      }
+    }))
+
+  test("do not reset a limiter's counter that another client has just repaired", () =>
+    withRedis({}, async ({ connect, node }) => {
+      const client = connect()
+      await client.ask('SET a 1')
+      node.hold(({ isWrite }) => isWrite)
+      client.send(['EVALSHA', SUMS.countHit, 1, 'a', 9000])
+      const write = await node.nextHeld()
+      node.release()
+      await connect().ask('SET a 5 EX 100')
+      write.pass()
+      expect.match(await client.reply(), /^\[6, /)
+    }))
+
+  test('give up at their timeout if the key keeps changing', () =>
+    withRedis({ timeoutMs: 20 }, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        if (call.isWrite) call.answer({ kind: 'conflict', check: 0, revision: 1, ageMsMax: 0 })
+        else call.pass()
+      }
+      expect.match(await connect().ask('APPEND a x'), /^-TRYAGAIN other clients kept changing/)
+    }))
+
+  test('share transactions if many connections work on one key, and none is lost', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const lengths = await Promise.all(
+        Array.from({ length: 20 }, async () => {
+          const client = connect()
+          return [await client.ask('APPEND hot x'), ...(await client.pipeline(['APPEND hot x', 'APPEND hot x']))].map(
+            Number
+          )
+        })
+      )
+      expect.equal(
+        lengths.flat().sort((a, b) => a - b),
+        Array.from({ length: 60 }, (_, at) => at + 1)
+      )
+      expect.ok(
+        node.callCount <= 80,
+        `${node.callCount} calls: a read and a write for each burst at most, and no conflict`
+      )
+      await converse(connect(), [
+        ['SELECT 1', '+OK'],
+        ['APPEND hot x', '1']
+      ])
+    }))
+
+  test('of one name in two databases do not share a lane', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.hold(({ transaction }) => transaction?.database === 0)
+      const client = connect().send('APPEND hot xx')
+      const read = await node.nextHeld()
+      const replies = connect().pipeline(['SELECT 1', 'APPEND hot x'])
+      await connect().ask('PING')
+      node.release()
+      read.pass()
+      expect.equal([await client.reply(), await replies], ['2', ['+OK', '1']])
+    }))
+
+  test('leave other nodes a gap after a streak of writes to one key', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      node.hold(({ isWrite }) => isWrite)
+      const client = connect().send('APPEND hot x')
+      let sinceMs = 0
+      for (let count = 1; count <= 16; count++) {
+        const write = await node.nextHeld()
+        client.send('APPEND hot x')
+        await until('the next command waits', () => redis.held.commandCount === 2)
+        if (count === 16) await pause(30)
+        sinceMs = performance.now()
+        write.pass()
+      }
+      node.release()
+      expect.is((await client.replies(17)).at(-1), '17')
+      expect.ok(performance.now() - sinceMs >= 80, 'the gap is three times as long as the last write took')
+    }))
+})

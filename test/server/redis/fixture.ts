@@ -1,0 +1,101 @@
+/**
+ * The Redis port in this process: real sockets on the loopback address, in front of a real node with a simulated disk
+ * and clock.
+ *
+ *     await withRedis({ timeoutMs: 50 }, async ({ connect, node }) => {
+ *       const client = connect()
+ *       expect.is(await client.ask('SET a 1'), '+OK')
+ *       node.hold()
+ *       client.send('INCR a')
+ *       ;(await node.nextHeld()).fail({ code: 'write_unknown', reason: 'test' })
+ *       expect.match(await client.reply(), /^-UNKNOWN/)
+ *     })
+ */
+import { silentLogger } from '../../../src/base/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
+import type { RedisOptions } from '../../../src/server/redis/index.js'
+import { expect } from '../../harness.js'
+import { grown } from '../../node/scaling-world.js'
+import { until } from '../../waiting.js'
+import { GatedNode } from './gated-node.js'
+import { RespClient } from './resp-client.js'
+import type { Words } from './resp-client.js'
+
+export interface RedisFixture {
+  readonly node: GatedNode
+  readonly redis: RedisServer
+  /** The port that Redis clients share with HTTP, and their own. */
+  readonly port: number
+  readonly ownPort: number
+  /** The messages of the warnings and errors that were logged. */
+  readonly log: readonly string[]
+  /** A new client, by default on the shared port. `stop` closes it. */
+  readonly connect: (port?: number) => RespClient
+  /** Closes all clients, and stops the servers. @throws if the Redis port still counts a command or a byte then */
+  readonly stop: () => Promise<void>
+}
+
+/** A node with four partitions whose disk takes almost no time. */
+export async function startGatedNode(): Promise<GatedNode> {
+  const node = new GatedNode(await grown('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 }))
+  node.advance(2000) // until it takes every kind of request
+  return node
+}
+
+/** @param given a node that exists already, to share it between servers */
+export async function startRedis(options: Partial<RedisOptions> = {}, given?: GatedNode): Promise<RedisFixture> {
+  const node = given ?? (await startGatedNode())
+  const log: string[] = []
+  const note = (message: string): void => {
+    log.push(message)
+  }
+  const logger = { ...silentLogger, warn: note, error: note }
+  const redis = new RedisServer(node, { ...redisOptionsDefault, ...options }, logger)
+  const http = createHttpServer(node.api, httpOptionsDefault, logger, undefined, redis)
+  const { port } = await http.listen('127.0.0.1', 0)
+  const ownPort = await redis.listen('127.0.0.1', 0)
+  const clients: RespClient[] = []
+  const connect = (to = port): RespClient => clients[clients.push(new RespClient(to)) - 1] as RespClient
+  const stop = async (): Promise<void> => {
+    node.release()
+    for (const client of clients) client.socket.destroy()
+    await Promise.all([redis.stop(1000), http.stop(0)])
+    await until(
+      () => `the Redis port holds nothing, but has ${JSON.stringify(redis.held)}`,
+      () => Object.values(redis.held).every((count) => count === 0),
+      10_000
+    )
+  }
+  return { node, redis, port, ownPort, log, connect, stop }
+}
+
+/** Runs `body` with a new node and new servers, and stops them even if `body` fails. */
+export async function withRedis(
+  options: Partial<RedisOptions>,
+  body: (fixture: RedisFixture) => Promise<void>
+): Promise<void> {
+  const fixture = await startRedis(options)
+  try {
+    await body(fixture)
+  } catch (error) {
+    await fixture.stop().catch(() => {}) // the first failure says more
+    throw error
+  }
+  await fixture.stop()
+}
+
+/** Commands, each with its reply as `RespClient` shows it, or a pattern of that. */
+export type Dialogue = ReadonlyArray<readonly [command: Words, reply: string | RegExp]>
+
+/** Sends the commands one by one, and compares the replies. */
+export async function converse(client: RespClient, dialogue: Dialogue): Promise<void> {
+  for (const [at, [command, expected]] of dialogue.entries()) {
+    const reply = await client.ask(command)
+    const isRight = typeof expected === 'string' ? reply === expected : expected.test(reply)
+    if (!isRight)
+      expect.unreachable(
+        `command ${at}, ${String(command).slice(0, 200)}: expected ${String(expected).slice(0, 300)}, but got ${reply.slice(0, 300)}`
+      )
+  }
+}

@@ -1,0 +1,235 @@
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import type { NearbyRequest, NearbyValue, NodeApi, StoreApi } from '../../../src/ports/index.js'
+import type { RedisNode } from '../../../src/server/redis/index.js'
+import type { Transaction } from '../../../protocols/kv/index.js'
+import type { World } from '../../../sim/world/world.js'
+import { until } from '../../waiting.js'
+
+/** A call of the store that has not been answered. */
+export interface StoreCall {
+  readonly kind: 'transact' | 'scan' | 'clear' | 'count'
+  /** Only for `transact`. The node's plain `get` and `write` are shown as transactions too. */
+  readonly transaction: Transaction | undefined
+  readonly isWrite: boolean
+  /** Lets the store carry it out, and passes the answer on. */
+  pass(): void
+  /** Lets the store carry it out. @returns a function that passes the answer on */
+  carryOut(): Promise<() => void>
+  /** Answers with a failure, without the store. After `carryOut`, this replaces the store's answer. */
+  fail(detail: KvErrorDetail): void
+  /** The same for any other answer. */
+  answer(answer: unknown): void
+}
+
+/** A call of `getNearby` that has not been answered. */
+export interface HeldBurst {
+  readonly request: NearbyRequest
+  /** Lets the node read the keys, and passes the answer on. */
+  pass(): void
+  answer(values: readonly NearbyValue[]): void
+}
+
+const pass = (call: StoreCall): void => {
+  call.pass()
+}
+
+/**
+ * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to
+ * answer, so its clock almost stands still. Every call goes through `onCall` first.
+ */
+export class GatedNode implements RedisNode {
+  readonly world: World
+  /** Decides what happens to each call. */
+  onCall: (call: StoreCall) => void = pass
+  /** The calls that `hold` has kept back, oldest first. */
+  readonly held: StoreCall[] = []
+  /** How many calls there were. */
+  callCount = 0
+  #onBurst: ((burst: HeldBurst) => void) | undefined
+  #openCount = 0
+  #answers: Array<() => void> = []
+  #isScheduled = false
+
+  constructor(world: World) {
+    this.world = world
+  }
+
+  /** Keeps back the calls from now on, or those that `which` chooses. */
+  hold(which: (call: StoreCall) => boolean = () => true): void {
+    this.onCall = (call) => {
+      if (which(call)) this.held.push(call)
+      else call.pass()
+    }
+  }
+
+  /** Waits for a call that was kept back, and removes it from `held`. */
+  async nextHeld(): Promise<StoreCall> {
+    await until('the store is called', () => this.held.length > 0)
+    return this.held.shift() as StoreCall
+  }
+
+  /** Keeps back the next call of `getNearby`. The test has to end it. */
+  nextBurst(): Promise<HeldBurst> {
+    return new Promise((resolve) => {
+      this.#onBurst = resolve
+    })
+  }
+
+  /** Passes the calls that were kept back, and all later ones. */
+  release(): void {
+    this.onCall = pass
+    for (const call of this.held.splice(0)) call.pass()
+  }
+
+  /** Lets this many ms of the cluster's time pass. */
+  advance(ms: number): void {
+    const endUs = this.world.events.nowUs + ms * 1000
+    while (this.world.events.step(endUs));
+  }
+
+  timeMs(): number {
+    return this.#driver.timeMs(this.world.node('a').clock.nowMs(this.world.events.nowUs))
+  }
+
+  readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
+  readonly measurements: NodeApi['measurements'] = () => this.#driver.measurements()
+  readonly status: NodeApi['status'] = () => this.#driver.status()
+
+  readonly get: NodeApi['get'] = (key, options, answer) => {
+    this.#call(
+      'transact',
+      { database: 0, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+      answer,
+      (told) => {
+        this.#driver.get(key, options, told)
+      }
+    )
+  }
+
+  /**
+   * While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a
+   * transaction.
+   */
+  readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
+    const burst = {
+      request,
+      answer,
+      pass: () => {
+        this.#call('transact', undefined, answer, (told) => {
+          this.#driver.getNearby(request, told)
+        })
+      }
+    }
+    const onBurst = this.#onBurst
+    this.#onBurst = undefined
+    if (onBurst !== undefined) onBurst(burst)
+    else if (this.onCall !== pass) answer(request.keys.map(() => undefined))
+    else burst.pass()
+  }
+
+  readonly write: NodeApi['write'] = (operation, options, answer) => {
+    this.#call('transact', { database: 0, checks: [], operations: [operation], onFailure: 'abort' }, answer, (told) => {
+      this.#driver.write(operation, options, told)
+    })
+  }
+
+  readonly store: StoreApi = {
+    transact: (transaction, options, answer) => {
+      this.#call('transact', transaction, answer, (told) => {
+        this.#driver.store.transact(transaction, options, told)
+      })
+    },
+    scan: (request, options, answer) => {
+      this.#call('scan', undefined, answer, (told) => {
+        this.#driver.store.scan(request, options, told)
+      })
+    },
+    clear: (request, options, answer) => {
+      this.#call('clear', undefined, answer, (told) => {
+        this.#driver.store.clear(request, options, told)
+      })
+    },
+    count: (database, options, answer) => {
+      this.#call('count', undefined, answer, (told) => {
+        this.#driver.store.count(database, options, told)
+      })
+    },
+    snapshot: (request, options, answer) => {
+      this.#driver.store.snapshot(request, options, answer)
+    },
+    watch: (request, reader) => this.#driver.store.watch(request, reader)
+  }
+
+  /** The whole node, for the HTTP server. Only its calls of the store make the world run. */
+  get api(): NodeApi {
+    return new Proxy(this.#driver, {
+      get: (driver, name) => {
+        const found: unknown =
+          name === 'get' || name === 'write' || name === 'store' ? this[name] : Reflect.get(driver, name)
+        return typeof found === 'function' ? (found.bind(driver) as unknown) : found
+      }
+    })
+  }
+
+  get #driver(): NonNullable<ReturnType<World['node']>['driver']> {
+    const { driver, fatal } = this.world.node('a')
+    if (driver === undefined) throw new Error(`the node has ended: ${fatal}`)
+    return driver
+  }
+
+  #call<Answer>(
+    kind: StoreCall['kind'],
+    transaction: Transaction | undefined,
+    answer: (answer: Answer) => void,
+    send: (told: (answer: Answer) => void) => void
+  ): void {
+    this.callCount++
+    const run = (told: (answer: Answer) => void): void => {
+      this.#openCount++
+      send((given) => {
+        this.#openCount--
+        this.#answers.push(() => {
+          told(given)
+        })
+      })
+      this.#schedule()
+    }
+    this.onCall({
+      kind,
+      transaction,
+      isWrite: kind === 'clear' || transaction?.operations.some(({ op }) => op !== 'get') === true,
+      pass: () => {
+        run(answer)
+      },
+      carryOut: () =>
+        new Promise((resolve) => {
+          run((given) => {
+            resolve(() => {
+              answer(given)
+            })
+          })
+        }),
+      fail: (detail) => {
+        answer({ kind: 'failed', detail } as Answer)
+      },
+      answer: (given) => {
+        answer(given as Answer)
+      }
+    })
+  }
+
+  /** Answers are given outside the simulation, which would catch what their callbacks throw. */
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    setImmediate(() => {
+      this.#isScheduled = false
+      while (this.#answers.length === 0 && this.#openCount > 0 && this.#driver !== undefined)
+        this.world.events.step(Infinity)
+      const answers = this.#answers
+      this.#answers = []
+      if (this.#openCount > 0) this.#schedule()
+      for (const answer of answers) answer()
+    })
+  }
+}

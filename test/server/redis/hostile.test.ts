@@ -1,0 +1,338 @@
+/** Clients that try to hold up the node, fill its memory, or catch it in a wrong state. */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { silentLogger } from '../../../src/base/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
+import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
+import { expect, suite } from '../../harness.js'
+import { until } from '../../waiting.js'
+import { converse, withRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import { CLOSED, encoded } from './resp-client.js'
+import type { RespClient } from './resp-client.js'
+
+const [KIB, MIB] = [1024, 1024 * 1024]
+const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length: count }, (_each, at) => make(at))
+
+/** A client that has begun to send a value of this size, and so holds room for it. */
+async function hog({ connect, redis }: RedisFixture, bytes: number): Promise<RespClient> {
+  const before = redis.held.commandBytes
+  const client = connect().write(`*3\r\n$3\r\nSET\r\n$1\r\nh\r\n$${bytes}\r\n`)
+  await until('the value has its room', () => redis.held.commandBytes > before + bytes)
+  return client
+}
+
+suite('Redis clients while others hold the room for commands', ({ test }) => {
+  test('EXEC ends its transaction even without room', () =>
+    withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 20 }, async (fixture) => {
+      const client = fixture.connect()
+      await converse(client, [
+        ['MULTI', '+OK'],
+        [['SET', 'a', 'x'.repeat(30 * KIB)], '+QUEUED']
+      ])
+      await hog(fixture, 15 * KIB)
+      await converse(client, [
+        ['EXEC', '[+OK]'],
+        ['GET b', 'nil']
+      ])
+    }))
+
+  test('no EXEC succeeds after a WATCH that had no room', () =>
+    withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 20 }, async (fixture) => {
+      await hog(fixture, 35 * KIB)
+      await converse(fixture.connect(), [
+        [['WATCH', ...times(20, (at) => `{a}${at}`.padEnd(1000))], /^-BUSY/],
+        ['MULTI', '+OK'],
+        ['SET a 1', '+QUEUED'],
+        ['EXEC', /^-EXECABORT/],
+        ['GET a', 'nil']
+      ])
+    }))
+
+  test('a large command waits for room', () =>
+    withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 60_000 }, async (fixture) => {
+      const other = await hog(fixture, 35 * KIB)
+      const client = fixture.connect().send('PING', ['SET', 'a', 'x'.repeat(30 * KIB)], 'STRLEN a')
+      expect.is(await client.reply(), '+PONG')
+      other.socket.destroy()
+      expect.equal(await client.replies(2), ['+OK', String(30 * KIB)])
+    }))
+
+  test('an inline command needs room too', () =>
+    withRedis({ commandsBytesMax: 40 * KIB }, async ({ connect, ownPort }) => {
+      expect.match(
+        await connect(ownPort)
+          .write(`MGET${' a'.repeat(1000)}\r\n`)
+          .reply(),
+        /^-ERR the command is too large/
+      )
+    }))
+
+  test('watched keys are counted', () =>
+    withRedis({}, async ({ connect, redis }) => {
+      await converse(connect(), [[['WATCH', ...times(20, (at) => `${at}`.padEnd(1000))], '+OK']])
+      expect.ok(redis.held.commandBytes > 40_000)
+    }))
+
+  test('a client on the Redis port makes idle HTTP clients give way', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const redis = new RedisServer(node, redisOptionsDefault, silentLogger)
+      const http = createHttpServer(
+        node.api,
+        { ...httpOptionsDefault, connectionsMax: 1 },
+        silentLogger,
+        undefined,
+        redis
+      )
+      try {
+        const idle = connect((await http.listen('127.0.0.1', 0)).port).write(
+          'GET /get?key=a HTTP/1.1\r\nHost: localhost\r\n\r\n'
+        )
+        await until('the request is answered', () => idle.rest !== '')
+        await converse(
+          connect(
+            await redis.listen('127.0.0.1', 0, (socket, to) => {
+              http.admit(socket, to)
+            })
+          ),
+          [['QUIT', '+OK']]
+        )
+        await idle.closed
+      } finally {
+        await Promise.all([redis.stop(0), http.stop(0)])
+      }
+    }))
+
+  test('a closed connection counts until its commands have ended', () =>
+    withRedis({ connectionsMax: 1 }, async ({ connect, node, redis }) => {
+      node.hold()
+      const client = connect().send('SET a 1')
+      const call = await node.nextHeld()
+      client.socket.resetAndDestroy()
+      await client.closed
+      expect.is(await connect().ask('PING'), '-ERR max number of clients reached')
+      call.pass()
+      await until('the connection is forgotten', () => redis.connectionCount === 0)
+    }))
+})
+
+suite('Redis commands that are short, but cost much', ({ test }) => {
+  test('another client is served in the middle of a costly pipeline', () =>
+    withRedis({}, async ({ connect, redis }) => {
+      const other = connect()
+      await converse(other, [['PING', '+PONG']])
+      const { socket } = connect().send(...times(1000, () => 'COMMAND DOCS'))
+      await until('the pipeline has begun', () => socket.bytesRead > 0)
+      const count = Number(/total_commands_processed:(\d+)/.exec(await other.ask('INFO stats'))?.[1])
+      expect.ok(count < 1000, `${count} commands came first, and ${redis.held.replyBytes} bytes of replies`)
+    }))
+
+  test('the event loop turns while a page of keys is compared with a costly pattern', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      const client = connect()
+      await converse(client, [[['MSET', ...times(100, (at) => [`${at}`.padStart(1024, 'a'), 1]).flat()], '+OK']])
+      node.hold()
+      client.send(['KEYS', `*${'a'.repeat(512)}b`])
+      const deliver = await (await node.nextHeld()).carryOut()
+      node.release()
+      deliver()
+      expect.is(await Promise.race([client.reply(), connect().ask('PING')]), '+PONG')
+    }))
+
+  test('EXEC makes no costly replies', () =>
+    withRedis({}, async ({ connect }) => {
+      const client = connect()
+      for (const commands of [['COMMAND DOCS'], ['CLIENT LIST'], times(129, () => 'SLOWLOG GET -1')]) {
+        expect.match((await client.pipeline(['MULTI', ...commands, 'EXEC'])).at(-1) ?? '', /^-EXECABORT/)
+      }
+    }))
+
+  test('large values are composed a few at a time', () =>
+    withRedis({ commandsBytesMax: 8 * 64 * KIB }, async ({ connect, node }) => {
+      const client = connect()
+      node.hold((call) => call.isWrite)
+      client.send(...times(20, (at) => ['SETRANGE', `k${at}`, 40 * KIB, 'x']))
+      await until('the first are written', () => node.held.length >= 2)
+      await converse(connect(), [['GET other', 'nil']])
+      expect.is(node.held.length, 2)
+      node.release()
+      expect.equal(
+        await client.replies(20),
+        times(20, () => String(40 * KIB + 1))
+      )
+    }))
+
+  test('a transaction that grows too large never reaches the store', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.hold((call) => call.isWrite)
+      const replies = await connect().pipeline([
+        'MULTI',
+        ...times(100, (at) => ['SETRANGE', `{a}${at % 2}`, MIB - 1, 'x']),
+        'EXEC'
+      ])
+      expect.match(replies.at(-1) ?? '', /^-ERR the transaction has 5242880 bytes.*nothing was changed/)
+    }))
+
+  test('a command on many keys does a part of them at a time, and none overtakes it', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const keys = times(1100, (at) => `k${at}`)
+      let operationCount = 0
+      node.hold(({ transaction }) => {
+        operationCount += transaction?.operations.length ?? 0
+        return String(transaction?.operations[0]?.key) === 'k0'
+      })
+      const client = connect().send(['MSET', ...keys.flatMap((key) => [key, 1])], 'INCR k1099', ['EXISTS', ...keys])
+      await until('the first keys are under way', () => operationCount >= 1024)
+      expect.is(operationCount, 1024)
+      node.release()
+      expect.equal(await client.replies(3), ['+OK', '2', '1100'])
+    }))
+
+  test('after an error, such a command says how far it got', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.onCall = (call) => {
+        if (node.callCount <= 8) call.pass()
+        else call.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
+      }
+      await converse(connect(), [[['DEL', ...times(3000, String)], /^-UNKNOWN 1024 of 3000 keys/]])
+      expect.is(node.callCount, 16)
+    }))
+
+  test('a command with too many arguments is passed over', () =>
+    withRedis({}, async ({ connect }) => {
+      await converse(connect(), [
+        [['MGET', ...times(100_001, () => 'a')], /^-ERR a command may have at most 100000 arguments/],
+        ['PING', '+PONG']
+      ])
+    }))
+})
+
+suite('a Redis transaction that is slow to reach the log', ({ test }) => {
+  test('does not bring back a key whose end has passed meanwhile', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.hold((call) => call.isWrite)
+      const client = connect().send('MULTI', ['SET', 'a', 'x', 'PXAT', node.timeMs() + 500], 'APPEND a y', 'EXEC')
+      const call = await node.nextHeld()
+      node.advance(1000)
+      node.release()
+      call.pass()
+      expect.is((await client.replies(4))[3], '[+OK, 2]')
+      await converse(client, [['GET a', 'nil']])
+    }))
+})
+
+suite('what a Redis client can keep in memory', ({ test }) => {
+  test('a command that waits behind a slow one keeps no value', () =>
+    withRedis({}, async ({ connect, node }) => {
+      setFlagsFromString('--expose-gc')
+      const collect = runInNewContext('gc') as () => void
+      const values: Array<WeakRef<Uint8Array>> = []
+      node.onCall = (call) => {
+        const operation = call.transaction?.operations[0]
+        if (operation?.op !== 'set') return void node.held.push(call)
+        values.push(new WeakRef(operation.value))
+        call.answer({ kind: 'set' })
+      }
+      connect().send('GET slow', ['SET', 'a', 'x'.repeat(100 * KIB)])
+      await until(
+        'the value is gone',
+        () => {
+          collect()
+          return values.length > 0 && values[0]?.deref() === undefined
+        },
+        10_000
+      )
+    }))
+
+  test('a short ECHO or PING that waits behind a slow command keeps no other input alive', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      setFlagsFromString('--expose-gc')
+      const collect = runInNewContext('gc') as () => void
+      let chunk: WeakRef<ArrayBufferLike> | undefined
+      node.onCall = (call) => {
+        const operation = call.transaction?.operations[0]
+        if (operation?.op !== 'set') return void node.held.push(call)
+        chunk = new WeakRef(operation.value.buffer)
+        call.answer({ kind: 'set' })
+      }
+      const client = connect().send('GET slow')
+      await until('it waits', () => redis.held.commandCount === 1)
+      client.send('ECHO a', 'PING a', ['SET', 'a', 'x'.repeat(10 * KIB)])
+      await until(
+        'the input is gone',
+        () => {
+          const isGone = chunk !== undefined && chunk.deref() === undefined
+          setImmediate(collect) // `deref` keeps its target alive until this task has ended
+          return isGone
+        },
+        10_000
+      )
+    }))
+
+  test('a few bytes of an unfinished command keep no other input alive', () => {
+    const reader = new CommandReader(() => undefined)
+    reader.push(Buffer.from(`${'*0\r\n'.repeat(10_000)}*2\r\n$4\r\nECHO\r\n`))
+    expect.is(reader.next(), undefined)
+    reader.push(Buffer.from('$1\r\na\r\n'))
+    const input = reader.next()
+    expect.equal(input?.kind === 'command' && [String(input.args[0]), input.args[0]?.buffer.byteLength], ['ECHO', 4])
+  })
+
+  test('a short command in a large chunk does not keep that chunk alive while it waits', () => {
+    const reader = new CommandReader(() => undefined)
+    const keptBytes = (args: readonly Buffer[] | undefined): number | undefined => args?.at(-1)?.buffer.byteLength
+    reader.push(
+      Buffer.from(
+        `*2\r\n$4\r\nINCR\r\n$1\r\na\r\n${'*0\r\n'.repeat(15_000)}*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGET\r\n$1\r\nb\r\n`
+      )
+    )
+    const input = reader.next()
+    expect.is(keptBytes(input?.kind === 'command' ? input.args : undefined), 'INCRa'.length)
+    reader.next()
+    expect.is(keptBytes(reader.nextGets(8)?.keys), 'b'.length)
+  })
+
+  test('the reader keeps no input alive after a run of GETs', async () => {
+    setFlagsFromString('--expose-gc')
+    const collect = runInNewContext('gc') as () => void
+    const reader = new CommandReader(() => undefined)
+    const pushed = (bytes: Buffer): WeakRef<Buffer> => {
+      reader.push(bytes)
+      return new WeakRef(bytes)
+    }
+    const chunk = pushed(Buffer.from('*2\r\n$3\r\nGET\r\n$1\r\na\r\n'))
+    expect.is(reader.nextGets(8)?.keys.length, 1)
+    await until(
+      'the input is gone',
+      () => {
+        setImmediate(collect)
+        return chunk.deref() === undefined
+      },
+      10_000
+    )
+    expect.is(reader.hasUnread, false)
+  })
+
+  test('a read does not wait without end for a client that reads nothing', () =>
+    withRedis({ repliesBytesMax: 32 * MIB, timeoutMs: 200 }, async ({ connect, redis }) => {
+      const client = connect()
+      await converse(client, [[['SET', 'a', 'x'.repeat(MIB)], '+OK']])
+      const deaf = connect()
+      deaf.socket.pause()
+      deaf.write(encoded(['MGET', ...times(31, () => 'a')]))
+      await until('the reply is made', () => redis.held.commandCount === 0 && redis.held.replyBytes > 0)
+      expect.is((await client.ask('GET a')).length, MIB + 2)
+    }))
+
+  test('a connection that begins with neither protocol is closed', () =>
+    withRedis({}, async ({ connect }) => {
+      for (const line of ['123', '<a>', '$4']) {
+        expect.equal(await connect().write(`${line}\r\nSET a 1\r\n`).replies(2), [
+          '-ERR Protocol error: this is neither HTTP nor the Redis protocol',
+          CLOSED
+        ])
+      }
+    }))
+})

@@ -1,0 +1,107 @@
+/** `REDIS_SEEDS=1000` runs more seeds. */
+import { Prng } from '../../../src/base/index.js'
+import { expect, suite } from '../../harness.js'
+import { startRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import { isSameReply, RandomCommands, shownCommand } from './random-commands.js'
+import type { Command } from './random-commands.js'
+import { encoded } from './resp-client.js'
+import type { RespClient } from './resp-client.js'
+
+const SEED_COUNT = Number(process.env['REDIS_SEEDS'] ?? 4)
+const COMMAND_COUNT = 150
+
+const MIXES = [
+  { what: 'one key', database: 0, keys: ['a'] },
+  { what: 'keys with a common tag', database: 0, keys: ['{t}a', '{t}b', '{t}c'] },
+  { what: 'keys in several partitions', database: 0, keys: ['a', 'b', '{a}c', '{b}\xff'] },
+  { what: 'keys of database 1', database: 1, keys: ['a', 'b', 'c', '\xff'] }
+]
+
+/** Which two keys `CROSSSLOT` names depends on the order in which `WATCH` has read them. */
+const withoutHint = (reply: string): string => reply.replace(/^(-CROSSSLOT) .*/, '$1')
+const nextTurn = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve)
+  })
+
+suite('random pipelines', ({ test, before, after }) => {
+  let fixture: RedisFixture
+  before(async () => {
+    fixture = await startRedis()
+  })
+  after(() => fixture.stop())
+
+  /**
+   * The commands arrive in pieces of any size. With `isShuffled` the store's calls and answers overtake each other, but
+   * runs of `GET` have no short way.
+   */
+  async function pipelined(
+    client: RespClient,
+    commands: readonly Command[],
+    chance: Prng,
+    isShuffled: boolean
+  ): Promise<string[]> {
+    const later = (turns: number, step: () => void): void => {
+      if (turns <= 0) step()
+      else setImmediate(later, turns - 1, step)
+    }
+    if (isShuffled)
+      fixture.node.onCall = (call) => {
+        later(chance.between(-3, 3), () => {
+          void call.carryOut().then((answer) => {
+            later(chance.between(-3, 3), answer)
+          })
+        })
+      }
+    const bytes = encoded(...commands)
+    const pieceBytesMax = 10 ** chance.between(2, 5)
+    for (let at = 0; at < bytes.length; await nextTurn())
+      client.write(bytes.subarray(at, (at += chance.between(1, pieceBytesMax))))
+    const replies = await client.replies(commands.length)
+    fixture.node.release()
+    return replies
+  }
+
+  for (const { what, database, keys } of MIXES) {
+    test(
+      `on ${what} give the same replies and leave the same state as their commands one by one`,
+      async () => {
+        const { node } = fixture
+        const calls = { single: 0, pipelined: 0 }
+        for (let number = 0; number < SEED_COUNT; number++) {
+          const seed = `${what} ${number}`
+          const random = new RandomCommands(seed, { keys, timeMs: node.timeMs(), isForRedis: false })
+          const commands = [
+            ['HELLO', 2],
+            ['SELECT', database],
+            ['FLUSHDB'],
+            ['CLIENT', 'SETNAME', ''],
+            ...random.take(COMMAND_COUNT),
+            ...random.inspection
+          ]
+          const client = fixture.connect()
+          const expected: string[] = []
+          calls.single -= node.callCount
+          for (const command of commands) expected.push(await client.ask(command))
+          calls.single += node.callCount
+          calls.pipelined -= node.callCount
+          const replies = await pipelined(client, commands, new Prng(seed), number % 2 === 0)
+          calls.pipelined += node.callCount
+          client.socket.destroy()
+          const at = replies.findIndex(
+            (reply, index) => index > 2 && !isSameReply(withoutHint(reply), withoutHint(expected[index] as string))
+          )
+          const history = commands
+            .slice(0, at + 1)
+            .map((command, index) => `${shownCommand(command)} → ${expected[index]}`)
+            .slice(-25)
+            .join('\n')
+          expect.ok(at < 0, `seed "${seed}":\n${history}\nbut in the pipeline → ${replies[at]}`)
+        }
+        expect.ok(calls.pipelined < calls.single, `commands share transactions: ${JSON.stringify(calls)}`)
+      },
+      { limitMs: 15_000 * SEED_COUNT }
+    )
+  }
+})

@@ -1,0 +1,44 @@
+import { expect, suite } from '../../harness.js'
+import { until } from '../../waiting.js'
+import { withRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+
+/** Sends 100 reads, and waits until the node has taken them all. The store answers none. */
+async function heldReads({ connect, node, redis }: RedisFixture): Promise<void> {
+  node.hold()
+  connect().send(...Array.from({ length: 100 }, (_each, at) => `STRLEN k${at}`))
+  await until('the reads are under way', () => redis.held.commandCount === 100 && node.held.length >= 16)
+  expect.is(node.held.length, 16)
+}
+
+suite('how many reads of a Redis pipeline are under way', ({ test }) => {
+  test('few while the values are large', () =>
+    withRedis({}, async (fixture) => {
+      await heldReads(fixture)
+      const found = { kind: 'value', value: Buffer.alloc(1024 * 1024), revision: 1 }
+      for (let count = 0; count < 40; count++) {
+        const call = await fixture.node.nextHeld()
+        // Keys that share a bucket are read by one transaction, and the others by a plain get.
+        const results = call.transaction?.operations.map(() => found) ?? []
+        call.answer(results.length === 1 ? found : { kind: 'committed', revision: 1, results, ageMsMax: 0 })
+      }
+      expect.ok(
+        fixture.node.held.length >= 2 && fixture.node.held.length <= 4,
+        `${fixture.node.held.length} reads are under way`
+      )
+    }))
+
+  test('all after a few small values', () =>
+    withRedis({}, async (fixture) => {
+      await heldReads(fixture)
+      for (const call of fixture.node.held.splice(0, 4)) call.pass()
+      await until('the others have begun', () => fixture.node.held.length > 80)
+    }))
+
+  test('all after a failure, so that they do not time out a few at a time', () =>
+    withRedis({}, async (fixture) => {
+      await heldReads(fixture)
+      ;(await fixture.node.nextHeld()).fail({ code: 'read_timeout', reason: 'test' })
+      expect.ok(fixture.node.held.length > 80)
+    }))
+})
