@@ -256,7 +256,7 @@ export const SETTINGS = {
       'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
   },
   'network.drain': {
-    usedIn: 'src/cli/stop-signals.ts',
+    usedIn: 'src/cli/start/stop-signals.ts',
     usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,

@@ -1,5 +1,5 @@
-import { adviceOf, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
-import type { AdvisedMember, AdvisedStatus } from '../../src/cli/advice.js'
+import { adviceOf, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/output/advice.js'
+import type { AdvisedMember, AdvisedStatus } from '../../src/cli/output/advice.js'
 import { newcomerText } from '../../src/node/status/readiness.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'

@@ -1,4 +1,4 @@
-import { otherUrls } from '../../src/cli/ask-cluster.js'
+import { otherUrls } from '../../src/cli/asking/ask-cluster.js'
 import { expect, suite } from '../harness.js'
 
 const member = (number: number, fields: object = {}): { http: string; health: string } => ({

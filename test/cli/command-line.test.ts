@@ -1,5 +1,5 @@
-import { COMMAND_NAMES } from '../../src/cli/commands.js'
-import { flagTable } from '../../src/cli/flags.js'
+import { COMMAND_NAMES } from '../../src/cli/commands/index.js'
+import { flagTable } from '../../src/cli/start/options.js'
 import { helpText, parseCommandLine } from '../../src/cli/index.js'
 import type { Environment, Options } from '../../src/cli/index.js'
 import { formatProblem, OVERRIDABLE_KEYS } from '../../src/config/index.js'

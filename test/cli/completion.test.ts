@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { SHELLS } from '../../src/cli/commands.js'
-import type { Shell } from '../../src/cli/commands.js'
+import { SHELLS } from '../../src/cli/commands/index.js'
+import type { Shell } from '../../src/cli/commands/index.js'
 import { completionScript } from '../../src/cli/index.js'
 import { expect, skipped, suite } from '../harness.js'
 

@@ -1,4 +1,4 @@
-import { renderConfig } from '../../src/cli/config.js'
+import { renderConfig } from '../../src/cli/commands/config.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 

@@ -1,6 +1,6 @@
 import { parseCommandLine } from '../../src/cli/index.js'
-import { resolveLocal } from '../../src/cli/local.js'
-import type { LocalResult } from '../../src/cli/local.js'
+import { resolveLocal } from '../../src/cli/local/resolve-local.js'
+import type { LocalResult } from '../../src/cli/local/resolve-local.js'
 import { formatProblem, NODES_MAX } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 import { oneFile } from './one-file.js'

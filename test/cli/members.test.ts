@@ -1,5 +1,5 @@
 import { parseCommandLine } from '../../src/cli/index.js'
-import { membersText, renderMembers } from '../../src/cli/members.js'
+import { membersText, renderMembers } from '../../src/cli/commands/members.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 

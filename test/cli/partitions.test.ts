@@ -1,4 +1,4 @@
-import { partitionsText, renderPartitions } from '../../src/cli/partitions.js'
+import { partitionsText, renderPartitions } from '../../src/cli/commands/partitions.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 

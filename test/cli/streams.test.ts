@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
-const STREAMS = new URL('../../src/cli/data/streams.js', import.meta.url).href
+const STREAMS = new URL('../../src/cli/output/streams.js', import.meta.url).href
 
 /** Prints `sizeBytes` at once to a file that may have one block, as on a disk that is nearly full. */
 function printToSmallFile(sizeBytes: number): { readonly said: string; readonly fileBytes: number } {

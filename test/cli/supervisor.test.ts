@@ -1,6 +1,6 @@
-import type { LocalNode } from '../../src/cli/local.js'
-import { START_PATIENCE_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/supervisor.js'
-import type { ChildEvents } from '../../src/cli/supervisor.js'
+import type { LocalNode } from '../../src/cli/local/resolve-local.js'
+import { START_PATIENCE_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/local/supervisor.js'
+import type { ChildEvents } from '../../src/cli/local/supervisor.js'
 import { expect, suite } from '../harness.js'
 
 /** A supervisor in a fake environment, in which nothing happens unless the test causes it. */

@@ -1,5 +1,5 @@
 import { parseCommandLine } from '../../src/cli/index.js'
-import { resolveLocal } from '../../src/cli/local.js'
+import { resolveLocal } from '../../src/cli/local/resolve-local.js'
 import { chooseMemory, formatProblem, parseConfig } from '../../src/config/index.js'
 import { oneFile } from '../cli/one-file.js'
 import { expect, suite } from '../harness.js'

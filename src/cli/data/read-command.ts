@@ -1,11 +1,11 @@
 import { TIMEOUT_MS_MAX } from '../../client/http/index.js'
 import type { Check, ScanRequest, WatchRequest } from '../../client/http/index.js'
 import { show } from '../../config/index.js'
-import { commandInfo } from '../commands.js'
-import type { DataCommandName } from '../commands.js'
-import { nodeUrl } from '../members.js'
-import type { Arguments } from './arguments.js'
-import { escapedText } from './escapes.js'
+import { commandInfo } from '../commands/index.js'
+import type { DataCommandName } from '../commands/index.js'
+import { nodeUrl } from '../commands/members.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { escapedText } from '../output/escapes.js'
 
 /** A check, and the flag that asked for it. */
 export interface Condition {

@@ -1,6 +1,6 @@
 import type { Severity } from '../../overview/index.js'
-import { type Outcome, PLUGIN_EXIT, oneLine } from '../check.js'
-import { countText, jsonText } from '../text.js'
+import { type Outcome, PLUGIN_EXIT, oneLine } from '../commands/check.js'
+import { countText, jsonText } from '../output/text.js'
 
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const
 export type Area = (typeof AREAS)[number]

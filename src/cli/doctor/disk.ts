@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { listText, shellText, sizeText } from '../text.js'
+import { listText, shellText, sizeText } from '../output/text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
 import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
 

@@ -1,5 +1,5 @@
-import type { WithToken } from '../ask-node.js'
-import type { ReadFile, StartSettings } from '../resolve-start.js'
+import type { WithToken } from '../asking/ask-node.js'
+import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
 /** What `examineLog` of the storage room finds. It documents the fields. */
 export interface LogFacts {

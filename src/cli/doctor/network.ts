@@ -1,7 +1,7 @@
 import { type Server, connect, createServer } from 'node:net'
 import { dialableIp, isLoopbackMultiaddr } from '../../config/index.js'
-import type { StartSettings } from '../resolve-start.js'
-import { listText } from '../text.js'
+import type { StartSettings } from '../start/resolve-start.js'
+import { listText } from '../output/text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
 import type { Machine } from './machine.js'
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorIn, ServerEventParser, parseObject } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
-import { otherUrls } from '../ask-cluster.js'
-import { type NodeAnswer, NodeClient, type WithToken, answerOf, isObject, refusalOf } from '../ask-node.js'
-import { isHealth, messageOf } from '../check.js'
-import { isPlan, isUnderWay } from '../plan.js'
+import { otherUrls } from '../asking/ask-cluster.js'
+import { type NodeAnswer, NodeClient, type WithToken, answerOf, isObject, refusalOf } from '../asking/ask-node.js'
+import { isHealth, messageOf } from '../commands/check.js'
+import { isPlan, isUnderWay } from '../output/plan.js'
 import type { Picture } from './frame.js'
 
 /** A node sends something every second. After this many ms without, it is frozen or cut off. */

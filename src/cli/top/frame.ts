@@ -1,8 +1,8 @@
 import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/index.js'
-import { oneLine } from '../check.js'
-import { escapedText } from '../data/escapes.js'
-import { type Plan, progressOf, waitOf } from '../plan.js'
-import { alignedText, countText } from '../text.js'
+import { oneLine } from '../commands/check.js'
+import { escapedText } from '../output/escapes.js'
+import { type Plan, progressOf, waitOf } from '../output/plan.js'
+import { alignedText, countText } from '../output/text.js'
 
 /** What `gokeydb top` knows. */
 export interface Picture {

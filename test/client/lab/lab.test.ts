@@ -1,5 +1,5 @@
-import { Supervisor } from '../../../src/cli/supervisor.js'
-import type { ChildEvents } from '../../../src/cli/supervisor.js'
+import { Supervisor } from '../../../src/cli/local/supervisor.js'
+import type { ChildEvents } from '../../../src/cli/local/supervisor.js'
 import type { FaultKind, LabAnswer, LabCall, LabReport, ToNode } from '../../../src/client/lab/index.js'
 import { DELIVERY_MS_MAX, FAULTS_MAX, Lab, OWN_FAULT_MS, UNWATCHED_MS_MAX } from '../../../src/client/lab/lab.js'
 import { LabRelay } from '../../../src/client/lab/relay.js'

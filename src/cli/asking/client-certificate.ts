@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs'
+import { certificateProblemOf } from '../../client/http/index.js'
+import type { ClientCertificate } from '../../client/http/index.js'
+
+const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as const
+
+/**
+ * Reads the files that `GOKEYDB_CLIENT_CERT` and `GOKEYDB_CLIENT_KEY` name. Undefined if neither is set.
+ * @throws {Error} if only one is set, or if the files cannot be used
+ */
+export function readClientCertificate(
+  env: Readonly<Record<string, string | undefined>>
+): ClientCertificate | undefined {
+  const pathOf = (variable: string): string => env[variable] ?? ''
+  if (Object.values(VARIABLES).every((variable) => pathOf(variable) === '')) return undefined
+  const read = (variable: string): Buffer => {
+    if (pathOf(variable) === '')
+      throw new Error(
+        `${variable} is not set; a client certificate needs the paths of its two files in ${VARIABLES.cert} and ${VARIABLES.key}`
+      )
+    try {
+      return readFileSync(pathOf(variable))
+    } catch (error) {
+      // The value is not quoted, because it may be the key itself instead of its path.
+      throw new Error(
+        `the file that ${variable} names cannot be read (${(error as NodeJS.ErrnoException).code ?? ''}); check the path and this user's permission`,
+        { cause: error }
+      )
+    }
+  }
+  const certificate = { cert: read(VARIABLES.cert), key: read(VARIABLES.key) }
+  const problem = certificateProblemOf(certificate)
+  if (problem !== undefined) throw new Error(`${VARIABLES.cert}, ${VARIABLES.key}: ${problem}`)
+  return certificate
+}

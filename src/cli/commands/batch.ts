@@ -1,0 +1,91 @@
+import { isUtf8 } from 'node:buffer'
+import { bytesIn, errorIn, isObject, parseObject, stepJson } from '../../client/http/index.js'
+import type { JsonObject } from '../../client/http/index.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import { EXIT } from '../data/exit-codes.js'
+import type { DataAction } from '../data/read-command.js'
+import { printWritten, refusal } from '../data/session.js'
+import type { Session } from '../data/session.js'
+import { conflictText } from '../data/writes.js'
+import { Table } from '../output/table.js'
+
+/** A batch has up to 4 MiB of keys and values, which JSON's escapes can make six times as long. */
+const TEXT_BYTES_MAX = 32 * 1024 * 1024
+
+/**
+ * `gokeydb batch`: sends the JSON of `POST /v1/batch`, which the node checks.
+ * @param database the database that the command line names, if any
+ */
+export async function batch(
+  session: Session,
+  { source, conditions }: Extract<DataAction, { name: 'batch' }>,
+  database: number | undefined
+): Promise<number> {
+  const given = parseBatch(await session.streams.read(source, 'the batch', TEXT_BYTES_MAX))
+  const { db = database, checks = [], atomic } = given
+  if (database !== undefined && db !== database)
+    throw new Error(`the batch is for database ${JSON.stringify(db)}, but the command for database ${database}`)
+  if (!Array.isArray(checks)) throw new Error('"checks" of the batch must be a list')
+  const allChecks = [...(checks as unknown[]), ...conditions.map(({ check }) => stepJson(check))]
+  const operations = objectsOf(given['operations'])
+  const kind = operations.every(({ op }) => op === 'get') ? 'read' : atomic === false ? 'once' : 'atomic'
+  const { status, body } = await session.client.batch(
+    JSON.stringify({ ...given, db, checks: allChecks.length > 0 ? allChecks : undefined }),
+    kind
+  )
+  const answer = parseObject(body.toString()) ?? {}
+  if (status === 412) {
+    const check = Number(answer['check'])
+    return refusal(
+      session,
+      EXIT.conflict,
+      conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(answer['revision'])),
+      answer
+    )
+  }
+  const results = objectsOf(answer['results'])
+  const rows = operations.map((operation, index) => [
+    String(operation['op']),
+    escapedText(bytesIn(operation, 'key') ?? Buffer.alloc(0)),
+    ...resultCells(results[index], answer)
+  ])
+  await printWritten(
+    session,
+    session.json ? jsonLine(answer) : new Table(['OPERATION', 'KEY', 'REVISION', 'RESULT']).text(rows)
+  )
+  const errors = results.flatMap((result) => errorIn(result) ?? [])
+  if (errors.length === 0) return EXIT.done
+  session.streams.tell(
+    `${errors.length} of ${operations.length} operations failed; the others hold, because the batch is not atomic`
+  )
+  return errors.some(({ outcome }) => outcome === 'unknown') ? EXIT.unknown : EXIT.partly
+}
+
+function parseBatch(bytes: Buffer): JsonObject {
+  if (!isUtf8(bytes)) throw new Error('the batch is not UTF-8; write such values in base64, with "encoding":"base64"')
+  const refuseRounded = (field: string, value: unknown): unknown => {
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+      throw new Error(`"${field}" is too large for a number; write it in quotes`)
+    return value
+  }
+  try {
+    const parsed: unknown = JSON.parse(bytes.toString(), refuseRounded)
+    if (isObject(parsed)) return parsed
+    throw new Error('it must be an object with "operations"')
+  } catch (error) {
+    throw new Error(`the batch cannot be read as JSON: ${(error as Error).message}`, { cause: error })
+  }
+}
+
+const objectsOf = (list: unknown): JsonObject[] =>
+  Array.isArray(list) ? list.map((item) => (isObject(item) ? item : {})) : []
+
+function resultCells(result: JsonObject | undefined, answer: JsonObject): [revision: string, result: string] {
+  const revision = result?.['revision'] ?? answer['revision']
+  const revisionCell = typeof revision === 'number' ? String(revision) : '-'
+  if (result === undefined || result['answerLost'] === true) return [revisionCell, '(done, but the answer was lost)']
+  const error = errorIn(result)
+  if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
+  if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]
+  return [revisionCell, escapedText(bytesIn(result, 'value') ?? Buffer.from('(done)'))]
+}

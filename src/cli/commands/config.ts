@@ -1,0 +1,88 @@
+import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
+import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+
+/**
+ * A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by
+ * `GET /v1/cluster/config`.
+ */
+interface Request {
+  readonly setting: string
+  readonly value: string
+  readonly from: string
+  readonly epoch: number
+  readonly state: string
+}
+
+/** The answer to `GET /v1/cluster/config`. */
+export interface Settings {
+  readonly node: string
+  readonly confirmed: boolean
+  readonly changing: boolean
+  readonly settings: ReadonlyArray<{
+    readonly setting: string
+    readonly value: string
+    readonly origin: Request | null
+    readonly file: string | null
+  }>
+  readonly requests: readonly Request[]
+}
+
+/**
+ * Asks the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
+ * @throws {Error} if the node does not answer, or cannot answer this question; the message says what to do
+ */
+export async function configText(
+  url: string,
+  { json, ...presented }: WithToken & { readonly json: boolean }
+): Promise<string> {
+  const node = new NodeClient(url, 'config', json ? ['--json'] : [], presented)
+  const { status, body } = await node.ask('/v1/cluster/config?timeout=3000')
+  if (status !== 200 || !isSettings(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
+}
+
+const isSettings = (body: unknown): body is Settings =>
+  isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])
+
+/**
+ * Renders three sections: the settings in effect, the requests that are not in effect (newest first), and notes for the
+ * operator.
+ * @param address the address of the node that was queried, as it is written on the command line
+ */
+export function renderConfig({ node, confirmed, changing, settings, requests }: Settings, address: string): string {
+  const followed = settings.map(({ value, origin }) => [
+    value,
+    origin?.from ?? UNKNOWN,
+    String(origin?.epoch ?? UNKNOWN)
+  ])
+  const others = requests
+    .filter(({ state }) => state !== 'followed')
+    .toReversed()
+    .map(({ value, from, epoch, state }) => [value, from, String(epoch), state])
+  const notes = [
+    ...(confirmed
+      ? []
+      : [
+          `the coordinator did not answer, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"\n`
+        ]),
+    ...(changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : []),
+    ...requests.flatMap(({ state, value, from }) =>
+      state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []
+    ),
+    ...settings.flatMap(({ setting, value, file }) =>
+      file === null ||
+      file === value ||
+      requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)
+        ? []
+        : [
+            `the file of ${node} said "${file}" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start\n`
+          ]
+    )
+  ]
+  return [
+    alignedText([['THE CLUSTER FOLLOWS', 'FROM', 'EPOCH'], ...followed]),
+    ...(others.length === 0 ? [] : [alignedText([['OTHER REQUESTS', 'FROM', 'EPOCH', 'OUTCOME'], ...others])]),
+    ...(notes.length === 0 ? [] : [notes.join('')])
+  ].join('\n')
+}

@@ -1,0 +1,163 @@
+import { dialableIp, parseConfig } from '../../config/index.js'
+import { AccessDenied, NodeClient, plainIfLocal } from '../asking/ask-node.js'
+import { type Outcome, messageOf } from './check.js'
+import type { Command, Options } from '../parsing/command-line.js'
+import { type StartSettings, resolveStart } from '../start/resolve-start.js'
+import { clockDiagnosis } from '../doctor/clock.js'
+import { configurationDiagnoses, invalid, secretFileDiagnoses } from '../doctor/configuration.js'
+import { type Diagnosis, diagnosesOf, reportOf } from '../doctor/diagnosis.js'
+import { diskDiagnoses, examineInTime } from '../doctor/disk.js'
+import type { Machine } from '../doctor/machine.js'
+import { DIALS_MAX, type Endpoint, endpointText, portDiagnoses, reachDiagnoses } from '../doctor/network.js'
+import { type Contact, contact, runningDiagnoses } from '../doctor/running-node.js'
+
+/** As `engines` in package.json. */
+const NODE_JS_MIN = [20, 19] as const
+
+/** `gokeydb doctor`. It changes nothing, and every look has a time limit. */
+export async function runDoctor(
+  { patient, json }: Extract<Command, { readonly kind: 'doctor' }>,
+  machine: Machine
+): Promise<Outcome> {
+  const found =
+    'options' in patient
+      ? await byOptions(patient.options, machine)
+      : await byAddress(patient.address, patient.directory, machine)
+  // The node and the doctor may both have noticed a certificate's end.
+  return reportOf(
+    [
+      runtimeDiagnosis(machine),
+      ...found.filter(
+        (each, at) => each.code !== 'certificate' || found.findIndex(({ code }) => code === each.code) === at
+      )
+    ],
+    json
+  )
+}
+
+function runtimeDiagnosis({ version }: Machine): Diagnosis {
+  const { ok, critical } = diagnosesOf('versions')
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
+  const what = `This is GoKeyDB ${version} on Node.js ${process.versions.node}.`
+  return major > NODE_JS_MIN[0] || (major === NODE_JS_MIN[0] && minor >= NODE_JS_MIN[1])
+    ? ok('runtime', what)
+    : critical('runtime_old', what, `Install Node.js ${NODE_JS_MIN.join('.')} or newer.`)
+}
+
+async function byAddress(url: string, directory: string | undefined, machine: Machine): Promise<Diagnosis[]> {
+  const disk =
+    directory === undefined
+      ? [
+          diagnosesOf('disk').skipped(
+            'directory',
+            'Permissions and fsync were not looked at.',
+            "Run this on the node's machine, with --data and its directory."
+          )
+        ]
+      : [...diskDiagnoses(directory, await examineInTime(directory, machine))]
+  try {
+    return [
+      ...(await runningDiagnoses(
+        await contact(new NodeClient(url, 'doctor', [], await machine.present(true)), machine),
+        machine
+      )),
+      ...disk
+    ]
+  } catch (error) {
+    return [
+      notAsked(error, 'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'),
+      ...disk
+    ]
+  }
+}
+
+const notAsked = (error: unknown, next: string): Diagnosis =>
+  error instanceof AccessDenied
+    ? diagnosesOf('ports').critical(
+        'access_denied',
+        messageOf(error),
+        "Set GOKEYDB_TOKEN, or run this as the node's user with its --data."
+      )
+    : diagnosesOf('ports').critical('no_answer', messageOf(error), next)
+
+async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[]> {
+  const resolved = resolveStart(options, machine.readFile)
+  if (!resolved.ok) return resolved.problems.map(invalid)
+  const { settings, secretFiles } = resolved
+  const facts = await examineInTime(settings.dataDirectory, machine)
+  const own = [
+    ...configurationDiagnoses(settings, options.config, machine),
+    ...secretFileDiagnoses(secretFiles, machine),
+    ...diskDiagnoses(settings.dataDirectory, facts)
+  ]
+  const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
+  // A node in a container has written a process id that means nothing here, so any node that has been started is looked
+  // for at its port.
+  const reached =
+    facts !== undefined && 'exists' in facts && facts.exists
+      ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
+      : undefined
+  if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
+    return [...own, ...(await runningDiagnoses(reached, machine))]
+  const [ports, reach, clock] = await Promise.all([
+    portDiagnoses(settings),
+    reachDiagnoses(settings, machine),
+    clockDiagnosis(otherNodes(options, settings, machine), machine)
+  ])
+  if (holder === undefined) return [...own, ...ports, ...reach, clock]
+  const { critical, warning } = diagnosesOf('disk')
+  const isListening = ports.some(({ code }) => code === 'port_in_use') && reached instanceof Error
+  if (isListening)
+    return [
+      ...own,
+      notAsked(
+        reached.cause,
+        `Process ${holder} has the data directory. Look at its log: it may be starting, or frozen.`
+      ),
+      clock
+    ]
+  // After a crash and a reboot, the id may belong to any process.
+  const inUse = (reached instanceof Error ? warning : critical)(
+    'directory_in_use',
+    `Process ${holder} seems to use ${settings.dataDirectory}, but does not answer at this node's port.`,
+    'If it is a node, give its address: gokeydb doctor HOST:PORT'
+  )
+  return [...own, inUse, ...ports, ...reach, clock]
+}
+
+/** The node's key is used only if the node asks for a token. */
+async function contactOwn(
+  { httpHost, httpPort, tls, dataDirectory }: StartSettings,
+  machine: Machine
+): Promise<Contact> {
+  const url = plainIfLocal(
+    `${tls === undefined ? 'http' : 'https'}://${endpointText({ host: dialableIp(httpHost), port: httpPort })}`
+  )
+  const presented = await machine.present(false)
+  try {
+    return await contact(new NodeClient(url, 'doctor', [], presented), machine)
+  } catch (error) {
+    const token =
+      error instanceof AccessDenied ? await machine.keyProofs(dataDirectory).catch(() => undefined) : undefined
+    if (token === undefined) throw error
+    return await contact(new NodeClient(url, 'doctor', [], { ...presented, token }), machine)
+  }
+}
+
+/** Whether the node that answers is the one with this data directory, and not another that has taken its port. */
+const isOwn = async ({ status }: Contact, { dataDirectory }: StartSettings, machine: Machine): Promise<boolean> =>
+  status.peer === (await machine.peerOf(dataDirectory))
+
+/** The HTTP ports of the other nodes of the configuration file. */
+function otherNodes(
+  { config: file, environment }: Options,
+  { name }: StartSettings,
+  machine: Machine
+): Array<Endpoint & { readonly name: string }> {
+  const parsed = file === undefined ? undefined : parseConfig(machine.readFile(file), file, environment)
+  const nodes = parsed?.ok === true ? parsed.config.nodes : []
+  return nodes
+    .filter((node) => node.name !== name && node.httpPort !== 0)
+    .slice(0, DIALS_MAX)
+    .map((node) => ({ name: node.name, host: node.host, port: node.httpPort }))
+}

@@ -1,0 +1,211 @@
+import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
+import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
+
+/** Milliseconds between two checks of a leaving member's progress. */
+const POLL_INTERVAL_MS = 500
+/**
+ * How many checks in a row may show that the member is not leaving before the command fails. A few such checks are
+ * normal, because the queried node's copy of the cluster map may not show the accepted request yet.
+ */
+const STAYS_COUNT_MAX = 20
+/**
+ * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator
+ * (the node that moves replicas).
+ */
+const IDLE_COUNT_MAX = 20
+/**
+ * How long to wait for the cluster's decision, in ms. If the member was killed a moment ago, the failure detector must
+ * notice that first.
+ */
+const DECISION_MS_MAX = 20_000
+
+const REPLACEMENT_ADVICE =
+  'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
+
+interface Member {
+  readonly name: string
+  readonly memberId?: number | null
+  /** Empty if no node with this name has joined yet. */
+  readonly peer?: string
+  readonly self?: boolean
+  readonly health?: string
+  readonly replicas?: number | null
+  readonly leaving?: boolean
+}
+
+/** Output and clock of `gokeydb leave`, so that tests need no real time. */
+export interface LeaveIo extends WithToken {
+  say(line: string): void
+  wait(ms: number): Promise<void>
+}
+
+/**
+ * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member
+ * holds no data.
+ * @throws {Error} if it cannot leave; the message says why, and what to do
+ */
+export async function leaveCluster(url: string, name: string | undefined, io: LeaveIo): Promise<void> {
+  let node = clientFor(url, name ?? 'NAME', io)
+  const listed = await node.members<Member>()
+  if (name === undefined) checkAdmitted(listed, url.replace('http://', ''))
+  const leavingMemberId = listed
+    .filter(isAdmitted)
+    .find((each) => (name === undefined ? each.self === true : each.name === name))?.memberId
+  const query = name === undefined ? '' : `&member=${encodeURIComponent(name)}`
+  const { status, body } = await node.ask(
+    `/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`,
+    'POST',
+    2 * DECISION_MS_MAX
+  )
+  const member = isObject(body) ? body['member'] : undefined
+  if (status !== 200 || typeof member !== 'string') throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  node = clientFor(url, member, io)
+  let isLost = false
+  let isReported = false
+  let explained: string | undefined
+  let before: number | undefined
+  for (let staysCount = 0, idleCount = 0; ;) {
+    const peers = await node.members<Member>()
+    const members = peers.filter(isAdmitted)
+    // By its member id, because a new node may take over its name at any moment.
+    const found = members.find(({ memberId }) => memberId === leavingMemberId)
+    // A member can also be lost while it is leaving.
+    isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '')
+    if (!isReported) {
+      isReported = true
+      io.say(
+        isLost
+          ? `${member} is declared lost: the cluster no longer waits for it`
+          : `${member} is leaving: its replicas and masterships go to the others`
+      )
+    }
+    const named = members.find((each) => each.name === member)
+    // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name
+    // must not be reported as free. The queried node may still list the member for a while.
+    const isUnused = named === found && named?.replicas === 0
+    if (named?.peer === '' && named.leaving === false && !isUnused) {
+      for (const line of freeNameLines(member, peers)) io.say(line)
+      if (await needsInvites(node)) io.say(INVITE_ADVICE)
+      return
+    }
+    if (found === undefined) {
+      io.say(
+        `${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process stops by itself'}`
+      )
+      if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE)
+        io.say((await needsInvites(node)) ? INVITE_ADVICE : REPLACEMENT_ADVICE)
+      return
+    }
+    staysCount = found.leaving === true ? 0 : staysCount + 1
+    if (staysCount > STAYS_COUNT_MAX)
+      throw new Error(
+        `${member} stays a member: either the leave was cancelled, or its data cannot be moved any more, because too few other nodes are left or the configuration places replicas on this member`
+      )
+    const replicas = found.replicas ?? undefined
+    if (replicas !== before && replicas !== undefined)
+      io.say(
+        replicas === 0
+          ? `${member}: its last replicas are being removed`
+          : `${member}: ${replicas} partitions still list it as a replica`
+      )
+    idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
+    if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) {
+      await checkCoordinator(node, member)
+      const reason =
+        absentText(
+          member,
+          members.filter((each) => each !== found)
+        ) ?? (isLost ? slowLossText(member) : undefined)
+      if (reason !== undefined && reason !== explained) io.say(reason)
+      explained = reason ?? explained
+    }
+    before = replicas
+    await io.wait(POLL_INTERVAL_MS)
+  }
+}
+
+async function needsInvites(node: NodeClient): Promise<boolean> {
+  const { body } = await node.ask('/status')
+  return isObject(body) && body['needsInvites'] === true
+}
+
+/**
+ * What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may
+ * already wait for that name.
+ */
+function freeNameLines(member: string, peers: readonly Member[]): readonly string[] {
+  return peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))
+    ? [
+        `${member} is lost, and a new node with its name is waiting to take its place; "gokeydb members" shows when it has`
+      ]
+    : [
+        `${member} is lost, and its name is free: a node started with that name and the same configuration file gets its replicas`,
+        OTHER_NAME_ADVICE
+      ]
+}
+
+/**
+ * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the
+ * command at another address. The suggested command must name the leaving member with `-node`, or else the node at the
+ * other address would leave instead.
+ */
+const clientFor = (url: string, member: string, presented: WithToken): NodeClient =>
+  new NodeClient(url, 'leave', [`-node=${member}`], presented)
+
+/**
+ * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there
+ * are none. A leave may be blocked until these members return or are replaced.
+ */
+function absentText(member: string, others: readonly Member[]): string | undefined {
+  const names = others
+    .filter(({ health, replicas }) => isUnreachable(health ?? '') && (replicas ?? 0) > 0)
+    .map(({ name }) => name)
+  return names.length === 0
+    ? undefined
+    : `${member}: the moves may be waiting for ${names.join(', ')}, which cannot be reached; "gokeydb members" shows what to do`
+}
+
+/**
+ * The message names two possible causes, a large copy and a full disk, because the queried node cannot tell them apart.
+ */
+const slowLossText = (member: string): string =>
+  `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
+  `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
+
+/**
+ * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check
+ * requests the scaling plan, which only the coordinator can provide.
+ * @throws {Error} if no coordinator answers
+ */
+async function checkCoordinator(node: NodeClient, member: string): Promise<void> {
+  const { status } = await node.ask(`/v1/cluster/plan?timeout=${DECISION_MS_MAX}`, 'GET', 2 * DECISION_MS_MAX)
+  if (status === 503)
+    throw new Error(
+      `${member} is still a member: its leave waits until the cluster has a coordinator again; "gokeydb members" shows what to do`
+    )
+}
+
+/**
+ * Checks that the asked node is a member. The node's own refusal says "try again", which is wrong for a node that waits
+ * to replace a lost member: once it is admitted, the same command makes the new node leave.
+ * @throws {Error} if it is not a member; the message names the next command
+ */
+function checkAdmitted(peers: readonly Member[], address: string): void {
+  const self = peers.find((each) => each.self === true)
+  if (self?.memberId !== null) return
+  const { name } = self
+  const isSuccessor = peers.some(
+    (each) => each.name === name && isAdmitted(each) && each.peer !== '' && isUnreachable(each.health ?? '')
+  )
+  throw new Error(
+    isSuccessor
+      ? `this node is not a member yet: it waits to replace the old ${name}, which cannot be reached; if the old one is lost for good: gokeydb leave ${address} -node=${name}`
+      : `${name} is not a member, so it has nothing to hand over: just stop its process. To see why it is not a member: gokeydb members ${address}`
+  )
+}
+
+/**
+ * Whether the cluster map lists a peer. Other peers were not admitted to the cluster, so their names cannot be trusted.
+ */
+const isAdmitted = ({ memberId }: Member): boolean => typeof memberId === 'number'

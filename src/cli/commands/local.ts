@@ -1,0 +1,179 @@
+import { spawn } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { formatProblem, originOf } from '../../config/index.js'
+import { Freezer } from '../../client/lab/index.js'
+import type { Clock, Lab } from '../../client/lab/index.js'
+import { surviveClosedOutput } from '../output/closed-output.js'
+import type { Options } from '../parsing/command-line.js'
+import { LineSplitter } from '../local/lines.js'
+import { localLab } from '../local/local-lab.js'
+import type { KeyProofs } from '../local/local-lab.js'
+import { resolveLocal } from '../local/resolve-local.js'
+import type { LocalNode, LocalResult } from '../local/resolve-local.js'
+import { RotatingLogFile } from '../local/log-file.js'
+import { STOP_SIGNALS } from '../start/stop-signals.js'
+import { Supervisor } from '../local/supervisor.js'
+import type { Child, ChildEvents } from '../local/supervisor.js'
+
+/** What `local` needs from the adapters. */
+export interface LocalHost {
+  /** The memory that the container allows for all nodes together, or Infinity. */
+  readonly containerBytes: number
+  /**
+   * Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired
+   * meanwhile.
+   */
+  readonly nowMs: () => number
+  readonly keyProofs: KeyProofs
+}
+
+const after: Clock['after'] = (delayMs, body) => {
+  const timer = setTimeout(body, delayMs)
+  return {
+    cancel: () => {
+      clearTimeout(timer)
+    }
+  }
+}
+
+/**
+ * `gokeydb local`: runs every node of a cluster, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
+ *
+ * @param main the program that runs one node
+ * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and
+ * nothing was started
+ */
+export async function runLocal(
+  options: Options,
+  main: string,
+  { containerBytes, nowMs, keyProofs }: LocalHost
+): Promise<number> {
+  const say = (line: string): void => {
+    process.stdout.write(`${line}\n`)
+  }
+  const warn = (line: string): void => {
+    process.stderr.write(`${line}\n`)
+  }
+  const resolved = prepare(options, containerBytes)
+  if (!resolved.ok) {
+    for (const problem of resolved.problems) warn(formatProblem(problem))
+    return 2
+  }
+  if (resolved.warning !== undefined) warn(resolved.warning)
+  const supervisor: Supervisor = new Supervisor(resolved.nodes, {
+    nowMs,
+    after,
+    spawn: (node, events) => spawnNode(main, node, events, lab),
+    openLog: ({ name, dataDirectory }) =>
+      new RotatingLogFile(dataDirectory, (reason) => {
+        warn(`${name}'s log is no longer written: ${reason}`)
+      }),
+    say,
+    warn
+  })
+  const lab = localLab({ ...resolved, supervisor }, { nowMs, after, say }, keyProofs)
+  const stop = (signal: NodeJS.Signals): void => {
+    lab.stop()
+    // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown
+    // is ignored.
+    if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
+  }
+  surviveClosedOutput([process.stdout, process.stderr])
+  for (const signal of STOP_SIGNALS) process.on(signal, stop)
+  try {
+    return await supervisor.start()
+  } finally {
+    lab.stop()
+    for (const signal of STOP_SIGNALS) process.off(signal, stop)
+  }
+}
+
+/** Checks the options, and writes the configuration file if none was given. */
+function prepare(options: Options, containerBytes: number): LocalResult {
+  try {
+    const files = { read: (path: string) => readFileSync(path, 'utf8'), exists: existsSync }
+    const resolved = resolveLocal(options, files, containerBytes)
+    if (resolved.ok && resolved.file !== undefined) {
+      mkdirSync(dirname(resolved.file.path), { recursive: true, mode: 0o700 })
+      writeFileSync(resolved.file.path, resolved.file.text, { mode: 0o600, flush: true })
+    }
+    return resolved
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error
+    return { ok: false, problems: [{ ...originOf('--data'), message: `cannot use the directory: ${error.message}` }] }
+  }
+}
+
+/**
+ * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
+ * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
+ * (`onSupervisorGone`). It also carries the messages of the fault lab.
+ */
+function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
+  const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // `docs/internals/measured.md`, "Memory settings"
+  const child = spawn(process.execPath, [main, ...node.args], {
+    env,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
+  })
+  const streams = [
+    { stream: child.stdout, onLine: onOutput },
+    { stream: child.stderr, onLine: onLog }
+  ]
+  for (const { stream, onLine } of streams) {
+    const lines = new LineSplitter(onLine)
+    stream?.setEncoding('utf8')
+    stream?.on('data', (chunk: string) => {
+      lines.push(chunk)
+    })
+    stream?.on('end', () => {
+      lines.end()
+    })
+  }
+  let ended = false
+  const end = (reason: string): void => {
+    if (ended) return
+    ended = true
+    onExit(reason)
+    lab.exited(node.name)
+  }
+  child.on('error', (problem) => {
+    if (child.pid === undefined) end(problem.message)
+  })
+  child.on('close', (code, signal) => {
+    end(signal ?? `exit code ${code ?? '?'}`)
+  })
+  child.on('message', (message) => {
+    lab.receive(node.name, message)
+  })
+  const freezer = new Freezer(child)
+  // A message to a process that has just ended is dropped.
+  const send: Child['send'] = (message) => {
+    if (child.connected) child.send(message, () => {})
+  }
+  send({ lab: 'hello' })
+  return {
+    kill: (signal) => {
+      child.kill(signal)
+    },
+    freeze: (isFrozen) => {
+      freezer.set(isFrozen)
+    },
+    send
+  }
+}
+
+/**
+ * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local`
+ * did not start.
+ */
+export function onSupervisorGone(stop: () => void): void {
+  if (process.connected === undefined) return // not a child of `local`
+  if (!process.connected) {
+    stop()
+    return
+  }
+  process.once('disconnect', stop)
+  process.channel?.unref()
+}

@@ -1,0 +1,191 @@
+import { spawn } from 'node:child_process'
+import { constants, hostname } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { acquireLock, STOP_SHARE } from '../../client/http/index.js'
+import type { Lock } from '../../client/http/index.js'
+import { LOCK_EXIT } from '../data/exit-codes.js'
+import { isGroupRunning } from '../data/process-group.js'
+import { VARIABLES } from '../data/read-command.js'
+import type { LockAction } from '../data/read-command.js'
+import type { Session } from '../data/session.js'
+
+/**
+ * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would
+ * otherwise end this process, and leave the command running without the lock. Left out are the signals of a crash, such
+ * as SIGSEGV, and SIGPROF, which belongs to V8's profiler.
+ */
+const PASSED_SIGNALS = (
+  [
+    'SIGINT',
+    'SIGTERM',
+    'SIGHUP',
+    'SIGQUIT',
+    'SIGUSR1',
+    'SIGUSR2',
+    'SIGALRM',
+    'SIGVTALRM',
+    'SIGABRT',
+    'SIGXCPU',
+    'SIGPWR',
+    'SIGIO'
+  ] as const
+).filter((name) => name in constants.signals)
+/**
+ * No event says that the last process of a group has ended. The pause between two checks doubles from the first to the
+ * second of these.
+ */
+const GONE_CHECK_MS_MIN = 16
+const GONE_CHECK_MS_MAX = 512
+
+const exitCodeOf = (signal: NodeJS.Signals): number => LOCK_EXIT.signalBase + constants.signals[signal]
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+/** `gokeydb lock KEY -- COMMAND`. @returns the exit code */
+export async function runLocked(session: Session, action: LockAction): Promise<number> {
+  const { client, database, streams } = session
+  const { key, ttlMs, waitMs } = action
+  const interrupted = new AbortController()
+  let onSignal = (signal: NodeJS.Signals): void => {
+    interrupted.abort(signal)
+  }
+  for (const signal of PASSED_SIGNALS)
+    process.on(signal, () => {
+      onSignal(signal)
+    })
+  const signalCode = (): number => exitCodeOf(interrupted.signal.reason as NodeJS.Signals)
+  let lock: Lock | undefined
+  try {
+    const onWaiting = (): void => {
+      streams.tell(`waiting for the lock "${key}", which another has`)
+    }
+    lock = await acquireLock(
+      client,
+      { database, key, holder: `process ${process.pid} on ${hostname()}`, ttlMs, waitMs, onWaiting },
+      interrupted.signal
+    )
+  } catch (error) {
+    if (interrupted.signal.aborted) return signalCode()
+    streams.tell(`the command was not started: ${messageOf(error)}`)
+    return LOCK_EXIT.failed
+  }
+  if (lock === undefined) {
+    streams.tell(`another has the lock "${key}"; the command was not started`)
+    return LOCK_EXIT.busy
+  }
+  if (interrupted.signal.aborted) return release(session, lock, signalCode())
+  const command = startCommand(session, action, lock)
+  onSignal = command.signal
+  const lostFor = await Promise.race([lock.lost, command.ended.then(() => undefined)])
+  if (lostFor !== undefined) {
+    streams.tell(`the lock "${key}" is lost, so the command is stopped: ${lostFor}`)
+    await command.stop(ttlMs * STOP_SHARE)
+    return LOCK_EXIT.lost
+  }
+  onSignal = (signal) => {
+    process.exit(exitCodeOf(signal))
+  } // the lock then ends after its ttl
+  return release(session, lock, await command.ended)
+}
+
+async function release({ streams }: Session, lock: Lock, exitCode: number): Promise<number> {
+  try {
+    if (await lock.release()) return exitCode
+    streams.tell(`the lock was lost before the command had ended with exit code ${exitCode}`)
+    return LOCK_EXIT.lost
+  } catch (error) {
+    streams.tell(`the lock could not be released, and will end by itself: ${messageOf(error)}`)
+    return exitCode
+  }
+}
+
+interface RunningCommand {
+  /** Resolves with the command's exit code, once the processes that it has started have ended too. */
+  readonly ended: Promise<number>
+  signal(signal: NodeJS.Signals): void
+  /** SIGTERM, and after `graceMs` SIGKILL. */
+  stop(graceMs: number): Promise<void>
+}
+
+/**
+ * The command gets a process group of its own, so that signals also reach the processes that it starts, and reach each
+ * of them only once.
+ */
+function startCommand(
+  { urls, database, streams }: Session,
+  { key, command: [program, ...args] }: LockAction,
+  { token }: Lock
+): RunningCommand {
+  const hasGroups = process.platform !== 'win32'
+  const env = {
+    ...process.env,
+    [VARIABLES.urls]: urls.join(','),
+    [VARIABLES.database]: String(database),
+    [VARIABLES.key]: key,
+    [VARIABLES.token]: String(token)
+  }
+  let pid: number | undefined
+  // `spawn` throws some errors and emits the others. Both reject this promise.
+  const ended = new Promise<number>((resolve, reject) => {
+    const child = spawn(program, args, { stdio: 'inherit', env, detached: hasGroups })
+    pid = child.pid
+    child.on('exit', (code, signal) => {
+      resolve(signal === null ? (code ?? LOCK_EXIT.failed) : exitCodeOf(signal))
+    })
+    child.on('error', reject)
+  }).then(
+    async (exitCode) => {
+      if (hasGroups && pid !== undefined) await awaitGroup(pid, streams)
+      return exitCode
+    },
+    (error: unknown) => {
+      const { code } = error as NodeJS.ErrnoException
+      streams.tell(`${program} ${code === 'ENOENT' ? 'was not found' : `cannot be run (${code})`}`)
+      return code === 'ENOENT' ? LOCK_EXIT.notFound : LOCK_EXIT.cannotRun
+    }
+  )
+  const signal = (name: NodeJS.Signals): void => {
+    try {
+      if (pid !== undefined) process.kill(hasGroups ? -pid : pid, name)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH')
+        streams.tell(`the command cannot be sent a signal: ${messageOf(error)}`)
+    }
+  }
+  if (hasGroups) followTerminal(signal)
+  const stop = async (graceMs: number): Promise<void> => {
+    signal('SIGTERM')
+    const kill = setTimeout(() => {
+      signal('SIGKILL')
+    }, graceMs)
+    await ended
+    clearTimeout(kill)
+  }
+  return { ended, signal, stop }
+}
+
+/**
+ * Waits for the processes that the command has left behind. A shell ends at once on SIGTERM, for example, while its
+ * child may still finish its work.
+ */
+async function awaitGroup(groupId: number, streams: Session['streams']): Promise<void> {
+  for (let pauseMs = GONE_CHECK_MS_MIN; isGroupRunning(groupId); pauseMs *= 2) {
+    if (pauseMs === GONE_CHECK_MS_MAX)
+      streams.tell(`the command has ended; waiting for the processes that it has started (process group ${groupId})`)
+    await sleep(Math.min(pauseMs, GONE_CHECK_MS_MAX))
+  }
+}
+
+/**
+ * The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not go
+ * on either.
+ */
+function followTerminal(signal: (name: NodeJS.Signals) => void): void {
+  process.on('SIGTSTP', () => {
+    signal('SIGSTOP')
+    process.kill(process.pid, 'SIGSTOP')
+  })
+  for (const name of ['SIGCONT', 'SIGWINCH'] as const)
+    process.on(name, () => {
+      signal(name)
+    })
+}

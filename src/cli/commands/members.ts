@@ -1,0 +1,153 @@
+import { isLoopbackMultiaddr, SETTINGS } from '../../config/index.js'
+import { adviceOf, fullDiskAdvice, isUnreachable } from '../output/advice.js'
+import type { AdvisedStatus } from '../output/advice.js'
+import { NodeClient, isObject } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
+import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from '../output/text.js'
+
+/** One member in `GET /v1/members`; a field that the asked node does not know is null. */
+interface Member {
+  readonly name: string
+  readonly peer: string
+  /** Null if the cluster map does not list this member. */
+  readonly memberId?: number | null
+  readonly leaving?: boolean
+  readonly revoked?: boolean
+  readonly health: string
+  readonly sinceMs: number
+  readonly generation: number
+  readonly incarnation: number
+  readonly multiaddrs: readonly string[]
+  readonly http: string
+  readonly self: boolean
+  readonly rttMs?: number | null
+  readonly localHealth?: number | null
+  readonly answer?: string
+  readonly version?: string | null
+  readonly ready?: boolean | null
+  readonly room?: string | null
+  readonly freeBytes?: number | null
+}
+
+/** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
+const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
+const COLUMN_NAMES = [
+  'NAME',
+  'STATE',
+  'SINCE',
+  'VERSION',
+  'READY',
+  'DISK FREE',
+  'GEN.INC',
+  'RTT MS',
+  'HEALTH',
+  'HTTP',
+  'ADDRESS',
+  'PEER'
+] as const
+
+/**
+ * Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is
+ * none of these.
+ */
+export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
+  const text = /^\d+$/.test(address)
+    ? `http://127.0.0.1:${address}`
+    : address.includes('://')
+      ? address
+      : `http://${address}`
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  return url === undefined || !['http:', 'https:'].includes(url.protocol) || url.hostname === '' || url.pathname !== '/'
+    ? undefined
+    : url.origin
+}
+
+/**
+ * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
+ * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
+ */
+export async function membersText(
+  url: string,
+  { json, ...presented }: WithToken & { readonly json: boolean } = { json: false }
+): Promise<string> {
+  const node = new NodeClient(url, 'members', json ? ['--json'] : [], presented)
+  const members = await node.members<Member>('?verbose')
+  const { body } = await node.ask('/status')
+  const status = isObject(body) ? body : {}
+  const advice = [
+    ...notesOf(members),
+    ...adviceOf(members, status, url.replace('http://', '')),
+    ...(await olderFileAdvice(node, status))
+  ]
+  if (json) return jsonText({ members, ...('level' in status ? { level: status['level'] } : {}), advice })
+  return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
+}
+
+/**
+ * Returns notes on the members other than the asked node: why details are missing for some that are running, and which
+ * are low on disk space. `adviceOf` covers the asked node's own disk.
+ */
+function notesOf(members: readonly Member[]): string[] {
+  const others = members.filter(
+    ({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health)
+  )
+  const silent = others.filter(({ answer }) => answer === 'silent').map(({ name }) => name)
+  const unaskedCount = others.filter(({ answer }) => answer === 'not_asked').length
+  return [
+    ...(silent.length === 0
+      ? []
+      : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`]),
+    ...(unaskedCount === 0
+      ? []
+      : [
+          `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`
+        ]),
+    ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
+  ]
+}
+
+/**
+ * Returns the asked node's advice on which member to restart, if its configuration file places copies on it and the
+ * cluster follows an older file. Such a node can be ready. Its status then has no reasons, and only its readiness
+ * checks have the advice.
+ */
+async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
+  const isAdvice = (text: unknown): text is string =>
+    typeof text === 'string' && text.includes('the cluster follows an older file')
+  if (reasons.some(isAdvice)) return []
+  const { body } = await node.ask('/readyz?verbose')
+  const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
+  return checks
+    .map((check) => (isObject(check) ? check['detail'] : undefined))
+    .filter(isAdvice)
+    .slice(0, 1)
+}
+
+function diskText({ room, freeBytes }: Member): string {
+  if (typeof freeBytes !== 'number') return UNKNOWN
+  return `${sizeText(freeBytes)}${room === 'none' ? ' (full)' : room === 'short' ? ' (nearly full)' : ''}`
+}
+
+/** Renders one line per member. The queried node comes first, and is marked with `*`. */
+export function renderMembers(members: readonly Member[]): string {
+  const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
+  const rows = members.map((member) => [
+    `${member.name}${member.self ? ' *' : ''}`,
+    member.revoked === true
+      ? 'revoked'
+      : isMapKnown && member.memberId === null && isUnreachable(member.health)
+        ? 'gone'
+        : member.health,
+    durationText(member.sinceMs),
+    member.version ?? UNKNOWN,
+    typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',
+    diskText(member),
+    `${member.generation}.${member.incarnation}`,
+    typeof member.rttMs === 'number' ? member.rttMs.toFixed(1) : '-',
+    typeof member.localHealth === 'number' ? String(member.localHealth) : '-',
+    member.http === '' ? '-' : member.http.replace('http://', ''),
+    member.multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? member.multiaddrs[0] ?? '-',
+    member.peer === '' ? '-' : member.peer
+  ])
+  return alignedText([COLUMN_NAMES, ...rows])
+}

@@ -1,0 +1,68 @@
+import { NodeClient, isObject } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
+import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+
+/** One partition in `GET /v1/partitions`. A field is null if the queried node does not know its value. */
+interface Partition {
+  readonly partition: number
+  readonly master: string | null
+  readonly masterState: string
+  readonly slaves: readonly string[]
+  readonly preferred: string | null
+  readonly term: number | null
+  readonly revision: number | null
+  readonly keyCount: number | null
+}
+
+const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED', 'TERM', 'REVISION', 'KEYS'] as const
+
+/**
+ * Asks the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.
+ * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
+ */
+export async function partitionsText(
+  url: string,
+  { json, ...presented }: WithToken & { readonly json: boolean }
+): Promise<string> {
+  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], presented)
+  const { status, body } = await node.ask('/v1/partitions')
+  if (status !== 200 || !isObject(body) || !Array.isArray(body['partitions'])) throw node.unexpectedAnswer(status)
+  const partitions = body['partitions'] as readonly Partition[]
+  return json ? jsonText({ partitions }) : renderPartitions(partitions, url.replace('http://', ''))
+}
+
+/**
+ * Renders one line per partition, followed by notes if any partition's master (Raft leader) is unconfirmed, missing or
+ * unknown.
+ * @param address the address of the asked node, as it is written on the command line
+ */
+export function renderPartitions(partitions: readonly Partition[], address: string): string {
+  const seeMembers = `"gokeydb members ${address}" shows why`
+  if (partitions.length === 0)
+    return `this node knows no partitions, because it belongs to no cluster yet; ${seeMembers}\n`
+  const rows = partitions.map((each) => [
+    String(each.partition),
+    masterText(each),
+    each.slaves.join(',') || '-',
+    each.preferred ?? '-',
+    ...[each.term, each.revision, each.keyCount].map((figure) => String(figure ?? UNKNOWN))
+  ])
+  const note = (state: string, text: string): string[] => {
+    const count = partitions.filter(({ masterState }) => masterState === state).length
+    return count === 0 ? [] : [`${count} of ${partitions.length} partitions: ${text}\n`]
+  }
+  const notes = [
+    ...note(
+      'unconfirmed',
+      'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost'
+    ),
+    ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
+    ...note('unknown', `the master is unknown, because some replicas did not answer; ${seeMembers}`)
+  ]
+  return `${alignedText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
+}
+
+function masterText({ master, masterState }: Partition): string {
+  if (master === null) return masterState === 'none' ? 'none' : UNKNOWN
+  return masterState === 'unconfirmed' ? `${master} ?` : master
+}

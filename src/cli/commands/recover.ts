@@ -1,0 +1,87 @@
+import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import type { LeaveIo } from './leave.js'
+
+/**
+ * How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps
+ * checking, both in ms.
+ */
+const POLL_INTERVAL_MS = 500
+const PATIENCE_MS = 60_000
+/**
+ * How long to wait for the cluster to decide on the recovery, in ms. The cluster must first learn who is unreachable
+ * and which replicas remain.
+ */
+const DECISION_MS_MAX = 30_000
+/** How long to wait for that decision to appear in the cluster map of the node that the command talks to, in ms. */
+const MAP_UPDATE_MS_MAX = 5000
+
+/**
+ * The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft
+ * term.
+ */
+interface Recovery {
+  readonly term: number
+  readonly empty: boolean
+}
+
+/**
+ * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes
+ * again.
+ * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why,
+ * and what to do
+ */
+export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
+  const node = new NodeClient(url, 'recover', [`--lost ${lost.join(',')}`], io)
+  const before = (await node.ask('/v1/cluster/map')).body
+  const { status, body } = await node.ask(
+    `/v1/cluster/recover?timeout=${DECISION_MS_MAX}&lost=${encodeURIComponent(lost.join(','))}`,
+    'POST',
+    2 * DECISION_MS_MAX
+  )
+  if (status !== 200) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  io.say(
+    `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
+  )
+  await node.ask(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the asked node may be the last to learn of the decision
+  for (const line of summaryOf(recoveriesIn(before), recoveriesIn((await node.ask('/v1/cluster/map')).body)))
+    io.say(line)
+  for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_INTERVAL_MS) {
+    const { body: now } = await node.ask('/status')
+    if (isObject(now) && numberIn(now['partitions'], 'masterless') === 0)
+      return io.say('every partition takes writes again')
+    await io.wait(POLL_INTERVAL_MS)
+  }
+  throw new Error('some partitions still have no master; "gokeydb members" shows what to do')
+}
+
+/** The recoveries of all partitions, by partition id. */
+function recoveriesIn(map: unknown): ReadonlyMap<unknown, Recovery> {
+  const partitions: unknown = isObject(map) ? map['partitions'] : undefined
+  return new Map(
+    (Array.isArray(partitions) ? partitions : []).flatMap((partition: unknown) =>
+      isObject(partition) && isObject(partition['recovery'])
+        ? [[partition['id'], partition['recovery'] as unknown as Recovery]]
+        : []
+    )
+  )
+}
+
+function summaryOf(before: ReadonlyMap<unknown, Recovery>, after: ReadonlyMap<unknown, Recovery>): readonly string[] {
+  const recovered = [...after].filter(([id, { term }]) => before.get(id)?.term !== term).map(([, recovery]) => recovery)
+  const count = (number: number): string => `${number} partition${number === 1 ? '' : 's'}`
+  const empty = recovered.filter((each) => each.empty).length
+  const kept = recovered.length - empty
+  return [
+    ...(kept > 0
+      ? [
+          `${count(kept)} had lost most copies, and ${kept > 1 ? 'continue' : 'continues'} with the newest one that is left`
+        ]
+      : []),
+    ...(empty > 0 ? [`${count(empty)} had no copy left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])
+  ]
+}
+
+function numberIn(value: unknown, name: string): number | undefined {
+  const found = isObject(value) ? value[name] : undefined
+  return typeof found === 'number' ? found : undefined
+}

@@ -1,0 +1,69 @@
+import { join } from 'node:path'
+import { NODES_MAX, originOf, parseConfig, show, standaloneSettings } from '../../config/index.js'
+import type { ConfigProblem } from '../../config/index.js'
+import type { Options } from '../parsing/command-line.js'
+import { LOCAL_FILE, LOCAL_NODE_COUNT_DEFAULT } from '../start/options.js'
+import type { ReadFile } from '../start/resolve-start.js'
+
+/** What `local` reads of the disk. */
+export interface Files {
+  readonly read: ReadFile
+  readonly exists: (path: string) => boolean
+}
+
+/** A configuration file that has yet to be written. */
+export interface LocalFile {
+  readonly path: string
+  readonly text: string
+}
+
+type Result =
+  | { readonly ok: true; readonly file: LocalFile }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+
+const refusal = (source: string, message: string): Result => ({
+  ok: false,
+  problems: [{ ...originOf(source), message }]
+})
+
+/**
+ * The configuration file that `local` makes if it is given none. It lies beside the data, where it tells the next start
+ * how many nodes and partitions there are.
+ */
+export function localFile({ nodeCount: given, environment, flags }: Options, files: Files): Result {
+  if (given !== undefined && !(/^[1-9]\d*$/.test(given.value) && Number(given.value) <= NODES_MAX))
+    return refusal(given.source, `must be a whole number from 1 to ${NODES_MAX}, found ${show(given.value)}`)
+  const overrides = [...environment, ...flags]
+  const base = standaloneSettings(undefined, overrides)
+  if (!base.ok) return base
+  const { dataDirectory, advertisedHost } = base.settings
+  const path = join(dataDirectory, LOCAL_FILE)
+  const before = files.exists(path) ? parseConfig(files.read(path), path, overrides) : undefined
+  if (before?.ok === false) return before
+
+  // Starting only some of a cluster's nodes could leave partitions without a majority.
+  const countBefore = before?.config.nodes.length ?? 0
+  if (files.exists(join(dataDirectory, `node${countBefore + 1}`)))
+    return refusal(
+      dataDirectory,
+      'holds nodes of a configuration file; name that file with --config, or another directory with --data'
+    )
+  const count = given === undefined ? countBefore || LOCAL_NODE_COUNT_DEFAULT : Number(given.value)
+  if (count < countBefore)
+    return refusal(
+      '--nodes',
+      `is ${count}, but the cluster in ${dataDirectory} has ${countBefore} nodes; for a smaller one, delete that directory or name another with --data`
+    )
+  const lines = [
+    '# "gokeydb local" writes this file anew at each start. To change it, make a copy and use --config.',
+    'cluster:',
+    `  nodes: ${(before?.config ?? base.settings).partitions} # partitions`,
+    'storage:',
+    `  path: ${JSON.stringify(dataDirectory)}`,
+    'network:',
+    `  bind_ip: "${base.settings.httpHost}"`,
+    '  hosts:',
+    ...Array.from({ length: count }, (_, index) => `    node${index + 1}: "${advertisedHost}"`)
+  ]
+  return { ok: true, file: { path, text: `${lines.join('\n')}\n` } }
+}

@@ -1,0 +1,62 @@
+import { HttpClusterClient, Lab } from '../../client/lab/index.js'
+import type { Clock, Door, Layout } from '../../client/lab/index.js'
+import type { LocalNode } from './resolve-local.js'
+import type { Supervisor } from './supervisor.js'
+
+/**
+ * Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an
+ * administrator's token.
+ */
+export type KeyProofs = (directory: string) => Promise<() => string>
+
+/** A node accepts a proof for a minute. */
+const PROOF_REUSED_MS = 20_000
+
+interface LocalCluster {
+  readonly nodes: readonly LocalNode[]
+  readonly layout: Layout
+  readonly supervisor: Supervisor
+}
+
+/**
+ * The fault lab of a supervisor's nodes. Its check presents each node's own key, so that it also works with
+ * `network.require_token`.
+ */
+export function localLab(
+  { nodes, layout, supervisor }: LocalCluster,
+  io: Clock & { readonly say: (line: string) => void },
+  keyProofs: KeyProofs
+): Lab {
+  const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string | undefined> }>()
+  const tokenOf = ({ name, dataDirectory }: LocalNode): Promise<string | undefined> => {
+    let proof = proofs.get(name)
+    if (proof === undefined || io.nowMs() - proof.atMs > PROOF_REUSED_MS) {
+      proof = {
+        atMs: io.nowMs(),
+        token: keyProofs(dataDirectory).then(
+          (prove) => prove(),
+          () => undefined
+        )
+      }
+      proofs.set(name, proof)
+    }
+    return proof.token
+  }
+  const doorOf = async (name: string): Promise<Door | undefined> => {
+    const node = nodes.find((each) => each.name === name)
+    const announced = supervisor.httpOf(name)
+    const token = node === undefined || announced === undefined ? undefined : await tokenOf(node)
+    if (node === undefined || announced === undefined || token === undefined) return undefined
+    // The announced host comes from `network.hosts`, and may be another machine.
+    const url = new URL(announced)
+    url.hostname = node.ip.includes(':') ? `[${node.ip}]` : node.ip
+    return { url: url.origin, token }
+  }
+  return new Lab({
+    ...io,
+    layout,
+    processes: supervisor,
+    canFreeze: process.platform !== 'win32',
+    newClient: () => new HttpClusterClient(doorOf)
+  })
+}

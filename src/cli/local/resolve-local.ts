@@ -1,0 +1,131 @@
+import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '../../config/index.js'
+import type { ConfigProblem } from '../../config/index.js'
+import type { Layout } from '../../client/lab/index.js'
+import type { Options } from '../parsing/command-line.js'
+import { variableOf } from '../start/options.js'
+import { localFile } from './local-file.js'
+import type { Files, LocalFile } from './local-file.js'
+import { readConfigFile, resolveStart, SINGLE_NODE_KEYS } from '../start/resolve-start.js'
+import type { ReadFile, StartSettings } from '../start/resolve-start.js'
+
+/** One of the nodes that the `local` command runs on this machine, each in its own process. */
+export interface LocalNode {
+  readonly name: string
+  readonly dataDirectory: string
+  /** An address of this machine at which the node's HTTP port listens. */
+  readonly ip: string
+  /** The arguments after the path of the program: `-config=… -node=…` and other options. */
+  readonly args: readonly string[]
+  /** Environment variables besides those of this process. */
+  readonly env?: Readonly<Record<string, string>>
+}
+
+export type LocalResult =
+  | {
+      readonly ok: true
+      readonly nodes: readonly LocalNode[]
+      readonly layout: Layout
+      readonly warning: string | undefined
+      /** Without `--config`: the file to write before the nodes start. */
+      readonly file?: LocalFile
+    }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+
+/**
+ * Validates the config file for every node that it lists, before any node is started.
+ * @param containerBytes the container's memory limit. The nodes share it equally, unless `storage.memory` is set
+ */
+export function resolveLocal(options: Options, files: Files, containerBytes = Infinity): LocalResult {
+  if (options.config !== undefined) return resolveFile(options, options.config, files.read, containerBytes)
+  const made = localFile(options, files)
+  if (!made.ok) return made
+  const { file } = made
+  const read: ReadFile = (path) => (path === file.path ? file.text : files.read(path))
+  const result = resolveFile(options, file.path, read, containerBytes)
+  return result.ok ? { ...result, file } : result
+}
+
+function resolveFile(given: Options, file: string, readFile: ReadFile, containerBytes: number): LocalResult {
+  const { report, problems } = gatherProblems()
+  // A node takes a port in a flag as its own, but counts up from one in a variable.
+  const ports = given.flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
+  const env = Object.fromEntries(ports.map(({ key, texts }) => [variableOf(key), texts.join(',')]))
+  const options: Options = {
+    ...given,
+    config: file,
+    environment: [...given.environment, ...ports],
+    flags: given.flags.filter((flag) => !ports.includes(flag))
+  }
+  const text = readConfigFile(file, readFile, report)
+  if (text === undefined) return { ok: false, problems: problems() }
+  const parsed = parseConfig(text, file, [...options.environment, ...options.flags])
+  if (!parsed.ok) return { ok: false, problems: parsed.problems }
+
+  const all: StartSettings[] = []
+  const found = new Map<string, ConfigProblem>()
+  for (const { name } of parsed.config.nodes) {
+    const result = resolveStart({ ...options, node: { value: name, source: '-node' } }, readFile)
+    if (result.ok) all.push(result.settings)
+    else for (const problem of result.problems) found.set(JSON.stringify(problem), problem)
+  }
+  if (found.size > 0) return { ok: false, problems: [...found.values()] }
+  if (options.leave !== undefined && all.some(({ leave }) => leave)) {
+    report(
+      originOf(options.leave.source),
+      'applies to a single node, but "local" stops all of them together: no node would be left to take over their data'
+    )
+    return { ok: false, problems: problems() }
+  }
+  const clash =
+    sharedPort(
+      'HTTP',
+      all.map(({ httpPort }) => httpPort)
+    ) ??
+    sharedPort(
+      'Redis',
+      all.map(({ redisPort }) => redisPort)
+    )
+  if (clash !== undefined) {
+    report(
+      originOf(file),
+      `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`
+    )
+    return { ok: false, problems: problems() }
+  }
+  const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
+  if (options.insecure !== undefined && all.some(({ isInsecure }) => isInsecure)) forwardedOptions.push('--insecure')
+  const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
+  const share =
+    containerBytes < Infinity && parsed.config.memoryBytes === undefined
+      ? shareMemory(containerBytes, all.length)
+      : undefined
+  if (share !== undefined) forwardedOptions.push(`--memory=${share.text}`)
+  const { nodes, partitions, groups, replicas } = parsed.config
+  return {
+    ok: true,
+    layout: {
+      names: nodes.map(({ name }) => name),
+      partitions,
+      groups: groups?.map(({ master, slaves }) => [master, ...slaves]),
+      replicas
+    },
+    warning: share?.warning,
+    // no draining: all nodes stop together, so a load balancer has no other node to switch to
+    nodes: all.map(({ name = '', dataDirectory, httpHost }) => ({
+      name,
+      dataDirectory,
+      ip: dialableIp(httpHost),
+      env,
+      args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level]
+    }))
+  }
+}
+
+/**
+ * Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places
+ * them on different machines.
+ */
+function sharedPort(kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
+  const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)
+  return shared === undefined ? undefined : `${kind} port ${shared}`
+}

@@ -1,0 +1,268 @@
+import { plainIfLocal } from '../asking/ask-node.js'
+import { relative } from 'node:path'
+import { assert } from '../../base/index.js'
+import type { Clock, Processes, Timer, ToNode } from '../../client/lab/index.js'
+import type { LocalNode } from './resolve-local.js'
+import type { LogFile } from './log-file.js'
+import { readLogLine, RepetitionFilter } from './log-line.js'
+
+/** What the supervisor needs from a child process. */
+export interface Child {
+  kill(signal: 'SIGTERM' | 'SIGKILL'): void
+  freeze(isFrozen: boolean): void
+  send(message: ToNode): void
+}
+
+/** Events of a child process. `onExit` comes last, once, after all output. */
+export interface ChildEvents {
+  readonly onOutput: (line: string) => void
+  readonly onLog: (line: string) => void
+  /** @param reason e.g. `exit code 1`, `SIGKILL`, or why it could not be started */
+  readonly onExit: (reason: string) => void
+}
+
+/** The supervisor's access to processes, files, the terminal and the clock. Tests replace it with a fake. */
+export interface SupervisorIo extends Clock {
+  readonly spawn: (node: LocalNode, events: ChildEvents) => Child
+  readonly openLog: (node: LocalNode) => LogFile
+  /** Prints one line to the terminal. */
+  readonly say: (line: string) => void
+  readonly warn: (line: string) => void
+}
+
+/**
+ * Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most
+ * 2 s.
+ */
+export const STOP_LIMIT_MS = 5000
+/** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
+export const START_PATIENCE_MS = 15_000
+
+interface Run {
+  readonly node: LocalNode
+  log: LogFile
+  child: Child | undefined
+  state: 'starting' | 'listening' | 'ready' | 'stopped'
+  http: string | undefined
+  lastError: string | undefined
+  /**
+   * Set from a kill by the fault lab until the next process starts; `restarting` if that is to happen as soon as the
+   * old one is gone.
+   */
+  lab: 'killed' | 'restarting' | undefined
+}
+
+/**
+ * Runs all nodes of a configuration file as child processes: shows their addresses, writes their logs, and stops them
+ * together.
+ */
+export class Supervisor implements Processes {
+  readonly #io: SupervisorIo
+  readonly #runs: readonly Run[]
+  readonly #repetitionFilter = new RepetitionFilter()
+  readonly #ended: Promise<number>
+  #end: (code: number) => void = () => {}
+  #stopping = false
+  #summarised = false
+  readonly #timers: Timer[] = []
+
+  constructor(nodes: readonly LocalNode[], io: SupervisorIo) {
+    this.#io = io
+    this.#ended = new Promise((resolve) => {
+      this.#end = resolve
+    })
+    this.#runs = nodes.map((node) => ({
+      node,
+      log: io.openLog(node),
+      child: undefined,
+      state: 'starting',
+      http: undefined,
+      lastError: undefined,
+      lab: undefined
+    }))
+  }
+
+  /**
+   * Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without
+   * being asked to.
+   */
+  start(): Promise<number> {
+    this.#timers.push(
+      this.#io.after(START_PATIENCE_MS, () => {
+        this.#warnUnreadyNodes()
+      })
+    )
+    for (const run of this.#runs) this.#spawn(run, run.node)
+    return this.#ended
+  }
+
+  /**
+   * Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately.
+   */
+  stop(): void {
+    if (this.#stopping) {
+      this.#signal('SIGKILL')
+      return
+    }
+    this.#stopping = true
+    this.#io.say('stopping all nodes (press Ctrl-C again to kill them)')
+    this.#signal('SIGTERM')
+    this.#timers.push(
+      this.#io.after(STOP_LIMIT_MS, () => {
+        for (const { node } of this.#running())
+          this.#io.warn(`${node.name} did not stop within ${STOP_LIMIT_MS / 1000} s and is killed`)
+        this.#signal('SIGKILL')
+      })
+    )
+    if (this.#running().length === 0) this.#finish()
+  }
+
+  /** Whether `stop` has been called. */
+  get isStopping(): boolean {
+    return this.#stopping
+  }
+
+  /** The address that the node has announced, or undefined if it has never listened. */
+  httpOf(name: string): string | undefined {
+    return this.#named(name).http
+  }
+
+  stateOf(name: string): 'starting' | 'running' | 'stopped' {
+    const { state, lab } = this.#named(name)
+    if (lab !== undefined) return lab === 'killed' ? 'stopped' : 'starting'
+    return state === 'listening' || state === 'ready' ? 'running' : state
+  }
+
+  /** Kills a node on purpose: that is not reported, and the supervisor goes on even if no node is left. */
+  kill(name: string): void {
+    const run = this.#named(name)
+    run.lab = 'killed'
+    run.child?.kill('SIGKILL')
+  }
+
+  restart(name: string): void {
+    const run = this.#named(name)
+    if (run.state === 'stopped') this.#respawn(run)
+    else if (run.lab === 'killed') run.lab = 'restarting'
+  }
+
+  freeze(name: string, isFrozen: boolean): void {
+    this.#named(name).child?.freeze(isFrozen)
+  }
+
+  send(name: string, message: ToNode): void {
+    this.#named(name).child?.send(message)
+  }
+
+  #named(name: string): Run {
+    const run = this.#runs.find(({ node }) => node.name === name)
+    assert(run !== undefined, `there is no node ${name}`)
+    return run
+  }
+
+  #spawn(run: Run, node: LocalNode): void {
+    run.child = this.#io.spawn(node, {
+      onOutput: (line) => {
+        this.#onOutput(run, line)
+      },
+      onLog: (line) => {
+        this.#onLog(run, line)
+      },
+      onExit: (reason) => {
+        this.#onExit(run, reason)
+      }
+    })
+  }
+
+  /** The node gets its earlier port even if the system chose it, because an open page knows only that one. */
+  #respawn(run: Run): void {
+    const { node, http = '' } = run
+    const port = /:(\d+)$/.exec(http)?.[1]
+    run.log = this.#io.openLog(node)
+    run.state = 'starting'
+    run.lastError = undefined
+    run.lab = undefined
+    this.#spawn(run, port === undefined ? node : { ...node, args: [...node.args, `--port=${port}`] })
+  }
+
+  #running(): readonly Run[] {
+    return this.#runs.filter(({ state }) => state !== 'stopped')
+  }
+
+  #signal(signal: 'SIGTERM' | 'SIGKILL'): void {
+    for (const { child } of this.#running()) child?.kill(signal)
+  }
+
+  #onOutput(run: Run, line: string): void {
+    const [, word, http] = /^(listening|ready) \S+ (https?:\/\/\S+)( \/\S+)*$/.exec(line) ?? []
+    if (word === undefined || run.state === 'ready') {
+      run.log.append(line)
+      return
+    }
+    run.state = word === 'ready' ? 'ready' : 'listening'
+    run.http = http
+    this.#io.say(line)
+    this.#printSummary()
+  }
+
+  #onLog(run: Run, line: string): void {
+    run.log.append(line)
+    const shown = readLogLine(line)
+    if (shown === undefined) return
+    if (shown.level === 'error') run.lastError = shown.message
+    // If several nodes log the same warning, it is shown only once. An error is shown once per node.
+    const news = shown.level === 'warn' ? shown.message : `${run.node.name} ${shown.message}`
+    if (this.#stopping || !this.#repetitionFilter.isNew(news, this.#io.nowMs())) return
+    this.#io.warn(`${run.node.name} ${shown.level}: ${shown.message}`)
+  }
+
+  #onExit(run: Run, reason: string): void {
+    run.state = 'stopped'
+    run.child = undefined
+    run.log.close()
+    if (!this.#stopping && run.lab !== undefined) {
+      if (run.lab === 'restarting') this.#respawn(run)
+      return
+    }
+    if (!this.#stopping) {
+      const why = run.lastError === undefined ? `see ${logPath(run)}` : run.lastError
+      this.#io.warn(
+        reason === 'SIGKILL'
+          ? `${run.node.name} was killed (SIGKILL), for example by "kill -9" or for lack of memory`
+          : `${run.node.name} stopped by itself (${reason}): ${why}`
+      )
+    }
+    if (this.#running().length > 0) this.#printSummary()
+    else if (this.#stopping || this.#runs.every(({ lab }) => lab === undefined)) this.#finish()
+  }
+
+  #finish(): void {
+    for (const timer of this.#timers) timer.cancel()
+    if (!this.#stopping) this.#io.warn('all nodes have stopped')
+    this.#end(this.#stopping ? 0 : 1)
+  }
+
+  /** Once every node is ready or has exited, prints a summary with example `curl` commands. */
+  #printSummary(): void {
+    const ready = this.#runs.filter(({ state }) => state === 'ready')
+    if (this.#summarised || this.#stopping || ready.length < this.#running().length) return
+    this.#summarised = true
+    const first = ready[0]
+    this.#io.say(
+      `${ready.length} of ${this.#runs.length} nodes are running. Logs: ${first === undefined ? '' : logPath(first)} and so on. Ctrl-C stops them.`
+    )
+    this.#io.say(`Watch them in a browser: ${plainIfLocal(first?.http ?? '')}/`)
+    this.#io.say(`try: curl -X POST ${plainIfLocal(first?.http ?? '')}/set -d 'key=mykey&value=myvalue'`)
+    this.#io.say(`     curl '${plainIfLocal(ready.at(-1)?.http ?? '')}/get?key=mykey'`)
+  }
+
+  #warnUnreadyNodes(): void {
+    for (const run of this.#runs) {
+      if (run.state === 'starting') this.#io.warn(`${run.node.name} is not ready yet; see ${logPath(run)}`)
+      if (run.state === 'listening')
+        this.#io.warn(`${run.node.name} is not ready yet; ${run.http ?? ''}/readyz?verbose says why`)
+    }
+  }
+}
+
+const logPath = ({ node }: Run): string => `${relative('', node.dataDirectory)}/log.jsonl`

@@ -1,0 +1,150 @@
+import { isObject } from '../asking/ask-node.js'
+import { alignedText, barText, countText, durationText, sizeText } from './text.js'
+
+/**
+ * One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them.
+ */
+interface Step {
+  readonly kind: 'split' | 'move' | 'merge'
+  readonly partition: number
+  readonly from: readonly string[]
+  readonly to: readonly string[]
+  readonly bytes: number
+}
+
+interface Amount {
+  readonly done: number
+  readonly total: number
+}
+
+/** A scaling plan in `GET /v1/cluster/plan`; fields that do not apply are null. */
+export interface Plan {
+  readonly state: 'none' | 'proposed' | 'running' | 'cancelling' | 'done' | 'cancelled'
+  readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
+  readonly stages: ReadonlyArray<{
+    readonly kind: Step['kind']
+    readonly state: 'waiting' | 'running' | 'done'
+    readonly deadlineMs?: number | null
+    readonly retries: number
+  }>
+  readonly steps: Amount
+  readonly bytes: Amount
+  readonly waitingFor: string
+  readonly reason: string
+  readonly left: readonly Step[]
+}
+
+/** Whether an answer has the fields that identify it as a plan. */
+export const isPlan = (body: unknown): body is Plan =>
+  isObject(body) &&
+  typeof body['state'] === 'string' &&
+  isObject(body['partitions']) &&
+  isObject(body['steps']) &&
+  Array.isArray(body['stages']) &&
+  Array.isArray(body['left'])
+
+/** Whether the plan is still being carried out or reverted. */
+export const isUnderWay = ({ state }: Plan): boolean => state === 'running' || state === 'cancelling'
+
+const KINDS = ['split', 'move', 'merge'] as const
+const VERB_BY_KIND = { split: 'splitting', move: 'moving', merge: 'merging' } as const
+const COLUMN_NAMES = ['STEP', 'PARTITION', 'HELD BY', 'THEN BY', 'TO COPY'] as const
+
+/** Summary of what is left to do: `4 partitions become 8: 4 splits, 6 moves, 12.3 MiB to copy`. */
+export function summaryOf({ partitions, left, bytes }: Plan): string {
+  const counts = KINDS.flatMap((kind) => {
+    const count = left.filter((step) => step.kind === kind).length
+    return count === 0 ? [] : [countText(count, kind)]
+  })
+  return `${countText(partitions.from, 'partition')} become${partitions.from === 1 ? 's' : ''} ${partitions.to}: ${[...counts, `${sizeText(bytes.total - bytes.done)} to copy`].join(', ')}`
+}
+
+/** Progress of a running plan: `42 %, moving, 5 of 12 steps, 1.0 MiB of 4.0 MiB`. */
+export function progressOf(plan: Plan): string {
+  const { steps, bytes, stages, state } = plan
+  const stage = stages.find((each) => each.state === 'running')
+  const betweenStages = steps.total > 0 && steps.done === steps.total ? 'finishing' : 'preparing'
+  const doing = state === 'cancelling' ? 'reverting' : stage === undefined ? betweenStages : VERB_BY_KIND[stage.kind]
+  const parts = [percentOf(plan), doing, `${steps.done} of ${countText(steps.total, 'step')}`]
+  if (bytes.total > 0) parts.push(`${sizeText(bytes.done)} of ${sizeText(bytes.total)}`)
+  return parts.join(', ')
+}
+
+/**
+ * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
+ * if the plan is not stalled.
+ */
+export function waitOf({ waitingFor, stages }: Plan): string {
+  if (waitingFor === '') return ''
+  const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs
+  return `waiting: ${waitingFor}${typeof deadlineMs === 'number' ? `; cancelled in ${durationText(deadlineMs)} unless it can continue` : ''}`
+}
+
+/**
+ * A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise
+ * by its progress.
+ */
+export function progressBar(plan: Plan): string {
+  const wait = waitOf(plan)
+  return `${barText(shareOf(plan))} ${wait === '' ? progressOf(plan) : `${percentOf(plan)}, ${wait}`}`
+}
+
+const percentOf = (plan: Plan): string => `${Math.floor(shareOf(plan) * 100)} %`
+
+/**
+ * Progress from 0 to 1: the mean of the fraction of steps done and the fraction of bytes copied. Either alone would be
+ * misleading: splits copy nothing, and one of a hundred moves may copy most of the bytes.
+ */
+function shareOf({ steps, bytes }: Plan): number {
+  const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
+  return shares.length === 0 ? 0 : shares.reduce((sum, share) => sum + share, 0) / shares.length
+}
+
+/** A plan in one sentence, in any state. */
+export function headlineOf(plan: Plan): string {
+  const {
+    state,
+    partitions: { from, to, now },
+    reason
+  } = plan
+  const name = from === to ? 'the plan to move copies' : `the plan from ${from} to ${to}`
+  switch (state) {
+    case 'none':
+      return `${stateText(now)}, and no scaling plan has ever run`
+    case 'proposed':
+      return summaryOf(plan)
+    case 'running':
+      return `${from === to ? 'moving copies' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
+    case 'cancelling':
+      return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
+    case 'done':
+      return `${stateText(now)}: ${name} is done` // omits the bytes copied, since that figure is only an estimate
+    case 'cancelled':
+      return `${stateText(now)}: ${name} was cancelled${because(reason)}`
+  }
+}
+
+const stateText = (partitions: number): string =>
+  `there ${partitions === 1 ? 'is' : 'are'} ${countText(partitions, 'partition')}`
+
+const because = (reason: string): string => (reason === '' ? '' : `: ${reason}`)
+
+/**
+ * Renders a line for each restarted stage, followed by a table of the remaining steps. Returns an empty string if there
+ * are neither.
+ */
+export function stepsTable({ left, stages }: Plan): string {
+  const retries = stages
+    .filter((stage) => stage.retries > 0)
+    .map((stage) => `${VERB_BY_KIND[stage.kind]} was restarted ${countText(stage.retries, 'time')}\n`)
+    .join('')
+  if (left.length === 0) return retries
+  const rows = left.map(({ kind, partition, from, to, bytes }) => [
+    kind,
+    String(partition),
+    from.join(', '),
+    to.join(', '),
+    bytes === 0 ? '-' : sizeText(bytes)
+  ])
+  return `${retries}${alignedText([COLUMN_NAMES, ...rows])}`
+}

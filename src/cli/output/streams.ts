@@ -1,0 +1,77 @@
+import { createReadStream, writeFileSync } from 'node:fs'
+import { Socket } from 'node:net'
+import type { Readable, Writable } from 'node:stream'
+import { harmlessText } from './escapes.js'
+import type { Source } from '../data/read-command.js'
+
+/** What the commands need of `process`. */
+export interface Stdio {
+  readonly stdin: Readable & { readonly isTTY?: boolean }
+  readonly stdout: Writable & { readonly isTTY?: boolean; readonly fd?: number }
+  readonly stderr: Writable
+}
+
+/** The input and output of a command. */
+export class Streams {
+  readonly #stdio: Stdio
+
+  constructor(stdio: Stdio) {
+    this.#stdio = stdio
+    for (const stream of [stdio.stdout, stdio.stderr]) stream.on('error', () => {}) // `print` gets the error too
+  }
+
+  get isTerminal(): boolean {
+    return this.#stdio.stdout.isTTY === true
+  }
+
+  /**
+   * Writes to stdout, and waits until it has taken the data, so that a slow reader slows the command down.
+   * @returns false if the pipe is closed, as with `| head` @throws {Error} if the data cannot be written, as on a full
+   * disk
+   */
+  print(data: string | Buffer): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const { stdout } = this.#stdio
+      const done = (error?: NodeJS.ErrnoException | null): void => {
+        if (error == null || error.code === 'EPIPE') resolve(error == null)
+        else reject(new Error(`the output cannot be written: ${error.message}`))
+      }
+      if (stdout.fd === undefined || stdout instanceof Socket) return void stdout.write(data, done)
+      // Not a pipe or a terminal. Node.js's stream reports success if a file takes only a part of the data, and
+      // discards what goes to a block device.
+      try {
+        writeFileSync(stdout.fd, data)
+        done()
+      } catch (error) {
+        done(error as NodeJS.ErrnoException)
+      }
+    })
+  }
+
+  /** A sentence on stderr. It may quote keys and values. */
+  tell(sentence: string): void {
+    this.#stdio.stderr.write(`${harmlessText(sentence)}\n`)
+  }
+
+  /** @throws {Error} if the source cannot be read, or has more than `sizeBytesMax` */
+  async read({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
+    const { stdin } = this.#stdio
+    if (file === '-' && stdin.isTTY === true) this.tell(`reading ${what} from the terminal; Ctrl-D ends it`)
+    const chunks: Buffer[] = []
+    let sizeBytes = 0
+    try {
+      for await (const chunk of (file === '-' ? stdin : createReadStream(file)) as AsyncIterable<Buffer>) {
+        sizeBytes += chunk.length
+        if (sizeBytes > sizeBytesMax) break
+        chunks.push(chunk)
+      }
+    } catch (cause) {
+      throw new Error(
+        `cannot read ${what} from ${file === '-' ? 'stdin' : `the file "${file}"`}: ${(cause as Error).message}`,
+        { cause }
+      )
+    }
+    if (sizeBytes > sizeBytesMax) throw new Error(`${what} has more than the ${sizeBytesMax} bytes that are allowed`)
+    return Buffer.concat(chunks)
+  }
+}

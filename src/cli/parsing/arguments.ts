@@ -1,0 +1,78 @@
+import { originOf } from '../../config/index.js'
+import type { ConfigProblem } from '../../config/index.js'
+import type { Environment, FlagName, GivenFlags } from '../start/options.js'
+import { unescapedBytes } from '../output/escapes.js'
+
+const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/**
+ * The flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns something
+ * harmless instead.
+ */
+export class Arguments {
+  readonly #given: GivenFlags
+  readonly #env: Environment
+  readonly #problems: ConfigProblem[]
+
+  constructor(given: GivenFlags, env: Environment, problems: ConfigProblem[]) {
+    this.#given = given
+    this.#env = env
+    this.#problems = problems
+  }
+
+  refuse(source: string, message: string): undefined {
+    this.#problems.push({ ...originOf(source), message })
+  }
+
+  has(name: FlagName): boolean {
+    return this.#given.has(name)
+  }
+
+  texts(name: FlagName | '--'): readonly string[] {
+    return this.#given.get(name) ?? []
+  }
+
+  variable(name: string): string | undefined {
+    return this.#env[name] === '' ? undefined : this.#env[name]
+  }
+
+  whole(name: FlagName, min: number, max = Number.MAX_SAFE_INTEGER): number | undefined {
+    const [text] = this.texts(name)
+    if (text === undefined) return undefined
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
+    return this.refuse(
+      `--${name}`,
+      `must be a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not "${text}"`
+    )
+  }
+
+  /** A duration in whole ms. A number without a unit means seconds. */
+  ms(name: FlagName, minMs: number, maxMs = Number.MAX_SAFE_INTEGER): number | undefined {
+    const [text] = this.texts(name)
+    if (text === undefined) return undefined
+    const [, count, unit = 's'] = /^(\d+\.?\d*|\.\d+)(ms|s|m|h|d)?$/.exec(text) ?? []
+    const ms = Math.round(Number(count) * (MS_BY_UNIT[unit] ?? NaN))
+    if (ms >= minMs && ms <= maxMs) return ms
+    if (Number.isNaN(ms))
+      return this.refuse(`--${name}`, `must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not "${text}"`)
+    return this.refuse(
+      `--${name}`,
+      `must be ${ms < minMs ? `at least ${minMs / 1000}` : `at most ${maxMs / 1000}`} s, not "${text}"`
+    )
+  }
+
+  /** The bytes of a key or value. @param source how the message names it if it is wrong */
+  bytes(source: string, text: string): Buffer {
+    // Node.js has already replaced the bytes of an argument that are not UTF-8. To store the replacement would damage
+    // the data silently.
+    if (text.includes('\ufffd'))
+      this.refuse(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
+    const bytes = this.has('escaped') ? unescapedBytes(text) : Buffer.from(text)
+    if (bytes === undefined) this.refuse(source, 'with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\')
+    return bytes ?? Buffer.alloc(0)
+  }
+
+  allBytes(name: FlagName): Buffer[] {
+    return this.texts(name).map((text) => this.bytes(`--${name}`, text))
+  }
+}

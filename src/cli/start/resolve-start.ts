@@ -1,0 +1,258 @@
+import { join } from 'node:path'
+import { didYouMean, isNodeName, toNodeName } from '../../base/index.js'
+import type { NodeName } from '../../base/index.js'
+import type { Credentials } from '../../net/certificates/index.js'
+import {
+  checkOwnPorts,
+  gatherProblems,
+  INVITE_FILE,
+  invitedDefaults,
+  nodeSettings,
+  originOf,
+  parseConfig,
+  parseInvite,
+  readNodeOverrides,
+  readSecret,
+  readTls,
+  show,
+  standaloneSettings
+} from '../../config/index.js'
+import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../../config/index.js'
+import type { Invite } from '../../../protocols/cluster/index.js'
+import type { GivenValue, Options } from '../parsing/command-line.js'
+import { LOG_LEVELS } from './options.js'
+
+/** The lowest severity that is logged. */
+export type LogLevel = (typeof LOG_LEVELS)[number]
+export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
+
+/** Everything that a node needs to start, checked. */
+export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
+  readonly secret: string | undefined
+  readonly fallback: Fallback<string> | undefined
+  readonly tls: Credentials | undefined
+  readonly logLevel: LogLevel
+  /** Whether the node leaves its cluster permanently, instead of staying a member, when a signal stops it. */
+  readonly leave: boolean
+  /** Whether every client is an administrator, without a token. */
+  readonly isInsecure: boolean
+  /** The invite that the node was given now, or at an earlier start. */
+  readonly invite?: Invite
+}
+
+export type StartResult =
+  /** `secretFiles` are the paths from which a secret or the TLS key was read. */
+  | { readonly ok: true; readonly settings: StartSettings; readonly secretFiles: readonly string[] }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+
+/** Reads a whole file as UTF-8; `path` is relative to the working directory. Throws if the file cannot be read. */
+export type ReadFile = (path: string) => string
+
+/** Maximum number of node names that one message lists; the sample configuration has six. */
+const NAMES_SHOWN_MAX = 20
+/**
+ * With a configuration file, flags for these keys apply only to this node, exactly as given. Unlike other flags, they
+ * are not merged into the file's values, because a port in the file is a base port: the first node gets it, and each
+ * further node gets the next port.
+ */
+export const SINGLE_NODE_KEYS: readonly string[] = [
+  'network.port',
+  'network.redis_port',
+  'network.listen',
+  'network.announce'
+]
+
+/**
+ * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no
+ * files or directories.
+ */
+export function resolveStart(options: Options, readFile: ReadFile): StartResult {
+  const plain = resolveOwn(options, readFile)
+  const given = options.invite ?? (plain.ok ? storedInvite(plain.settings.dataDirectory, readFile) : undefined)
+  if (given === undefined || !plain.ok) return plain
+  const invite = parseInvite(given.value)
+  if (typeof invite === 'string') return { ok: false, problems: [{ ...originOf(given.source), message: invite }] }
+  const taken = [...options.environment, ...options.flags]
+    .map(({ key }) => key)
+    .concat(options.invite === undefined ? 'storage.path' : [])
+  const defaults =
+    options.config === undefined
+      ? invitedDefaults(invite).filter(
+          ({ key }) => !taken.includes(key) && !(key === 'network.p2p_port' && taken.includes('network.listen'))
+        )
+      : []
+  const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
+  if (!result.ok) return result
+  const { settings } = result
+  // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the
+  // secret is being removed (`docs/how-to/the-secret.md`). The stored invite then loses it, and stays without it even
+  // if the command line repeats the invite.
+  const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
+  const isRemoved = settings.secret === undefined && settings.fallback !== undefined
+  const kept = isRemoved
+    ? undefined
+    : typeof stored !== 'string' && stored.certificate.key === invite.certificate.key
+      ? stored.secret
+      : invite.secret
+  const invited = {
+    invite: { ...invite, secret: kept },
+    secret: settings.secret ?? kept,
+    join: [...invite.multiaddrs, ...settings.join]
+  }
+  return { ...result, settings: { ...settings, ...invited } }
+}
+
+/** A directory that cannot be read is reported when the node opens it. */
+function storedInvite(directory: string, readFile: ReadFile): GivenValue | undefined {
+  const source = join(directory, INVITE_FILE)
+  try {
+    return { value: readFile(source), source }
+  } catch {
+    return undefined
+  }
+}
+
+/** The settings as they are without an invite. */
+function resolveOwn(options: Options, readFile: ReadFile): StartResult {
+  const { report, problems } = gatherProblems()
+  const logLevel = readLogLevel(options.logLevel, report)
+  const leave = readSwitch(options.leave, report)
+  const isInsecure = readSwitch(options.insecure, report)
+  const settings =
+    options.config === undefined ? withoutFile(options, report) : withFile(options, options.config, readFile, report)
+  if (settings !== undefined) checkOwnPorts(settings, report)
+  if (isInsecure && settings?.requiresToken === true)
+    report(originOf(options.insecure?.source ?? ''), 'contradicts network.require_token; keep one of them')
+  const secret = readSecret(settings?.secret, readFile, report)
+  const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
+  const tls = readTls(settings?.tls, readFile, report)
+  if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
+  return {
+    ok: true,
+    settings: { ...settings, secret, fallback, tls, logLevel, leave, isInsecure },
+    secretFiles: secretFilesOf(settings)
+  }
+}
+
+function secretFilesOf({ secret, fallback, tls }: NodeSettings): string[] {
+  const given = [secret, fallback?.secret].filter((field) => field !== undefined)
+  const paths = given.flatMap(({ value, at }) =>
+    value.kind === 'file' ? [value.path] : at.line === undefined ? [] : [at.source]
+  )
+  return tls === undefined ? paths : [...paths, tls.key.value]
+}
+
+function readLogLevel(given: GivenValue | undefined, report: Report): LogLevel {
+  if (given === undefined) return LOG_LEVEL_DEFAULT
+  const level = LOG_LEVELS.find((known) => known === given.value)
+  if (level !== undefined) return level
+  report(
+    originOf(given.source),
+    `must be one of ${LOG_LEVELS.join(', ')}, found ${show(given.value)}${didYouMean(given.value, LOG_LEVELS)}`
+  )
+  return LOG_LEVEL_DEFAULT
+}
+
+function readSwitch(given: GivenValue | undefined, report: Report): boolean {
+  if (given !== undefined && given.value !== '0' && given.value !== '1')
+    report(originOf(given.source), `must be 1 or 0, found ${show(given.value)}`)
+  return given?.value === '1'
+}
+
+function withoutFile({ node, name, environment, flags }: Options, report: Report): NodeSettings | undefined {
+  if (node !== undefined) {
+    report(
+      originOf(node.source),
+      `names a node of a configuration file, but none is read; add --config FILE, or call this node --name ${node.value}`
+    )
+  }
+  if (name !== undefined && !isNodeName(name.value)) {
+    report(
+      originOf(name.source),
+      `must be 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found ${show(name.value)}`
+    )
+  }
+  const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
+  const result = standaloneSettings(ownName, [...environment, ...flags])
+  if (result.ok) return result.settings
+  reportAll(result.problems, report)
+  return undefined
+}
+
+function withFile(
+  { node, name, environment, flags }: Options,
+  file: string,
+  readFile: ReadFile,
+  report: Report
+): NodeSettings | undefined {
+  const own = (key: string): readonly string[] => flags.find((flag) => flag.key === key)?.texts ?? []
+  const overrides = readNodeOverrides(
+    {
+      port: own('network.port')[0],
+      redisPort: own('network.redis_port')[0],
+      listen: own('network.listen'),
+      announce: own('network.announce')
+    },
+    report
+  )
+  const text = readConfigFile(file, readFile, report)
+  if (text === undefined) return undefined
+  const parsed = parseConfig(text, file, [
+    ...environment,
+    ...flags.filter(({ key }) => !SINGLE_NODE_KEYS.includes(key))
+  ])
+  if (!parsed.ok) reportAll(parsed.problems, report)
+  const known = parsed.named === undefined ? undefined : findNode(node, parsed.named, file, report)
+  if (node === undefined && parsed.named === undefined)
+    report(originOf('-node'), `is missing: say which node of ${file} this is`)
+  if (name !== undefined && node !== undefined && name.value !== node.value) {
+    report(
+      originOf(name.source),
+      `is "${name.value}" but -node is "${node.value}"; with a configuration file, -node gives the name, so leave --name out`
+    )
+  }
+  return parsed.ok && known !== undefined ? nodeSettings(parsed.config, known, overrides) : undefined
+}
+
+/** Returns the text of a configuration file. If the file cannot be read, reports the problem and returns undefined. */
+export function readConfigFile(file: string, readFile: ReadFile, report: Report): string | undefined {
+  try {
+    return readFile(file)
+  } catch (problem) {
+    // Which may hold the secret.
+    if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
+    else
+      report(
+        originOf(file),
+        `cannot read the configuration file: ${problem instanceof Error ? problem.message : String(problem)}`
+      )
+    return undefined
+  }
+}
+
+function findNode(
+  node: GivenValue | undefined,
+  { names, at }: NodeNames,
+  file: string,
+  report: Report
+): NodeName | undefined {
+  const shown =
+    names.length > NAMES_SHOWN_MAX
+      ? `${names.slice(0, NAMES_SHOWN_MAX).join(', ')}, … (${names.length} in all)`
+      : names.join(', ')
+  if (node === undefined) {
+    report(originOf('-node'), `is missing: say which node of ${file} this is, one of ${shown}`)
+    return undefined
+  }
+  const known = names.find((name) => name === node.value)
+  if (known === undefined)
+    report(
+      at,
+      `there is no node "${node.value}" (${node.source}); the nodes are ${shown}${didYouMean(node.value, names)}`
+    )
+  return known
+}
+
+function reportAll(problems: readonly ConfigProblem[], report: Report): void {
+  for (const { message, ...at } of problems) report(at, message)
+}

@@ -1,0 +1,222 @@
+import { describeKvError } from '../../base/index.js'
+import type { KvErrorDetail, Logger } from '../../base/index.js'
+import { SETTINGS } from '../../config/index.js'
+
+/** How long the node gets to stop, in ms. After that the process exits, even if the node has not finished. */
+const STOP_MS_MAX = 10_000
+/**
+ * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer
+ * than a failover, but well below the ten seconds after which process managers such as Docker kill a process. The
+ * margin is needed if all nodes are stopped together: the cluster then never decides, and each node still needs time
+ * for an ordinary stop.
+ */
+export const DECISION_MS_MAX = 4000
+/**
+ * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
+ * without having left, and stays a member.
+ */
+const LEAVE_MS_MAX = 30 * 60_000
+
+/** How often a leaving node checks that the cluster still allows it to leave, in ms. */
+const CHECK_EVERY_MS = 1000
+
+/** The signals that stop a node or the `gokeydb local` command. A process gets SIGHUP when its terminal is closed. */
+export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
+export type StopSignal = (typeof STOP_SIGNALS)[number]
+
+/** What `StopSignals` needs from the node. */
+export interface StoppableNode {
+  /**
+   * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the
+   * reason if the cluster refuses, and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must
+   * be called once the node no longer holds any data.
+   */
+  leave(decided: (failure: KvErrorDetail | undefined) => void): void
+  /**
+   * Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it
+   * is undefined.
+   */
+  checkLeaving(checked: (problem: string | undefined) => void): void
+  /** From now on the node reports that it is not ready, but keeps serving. */
+  drain(): void
+  stop(): Promise<void>
+}
+
+/** How the process should shut down. */
+export interface StopOptions {
+  /** On a signal the node leaves its cluster permanently, if the cluster allows it, instead of staying a member. */
+  readonly leaves: boolean
+  /**
+   * How long a stopping node keeps serving while it reports "not ready", in ms, so that load balancers notice. With 0,
+   * it stops immediately.
+   */
+  readonly drainMs: number
+  /** The minimum time that a node keeps serving after it has left its cluster, in ms. */
+  readonly departedMs: number
+}
+
+/**
+ * The `drainMs` of a node: the configured value, if there is one. The default gives load balancers time to notice that
+ * the node is stopping. If a person at a terminal started the node, the default is 0 instead, so that Ctrl-C stops the
+ * node immediately.
+ */
+export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolean): number =>
+  configuredMs ?? (isAtTerminal ? 0 : SETTINGS['network.drain'].default)
+
+/** Timers and process exit, injected so that tests can fake them. */
+export interface StopIo {
+  readonly log: Logger
+  after(ms: number, body: () => void): void
+  /** Exits the process immediately, with the exit code for success. */
+  exit(): void
+  /** Exits the process immediately, with the exit code for failure. */
+  fail(reason: string): void
+}
+
+/** Shuts down a node's process, either on a signal or when the node has left its cluster. */
+export class StopSignals {
+  readonly #node: StoppableNode
+  readonly #options: StopOptions
+  readonly #io: StopIo
+  #isSignalled = false
+  /** Why the node stops. It is undefined until something asks the node to stop. */
+  #reason: string | undefined
+  /**
+   * The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to
+   * leave.
+   */
+  #isDraining = false
+  #isStopping = false
+
+  constructor(node: StoppableNode, options: StopOptions, io: StopIo) {
+    this.#node = node
+    this.#options = options
+    this.#io = io
+  }
+
+  /**
+   * The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal
+   * ends that wait. In all other cases, a second signal makes the process exit immediately. SIGHUP never counts as a
+   * second signal, because a terminal that is closed may cause two of them: one from the shell and one from the kernel.
+   */
+  signal(signal: StopSignal): void {
+    if (signal === 'SIGHUP' && this.#reason !== undefined) return
+    if (this.#isStopping || (this.#isSignalled && !this.#isDraining)) {
+      this.#io.log.warn('stopped at once, without the remaining steps', {
+        reason: `${signal} while the node was already stopping`
+      })
+      this.#io.exit()
+      return
+    }
+    if (this.#isSignalled) {
+      this.#io.log.info('stopping: no longer waiting for load balancers', { reason: signal })
+      this.#stopNow()
+      return
+    }
+    this.#isSignalled = true
+    this.#begin(signal)
+    if (this.#options.leaves && !this.#isDraining) this.#leave()
+    else this.#stopAsMember()
+  }
+
+  /**
+   * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request
+   * made it leave. Stops the node after `departedMs` or `drainMs`, whichever is longer.
+   */
+  departed(): void {
+    this.#begin('this node has left its cluster')
+    this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
+  }
+
+  /** Stops the node after load balancers have had time to notice. If it is a member, it stays one. */
+  stop(reason: string): void {
+    this.#begin(reason)
+    this.#stopAsMember()
+  }
+
+  /** Logs the first reason to stop. */
+  #begin(reason: string): void {
+    if (this.#reason !== undefined) return
+    this.#reason = reason
+    this.#io.log.info('stopping', { reason })
+  }
+
+  #stopAsMember(): void {
+    const { drainMs } = this.#options
+    if (drainMs > 0 && !this.#isDraining)
+      this.#io.log.info(
+        'this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait',
+        { drainMs }
+      )
+    this.#drain(drainMs)
+  }
+
+  #drain(waitMs: number): void {
+    if (this.#isDraining) return
+    this.#isDraining = true
+    if (waitMs === 0) {
+      this.#stopNow()
+      return
+    }
+    this.#node.drain()
+    this.#io.after(waitMs, () => {
+      this.#stopNow()
+    })
+  }
+
+  #stopNow(): void {
+    if (this.#isStopping) return
+    this.#isStopping = true
+    const { log, after, exit, fail } = this.#io
+    after(STOP_MS_MAX, () => {
+      fail(`stopping took longer than ${STOP_MS_MAX} ms`)
+    })
+    this.#node.stop().then(
+      () => {
+        log.info('stopped', { reason: this.#reason ?? '' })
+        exit()
+      },
+      (error: unknown) => {
+        fail(String(error))
+      }
+    )
+  }
+
+  #leave(): void {
+    const { log, after } = this.#io
+    log.info(
+      'this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member'
+    )
+    this.#node.leave((failure) => {
+      if (failure === undefined) this.#watchLeaving()
+      else this.#stayMember(describeKvError(failure))
+    })
+    after(LEAVE_MS_MAX, () => {
+      this.#stayMember(`this node has not handed over all its data within ${LEAVE_MS_MAX / 60_000} minutes`)
+    })
+  }
+
+  /**
+   * Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that
+   * take over its data stop too.
+   */
+  #watchLeaving(): void {
+    this.#io.after(CHECK_EVERY_MS, () => {
+      if (this.#isDraining) return
+      this.#node.checkLeaving((problem) => {
+        if (problem === undefined) this.#watchLeaving()
+        else this.#stayMember(problem)
+      })
+    })
+  }
+
+  /**
+   * Stops the node without leaving. The request to leave need not be cancelled, because it lapses when the process
+   * ends.
+   */
+  #stayMember(reason: string): void {
+    if (this.#isDraining) return
+    this.#io.log.warn('this node stops without having left its cluster: it stays a member', { reason })
+    this.#stopAsMember()
+  }
+}
