@@ -107,7 +107,7 @@ export async function run(main: string): Promise<void> {
       })
       return
     case 'sim':
-      process.exitCode = await runSimulator(join(dirname(main), '../../sim/main.js'), command.args)
+      process.exitCode = await runSimulator(join(dirname(main), '../sim/main.js'), command.args)
       return
     case 'check':
       finish(await checkCluster(command, () => presentedBy(command.access)))
