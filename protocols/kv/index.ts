@@ -14,8 +14,9 @@ export { HELD_CURSOR_BYTES_MAX, type HeldQuery, type HeldResult, type HoldResult
 export { INQUIRY_ID_COUNT_MAX, type InquiryMessage } from './inquiries.js'
 export * from './limits.js'
 export * from './messages.js'
+export * from './operations.js'
 export { querySizeGuess, queryResultSizeGuess, type Query, type QueryResult } from './queries.js'
-export { decodeStoreResult, encodeStoreResult, resultValueBytes, withExpiry } from './result-codec.js'
+export { decodeStoreResult, encodeStoreResult, resultValueBytes } from './result-codec.js'
 export * from './saved-keys.js'
 export { foundBytes, foundKey } from './scans.js'
 export type {
@@ -29,6 +30,7 @@ export type {
   ScanResult
 } from './scans.js'
 export { decodeSliceCommand, encodeSliceCommand } from './slice-command.js'
+export * from './stored-value.js'
 export type { ReplicaTrace } from './trace.js'
 export * from './transaction.js'
 export { encodeTransaction } from './transaction-codec.js'

@@ -6,7 +6,9 @@ import { DecodeError, Reader, Writer } from '../types/index.js'
 import { bucketFrom, markSeen, namesByNumber, revisionFrom } from '../fields.js'
 import { readInteger, readValue, writeInteger, writeValue } from './keys-and-values.js'
 import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
-import type { InvalidReason, OperationResult, StoreResult } from './transaction.js'
+import { INVALID_REASONS, withExpiry } from './operations.js'
+import type { InvalidReason, OperationResult } from './operations.js'
+import type { StoreResult } from './transaction.js'
 
 const numberByKind = {
   committed: 1,
@@ -27,11 +29,8 @@ const numberByOperation = {
   invalid: 7
 } as const satisfies Record<OperationResult['kind'], number>
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
-const numberByReason = { not_an_integer: 1, overflow: 2, answer_too_large: 3 } as const satisfies Record<
-  InvalidReason,
-  number
->
-const reasonByNumber = namesByNumber<InvalidReason>(numberByReason)
+const reasonByNumber: InvalidReason[] = []
+for (const [reason, { number }] of Object.entries(INVALID_REASONS)) reasonByNumber[number] = reason as InvalidReason
 const numberByRefusal = { idempotency_key_reused: 1, idempotency_full: 2 } as const
 const refusalByNumber = namesByNumber(numberByRefusal)
 
@@ -60,7 +59,7 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
       writer.uint(2, result.revision).uint(3, result.check)
       return
     case 'invalid':
-      writer.uint(3, result.operation).uint(4, numberByReason[result.reason])
+      writer.uint(3, result.operation).uint(4, INVALID_REASONS[result.reason].number)
       return
     case 'refused':
       writer.uint(4, numberByRefusal[result.reason])
@@ -89,7 +88,7 @@ function writeOperationResult(writer: Writer, result: OperationResult): void {
       writer.uint(2, result.revision).bool(3, result.hadExpiry)
       break
     case 'invalid':
-      writer.uint(3, numberByReason[result.reason])
+      writer.uint(3, INVALID_REASONS[result.reason].number)
       break
     case 'add':
     case 'missing':
@@ -182,13 +181,4 @@ function readOperationResult(reader: Reader): OperationResult {
 function known<Value>(value: Value | undefined): Value {
   if (value === undefined) throw new DecodeError('a result that is incomplete, or of an unknown kind')
   return value
-}
-
-/** Adds `expiresAtMs` to a new object, unless it is undefined. */
-export function withExpiry<const Fields extends object>(
-  fields: Fields,
-  expiresAtMs: number | undefined
-): Fields & { readonly expiresAtMs?: number } {
-  if (expiresAtMs !== undefined) (fields as { expiresAtMs?: number }).expiresAtMs = expiresAtMs
-  return fields
 }

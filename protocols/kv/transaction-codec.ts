@@ -16,16 +16,15 @@ import {
   TRANSACTION_OPERATION_COUNT_MAX,
   TRANSACTION_SIZE_BYTES_MAX
 } from './limits.js'
+import { allowsExpiry, definitionOf, givenValueBytes, OPERATION_NAMES, operationOf } from './operations.js'
+import type { AnyOperation, Expiry, Operation, OperationFields, OperationName } from './operations.js'
 import { transactionBytes } from './transaction.js'
-import type { Check, Expiry, Operation, Transaction } from './transaction.js'
+import type { Check, Transaction } from './transaction.js'
 
 const numberByCheck = { absent: 1, present: 2, revision: 3, value: 4 } as const satisfies Record<Check['kind'], number>
 const checkByNumber = namesByNumber<Check['kind']>(numberByCheck)
-const numberByOperation = { get: 1, set: 2, delete: 3, add: 4, expire: 5, persist: 6 } as const satisfies Record<
-  Operation['op'],
-  number
->
-const operationByNumber = namesByNumber<Operation['op']>(numberByOperation)
+const operationByNumber: OperationName[] = []
+for (const op of OPERATION_NAMES) operationByNumber[definitionOf(op).number] = op
 
 /** Upper bound of the bytes of one check or operation, without its key and value. */
 const STEP_OVERHEAD_SIZE_BYTES_MAX = 36
@@ -73,13 +72,14 @@ function writeCheck(writer: Writer, check: Check): void {
   writer.end(begun)
 }
 
-function writeOperation(writer: Writer, operation: Operation): void {
-  const begun = writer.begin(3, operation.key.length + (operation.op === 'set' ? operation.value.length : 0))
-  writer.uint(1, numberByOperation[operation.op])
-  writeKey(writer, 2, operation.key)
-  if (operation.op === 'set') writeValue(writer, 3, operation.value)
-  if (operation.op === 'add') writeInteger(writer, 4, operation.by)
-  const expiry = 'expiry' in operation ? operation.expiry : undefined
+function writeOperation(writer: Writer, operation: AnyOperation): void {
+  const { op, key, value, by, expiry } = operation
+  const { number, fields } = definitionOf(op)
+  const begun = writer.begin(3, key.length + givenValueBytes(operation))
+  writer.uint(1, number)
+  writeKey(writer, 2, key)
+  if (fields.value !== undefined && value !== undefined) writeValue(writer, 3, value)
+  if (fields.by !== undefined && by !== undefined) writeInteger(writer, 4, by)
   if (expiry === 'keep') writer.bool(7, true)
   else if (expiry !== undefined) writer.uint(expiry.kind === 'after' ? 5 : 6, expiry.ms)
   writer.end(begun)
@@ -183,7 +183,7 @@ function readCheck(reader: Reader): Check {
 
 function readOperation(reader: Reader): Operation {
   let seen = 0
-  let op: Operation['op'] | undefined
+  let op: OperationName | undefined
   let key: Uint8Array | undefined
   let value: Uint8Array | undefined
   let by: bigint | undefined
@@ -217,10 +217,15 @@ function readOperation(reader: Reader): Operation {
     seen = markSeen(seen, field)
   }
   if (op === undefined || key === undefined) throw new DecodeError('an operation without a key, or of an unknown kind')
-  if (op === 'set' && value !== undefined) return expiry === undefined ? { op, key, value } : { op, key, value, expiry }
-  if (op === 'add' && by !== undefined && expiry !== 'keep')
-    return expiry === undefined ? { op, key, by } : { op, key, by, expiry }
-  if (op === 'expire' && typeof expiry === 'object') return { op, key, expiry }
-  if ((op === 'get' || op === 'delete' || op === 'persist') && seen === KIND_AND_KEY) return { op, key }
-  throw new DecodeError(`an operation "${op}" with the wrong fields`)
+  const { fields } = definitionOf(op)
+  if (!hasFieldsOf(fields, seen) || !allowsExpiry(fields, expiry))
+    throw new DecodeError(`an operation "${op}" with the wrong fields`)
+  return operationOf(op, key, value, by, expiry)
+}
+
+const [VALUE, BY, EXPIRY] = [fieldSet(3), fieldSet(4), fieldSet(5, 6, 7)]
+
+function hasFieldsOf({ value, by, expiry }: OperationFields, seen: number): boolean {
+  const required = KIND_AND_KEY | (value === undefined ? 0 : VALUE) | (by === undefined ? 0 : BY)
+  return (expiry === undefined ? seen : seen & ~EXPIRY) === required
 }

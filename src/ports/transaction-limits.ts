@@ -1,7 +1,9 @@
 /** Checks a client's transaction. The protocol between nodes has the same limits, and asserts them when it encodes. */
 import { isUtf8 } from 'node:buffer'
 import {
+  allowsExpiry,
   DATABASE_MAX,
+  definitionOf,
   IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
   INTEGER_MAX,
   INTEGER_MIN,
@@ -10,7 +12,7 @@ import {
   TRANSACTION_SIZE_BYTES_MAX,
   transactionBytes
 } from '../../protocols/kv/index.js'
-import type { Check, Operation, Transaction } from '../../protocols/kv/index.js'
+import type { AnyOperation, Check, Transaction } from '../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { keyProblem, valueProblem } from './client-limits.js'
 
@@ -71,21 +73,19 @@ function checkProblem(check: Check): KvErrorDetail | undefined {
   return typeof check.expiresAtMs === 'number' ? timeProblem('expiresAt', check.expiresAtMs) : undefined
 }
 
-function operationProblem(operation: Operation): KvErrorDetail | undefined {
-  if (operation.op === 'add' && (operation.by < INTEGER_MIN || operation.by > INTEGER_MAX))
-    return bad('by', `${operation.by} does not fit into a signed 64-bit integer`)
-  const expiry = 'expiry' in operation ? operation.expiry : undefined
-  // The types rule this out, but JavaScript callers have none. No replica could decode such an operation, and all would
-  // stop at its entry.
-  const isFitting =
-    expiry === undefined
-      ? operation.op !== 'expire'
-      : operation.op === 'set' || (expiry !== 'keep' && (operation.op === 'add' || operation.op === 'expire'))
-  if (!isFitting)
-    return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${operation.op}"`)
+function operationProblem({ op, value, by, expiry }: AnyOperation): KvErrorDetail | undefined {
+  const { fields } = definitionOf(op)
+  // The types rule these three out, but JavaScript callers have none. No replica could decode such an operation, and
+  // all would stop at its entry.
+  if (fields.value !== undefined && value === undefined) return bad('value', `is missing in the operation "${op}"`)
+  if (fields.by !== undefined && by === undefined) return bad('by', `is missing in the operation "${op}"`)
+  if (!allowsExpiry(fields, expiry))
+    return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${op}"`)
+  if (by !== undefined && (by < INTEGER_MIN || by > INTEGER_MAX))
+    return bad('by', `${by} does not fit into a signed 64-bit integer`)
   const problem =
     typeof expiry === 'object' ? timeProblem(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
-  return problem ?? (operation.op === 'set' ? valueProblem(operation.value) : undefined)
+  return problem ?? (value === undefined ? undefined : valueProblem(value))
 }
 
 const timeProblem = (field: string, ms: number): KvErrorDetail | undefined =>

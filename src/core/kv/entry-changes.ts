@@ -3,7 +3,7 @@ import type { Bucket, Revision } from '../../base/index.js'
 import { TIME_MS_MAX, withExpiry } from '../../../protocols/kv/index.js'
 import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
-import { Evaluation, isChanged } from './evaluation.js'
+import { Evaluation } from './evaluation.js'
 import { encodeFirstResult, fingerprintOf, IDEMPOTENCY_MS, repeatedResult } from './idempotency.js'
 import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
 import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
@@ -123,9 +123,8 @@ export class EntryChanges {
     })
     if (result.kind !== 'committed') return result
     if (result.revision !== this.revision) this.#nextRevision()
-    for (const touched of keys) {
-      const { place, stored, now, written } = touched
-      if (isChanged(touched)) this.#change(place, stored, now)
+    for (const { place, stored, now, written, isChanged } of keys) {
+      if (isChanged) this.#change(place, stored, now)
       else if (written === 'expiry' && now?.expiresAtMs !== stored?.expiresAtMs)
         this.#records.replace(place, stored, now)
     }

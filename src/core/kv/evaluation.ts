@@ -1,17 +1,10 @@
 import { toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import {
-  INTEGER_MAX,
-  INTEGER_MIN,
-  integerOf,
-  TIME_MS_MAX,
-  TRANSACTION_SIZE_BYTES_MAX,
-  withExpiry
-} from '../../../protocols/kv/index.js'
+import { definitionOf, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../../protocols/kv/index.js'
 import type {
   Check,
   Expiry,
-  InvalidReason,
+  KeyEditor,
   Operation,
   OperationResult,
   Transaction,
@@ -35,18 +28,79 @@ export interface Situation {
   readonly aheadMs: number
 }
 
+/** Bytes of the stored values that a transaction has touched, returned, and has to write again. */
+interface Totals {
+  touchedBytes: number
+  returnedBytes: number
+  rewrittenBytes: number
+}
+
 /** A key that a transaction has read or written. */
-export interface TouchedKey {
+class TouchedKey implements KeyEditor {
   readonly place: Place
   /** Its record before the transaction, even if the key has ended. */
   readonly stored: StoredValue | undefined
   /** What the key is after the operations so far. It has ended if one of them gave it a time that is past. */
   now: StoredValue | undefined
-  /** `value`: the key was set, added to or deleted. `expiry`: nothing but its expiry was changed. */
+  /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
   written: 'value' | 'expiry' | undefined
+  readonly #situation: Situation
+  readonly #totals: Totals
+
+  constructor(place: Place, stored: StoredValue | undefined, situation: Situation, totals: Totals) {
+    this.place = place
+    this.stored = this.now = stored
+    this.#situation = situation
+    this.#totals = totals
+  }
+
+  /** The key as a check or an operation finds it. */
+  get visible(): StoredValue | undefined {
+    return this.now === undefined || hasEnded(this.now, this.#situation.timeMs) ? undefined : this.now
+  }
+
+  /**
+   * Whether the key needs a new revision. It does not if it had no record before the transaction, and has none
+   * afterwards.
+   */
+  get isChanged(): boolean {
+    return this.written === 'value' && (this.stored !== undefined || this.now !== undefined)
+  }
+
+  /**
+   * A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the
+   * order by expiry.
+   */
+  endOf(expiry: Expiry | undefined): number | undefined {
+    if (expiry === undefined) return undefined
+    const { timeMs, aheadMs } = this.#situation
+    return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
+  }
+
+  put(value: Uint8Array, expiresAtMs: number | undefined): void {
+    this.now = withExpiry({ value, revision: nextRevision(this.#situation) }, expiresAtMs)
+    this.written = 'value'
+  }
+
+  delete(): void {
+    this.now = undefined
+    this.written = 'value'
+  }
+
+  setExpiry(found: StoredValue, expiresAtMs: number | undefined): void {
+    this.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
+    this.written ??= 'expiry'
+  }
+
+  mayRewrite(found: StoredValue): boolean {
+    if (this.written !== undefined) return true // the key is going to be written anyway
+    if (this.#totals.rewrittenBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return false
+    this.#totals.rewrittenBytes += valueBytesOf(found)
+    return true
+  }
 }
 
-const MISSING: OperationResult = { kind: 'missing' }
+const nextRevision = ({ revision }: Situation): Revision => (revision + 1) as Revision
 
 /** Evaluates one transaction without changing anything. The caller writes `keys` if the transaction is committed. */
 export class Evaluation {
@@ -54,11 +108,7 @@ export class Evaluation {
   readonly #situation: Situation
   readonly #database: number
   readonly #keys = new Map<string, TouchedKey>()
-  #readBytes = 0
-  /** The bytes of the stored values of all keys that were touched. */
-  #touchedBytes = 0
-  /** The bytes of the values that have to be written again only because their expiry changes. */
-  #rewrittenBytes = 0
+  readonly #totals: Totals = { touchedBytes: 0, returnedBytes: 0, rewrittenBytes: 0 }
 
   /** @throws what `situation.read` throws */
   constructor(transaction: Transaction, situation: Situation) {
@@ -74,7 +124,7 @@ export class Evaluation {
 
   #evaluate({ checks, operations, onFailure }: Transaction): TransactionResult {
     for (const [at, check] of checks.entries()) {
-      const found = this.#visible(this.#touch(check.key))
+      const found = this.#touch(check.key).visible
       if (!holds(check, found)) return { kind: 'conflict', check: at, revision: found?.revision ?? toRevision(0) }
     }
     const results: OperationResult[] = []
@@ -85,12 +135,8 @@ export class Evaluation {
       results.push(result)
     }
     let { revision } = this.#situation
-    for (const touched of this.#keys.values()) if (isChanged(touched)) revision = this.#nextRevision
+    for (const touched of this.#keys.values()) if (touched.isChanged) revision = nextRevision(this.#situation)
     return { kind: 'committed', revision, results }
-  }
-
-  get #nextRevision(): Revision {
-    return (this.#situation.revision + 1) as Revision
   }
 
   #touch(key: Uint8Array): TouchedKey {
@@ -101,98 +147,26 @@ export class Evaluation {
       let stored = read(bucket, place.record, place.text)
       // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of
       // every replica at once.
-      this.#touchedBytes += valueBytesOf(stored)
-      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX)
+      this.#totals.touchedBytes += valueBytesOf(stored)
+      if (stored !== undefined && this.#totals.touchedBytes > TRANSACTION_SIZE_BYTES_MAX)
         stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
-      touched = { place, stored, now: stored, written: undefined }
+      touched = new TouchedKey(place, stored, this.#situation, this.#totals)
       this.#keys.set(place.text, touched)
     }
     return touched
   }
 
-  #visible({ now }: TouchedKey): StoredValue | undefined {
-    return now === undefined || hasEnded(now, this.#situation.timeMs) ? undefined : now
-  }
-
   #run(operation: Operation, touched: TouchedKey): OperationResult {
-    const found = this.#visible(touched)
-    switch (operation.op) {
-      case 'get':
-        if (found === undefined) return MISSING
-        if (this.#readBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
-        this.#readBytes += valueBytesOf(found)
-        return withExpiry({ kind: 'value', value: found.value, revision: found.revision }, found.expiresAtMs)
-      case 'set': {
-        const expiresAtMs = operation.expiry === 'keep' ? found?.expiresAtMs : this.#endOf(operation.expiry)
-        this.#put(touched, operation.value, expiresAtMs)
-        return withExpiry({ kind: 'set', created: found === undefined }, expiresAtMs)
-      }
-      case 'delete':
-        touched.now = undefined
-        touched.written = 'value'
-        return { kind: 'delete', deleted: found !== undefined }
-      case 'add':
-        return this.#add(operation, touched, found)
-      case 'expire':
-      case 'persist':
-        return found === undefined
-          ? MISSING
-          : this.#setExpiry(touched, found, operation.op === 'expire' ? this.#endOf(operation.expiry) : undefined)
+    const definition = definitionOf(operation.op)
+    const found = touched.visible
+    if (definition.foundBytes === 'returned') {
+      if (this.#totals.returnedBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX)
+        return { kind: 'invalid', reason: 'answer_too_large' }
+      this.#totals.returnedBytes += valueBytesOf(found)
     }
-  }
-
-  #setExpiry(touched: TouchedKey, found: StoredValue, expiresAtMs: number | undefined): OperationResult {
-    if (touched.written === undefined && expiresAtMs !== found.expiresAtMs) {
-      if (this.#rewrittenBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
-      this.#rewrittenBytes += valueBytesOf(found)
-      touched.written = 'expiry'
-    }
-    if (expiresAtMs !== found.expiresAtMs)
-      touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
-    return withExpiry(
-      { kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined },
-      expiresAtMs
-    )
-  }
-
-  #add(
-    { by, expiry }: Operation & { op: 'add' },
-    touched: TouchedKey,
-    found: StoredValue | undefined
-  ): OperationResult {
-    const before = found === undefined ? 0n : integerOf(found.value)
-    if (before === undefined) return invalid('not_an_integer')
-    const sum = before + by
-    if (sum < INTEGER_MIN || sum > INTEGER_MAX) return invalid('overflow')
-    const expiresAtMs = found === undefined ? this.#endOf(expiry) : found.expiresAtMs
-    this.#put(touched, Buffer.from(String(sum), 'latin1'), expiresAtMs)
-    return withExpiry({ kind: 'add', sum }, expiresAtMs)
-  }
-
-  #put(touched: TouchedKey, value: Uint8Array, expiresAtMs: number | undefined): void {
-    touched.now = withExpiry({ value, revision: this.#nextRevision }, expiresAtMs)
-    touched.written = 'value'
-  }
-
-  /**
-   * A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the
-   * order by expiry.
-   */
-  #endOf(expiry: Expiry | undefined): number | undefined {
-    if (expiry === undefined) return undefined
-    const { timeMs, aheadMs } = this.#situation
-    return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
+    return definition.evaluate(operation, found, touched)
   }
 }
-
-/**
- * Whether the key needs a new revision. It does not if it had no record before the transaction, and has none
- * afterwards.
- */
-export const isChanged = ({ written, stored, now }: TouchedKey): boolean =>
-  written === 'value' && (stored !== undefined || now !== undefined)
-
-const invalid = (reason: InvalidReason): OperationResult => ({ kind: 'invalid', reason })
 
 function holds(check: Check, found: StoredValue | undefined): boolean {
   if (found === undefined) return check.kind === 'absent'

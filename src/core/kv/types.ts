@@ -1,14 +1,7 @@
 import type { Bucket, Generation, PeerId, Revision } from '../../base/index.js'
-import type { CommandResult } from '../../../protocols/kv/index.js'
+import type { CommandResult, StoredValue } from '../../../protocols/kv/index.js'
 
-/** A key's value. */
-export interface StoredValue {
-  readonly value: Uint8Array
-  /** The revision of the change that wrote it. */
-  readonly revision: Revision
-  /** The logged time at which the key ends, in ms since 1970. Absent if it does not end. */
-  readonly expiresAtMs?: number
-}
+export type { StoredValue }
 
 /**
  * Reads a record's newest applied value, even if it is not on disk yet. Returns undefined if there is none. Throws if

@@ -1,6 +1,6 @@
 import { crc32 } from '../../core/disk-format/index.js'
 import { IDEMPOTENCY_BYTES_MAX, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../core/kv/index.js'
-import { transactionBytes } from '../../../protocols/kv/index.js'
+import { returnsValue, transactionBytes } from '../../../protocols/kv/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { fitsReserve, limitWithin } from '../../ports/index.js'
 import type { Holder } from '../../ports/index.js'
@@ -42,7 +42,7 @@ export class IdempotencyReserve {
     while ((this.#proposed[0]?.index ?? Infinity) <= log.appliedIndex)
       this.#proposedBytes -= this.#proposed.shift()?.bytes ?? 0
     const { operations } = transaction
-    const valueBytes = operations.some(({ op }) => op === 'get')
+    const valueBytes = operations.some(returnsValue)
       ? Math.min(KEPT_VALUE_BYTES_MAX, storedValueBytes + transactionBytes(transaction))
       : 0
     const bytes = RECORD_BYTES + RESULT_BYTES * operations.length + valueBytes

@@ -50,7 +50,12 @@ import {
   LARGE_VALUE_BYTES
 } from '../../core/disk-format/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { decodeCommandEntry, decodeSliceCommand, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import {
+  decodeCommandEntry,
+  decodeSliceCommand,
+  definitionOf,
+  TRANSACTION_SIZE_BYTES_MAX
+} from '../../../protocols/kv/index.js'
 import type {
   CommandEntry,
   CommandResult,
@@ -332,7 +337,7 @@ export class KvMachine implements Machine {
     const { database, checks, operations, idempotencyKey } = write.transaction
     for (const step of [...checks, ...operations]) {
       const { record, text } = placeOf(this.counts, bucket, database, step.key)
-      const needsBytes = 'op' in step ? step.op !== 'set' && step.op !== 'delete' : step.kind === 'value'
+      const needsBytes = 'op' in step ? definitionOf(step.op).foundBytes !== 'ignored' : step.kind === 'value'
       this.#readRecord(bucket, record, text, needsBytes ? readStored : peekStored)
     }
     if (idempotencyKey !== undefined) this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))

@@ -1,5 +1,6 @@
 /** What a write needs before it can go into a log. */
-import type { LoggedWrite, Operation } from '../../../protocols/kv/index.js'
+import { definitionOf, hasExpiry } from '../../../protocols/kv/index.js'
+import type { LoggedWrite } from '../../../protocols/kv/index.js'
 
 /**
  * Whether its operations may take more space than they free. Other writes are let through on a full disk, because they
@@ -7,16 +8,14 @@ import type { LoggedWrite, Operation } from '../../../protocols/kv/index.js'
  */
 export function needsRoom(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'set'
-  return write.transaction.operations.some(({ op }) => op !== 'get' && op !== 'delete')
+  return write.transaction.operations.some(({ op }) => definitionOf(op).needsFreeSpace)
 }
 
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
   write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
 
-const hasTime = (operation: Operation): boolean => 'expiry' in operation && operation.expiry !== 'keep'
-
 /** Whether its entry has to carry the time, even if nothing in the partition is going to end yet. */
 export function needsTime(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'time'
-  return hasIdempotencyKey(write) || write.transaction.operations.some(hasTime)
+  return hasIdempotencyKey(write) || write.transaction.operations.some(hasExpiry)
 }

@@ -2,7 +2,7 @@ import type { Bucket, Generation, MemberId, PeerId } from '../../base/index.js'
 import { DecodeError, lastingBytes } from '../../base/index.js'
 import { placeOf, valueBytesOf } from '../../core/kv/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
-import { commandSizeGuess, encodeCommandEntry, writeValueBytes } from '../../../protocols/kv/index.js'
+import { commandSizeGuess, definitionOf, encodeCommandEntry, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry, Transaction } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
@@ -252,7 +252,10 @@ export class WriteProposer {
       if (isKept) stored.keptBytes += bytes
     }
     try {
-      for (const { op, key } of operations) read(key, op === 'get' || op === 'expire' || op === 'persist')
+      for (const { op, key } of operations) {
+        const { foundBytes } = definitionOf(op)
+        read(key, foundBytes === 'returned' || foundBytes === 'rewritten')
+      }
       for (const { key } of checks) read(key, false)
     } catch (error) {
       // These two are dealt with when the entry is applied.
@@ -355,7 +358,7 @@ export class WriteProposer {
       const { database, operations } = operation.transaction
       return (
         !needsRoom(operation) &&
-        operations.some(({ op, key }) => op === 'delete' && machine.read(bucket, key, database) !== undefined)
+        operations.some(({ op, key }) => definitionOf(op).isWrite && machine.read(bucket, key, database) !== undefined)
       )
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error

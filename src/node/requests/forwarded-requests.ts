@@ -1,6 +1,6 @@
 import type { PeerId } from '../../base/index.js'
 import { channelLimits } from '../../ports/index.js'
-import { INQUIRY_ID_COUNT_MAX } from '../../../protocols/kv/index.js'
+import { INQUIRY_ID_COUNT_MAX, returnsValue } from '../../../protocols/kv/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
@@ -62,7 +62,7 @@ const COPY_AFTER_REQUESTS = 64
  * no large values.
  */
 const fetchesValues = ({ write }: ClientRequest): boolean =>
-  write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
+  write === undefined || (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
 
 /**
  * The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`,

@@ -2,6 +2,7 @@ import { Histogram } from '../../base/index.js'
 import type { KvErrorCode, Prng } from '../../base/index.js'
 import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
+import { definitionOf } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/index.js'
 import type {
@@ -173,7 +174,9 @@ export class RequestMeter {
 
   #tallyOf(op: Operation['op']): Tally {
     const tallies = this.#tallies
-    return op === 'set' ? tallies.set : op === 'get' ? tallies.get : op === 'delete' ? tallies.delete : tallies.update
+    if (op === 'set') return tallies.set
+    if (op === 'delete') return tallies.delete
+    return definitionOf(op).isWrite ? tallies.update : tallies.get
   }
 
   /**

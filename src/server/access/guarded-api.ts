@@ -13,6 +13,7 @@ import type {
   WatchReader
 } from '../../ports/index.js'
 import { isTokenName } from '../../../protocols/cluster/index.js'
+import { definitionOf } from '../../../protocols/kv/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
@@ -32,7 +33,8 @@ export function transactionProblem(
   { database, checks, operations }: Transaction
 ): KvErrorDetail | undefined {
   let problem: KvErrorDetail | undefined
-  for (const { op, key } of operations) problem ??= principal.keyProblem(op === 'get' ? 'read' : 'write', database, key)
+  for (const { op, key } of operations)
+    problem ??= principal.keyProblem(definitionOf(op).isWrite ? 'write' : 'read', database, key)
   for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
   return problem
 }

@@ -1,4 +1,11 @@
-import { DATABASE_MAX, TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import {
+  allowsExpiry,
+  DATABASE_MAX,
+  definitionOf,
+  OPERATION_NAMES,
+  type OperationName,
+  TRANSACTION_OPERATION_COUNT_MAX
+} from '../../../../protocols/kv/index.js'
 import { statusByCode } from '../error-status.js'
 import { type Schema, anyOf, flag, list, object, oneOfWords, orNull, ref, text, whole } from './schema.js'
 
@@ -22,6 +29,22 @@ export const database = { type: 'integer', minimum: 0, maximum: DATABASE_MAX }
 const error = ref('ErrorDetail')
 const position = text('Where a new watch can continue.')
 const limited = (items: Schema): Schema => ({ ...list(items), maxItems: TRANSACTION_OPERATION_COUNT_MAX })
+
+const integer = anyOf({ type: 'integer', format: 'int64' }, { type: 'string', pattern: '^-?[0-9]+$' })
+
+function operation(op: OperationName): Schema {
+  const { fields, description } = definitionOf(op)
+  return object(
+    {
+      op: oneOfWords(op),
+      ...key,
+      ...(fields.value && value),
+      ...(fields.by && { 'by?': integer }),
+      ...(fields.expiry && { 'ttl?': allowsExpiry(fields, 'keep') ? ttl : seconds, ...expiresAt })
+    },
+    description
+  )
+}
 
 /** The named schemas of the routes for keys. */
 export const storeSchemas: Readonly<Record<string, Schema>> = {
@@ -59,27 +82,7 @@ export const storeSchemas: Readonly<Record<string, Schema>> = {
     }),
     object({ ...key, ...value })
   ),
-  Operation: anyOf(
-    object({ op: oneOfWords('get', 'delete', 'persist'), ...key }),
-    object(
-      { op: oneOfWords('set'), ...key, ...value, 'ttl?': ttl, ...expiresAt },
-      'Without `ttl` and `expiresAt` the key does not end.'
-    ),
-    object(
-      {
-        op: oneOfWords('add'),
-        ...key,
-        'by?': anyOf({ type: 'integer', format: 'int64' }, { type: 'string', pattern: '^-?[0-9]+$' }),
-        'ttl?': seconds,
-        ...expiresAt
-      },
-      'Adds `by` (default 1) to a signed 64-bit integer in decimal. A missing key counts as 0, and only a missing key gets the expiry.'
-    ),
-    object(
-      { op: oneOfWords('expire'), ...key, 'ttl?': seconds, ...expiresAt },
-      'Needs `ttl` or `expiresAt`. The key keeps its revision.'
-    )
-  ),
+  Operation: anyOf(...OPERATION_NAMES.map(operation)),
   Batch: object({
     'db?': database,
     'atomic?': flag(

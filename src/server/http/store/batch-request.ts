@@ -1,14 +1,19 @@
 import { toRevision } from '../../../base/index.js'
 import {
+  allowsExpiry,
   type Check,
+  definitionOf,
   type Expiry,
   INTEGER_MAX,
   INTEGER_MIN,
   type Operation,
+  OPERATION_NAMES,
+  type OperationName,
+  operationOf,
   TIME_MS_MAX,
+  type Transaction,
   TRANSACTION_OPERATION_COUNT_MAX,
   TRANSACTION_SIZE_BYTES_MAX,
-  type Transaction,
   transactionBytes
 } from '../../../../protocols/kv/index.js'
 import { badValue, checkDatabase, checkTtl, checkWhole } from '../fields.js'
@@ -24,7 +29,6 @@ import {
 } from '../json-body.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { revisionCheck } from './conditions.js'
-import { setOperation } from './one-key.js'
 
 /** Parses the body of `POST /v1/batch`. */
 
@@ -44,16 +48,17 @@ export type Batch = Omit<Transaction, 'idempotencyKey'>
 
 const batchFields = ['db', 'atomic', 'checks', 'operations']
 const checkFields = ['key', 'keyEncoding', 'absent', 'present', 'revision', 'expiresAt', 'value', 'encoding']
-const keyFields = ['op', 'key', 'keyEncoding']
-const expiryFields = [...keyFields, 'ttl', 'expiresAt']
-const fieldsByOp: ReadonlyMap<unknown, readonly string[]> = new Map([
-  ['get', keyFields],
-  ['set', [...expiryFields, 'value', 'encoding']],
-  ['delete', keyFields],
-  ['add', [...expiryFields, 'by']],
-  ['expire', expiryFields],
-  ['persist', keyFields]
-])
+/** The operations by name, with the names of their JSON fields. */
+const formByOp: ReadonlyMap<unknown, { op: OperationName; names: readonly string[] }> = new Map(
+  OPERATION_NAMES.map((op) => {
+    const { value, by, expiry } = definitionOf(op).fields
+    const names = ['op', 'key', 'keyEncoding']
+    if (expiry !== undefined) names.push('ttl', 'expiresAt')
+    if (value !== undefined) names.push('value', 'encoding')
+    if (by !== undefined) names.push('by')
+    return [op, { op, names }]
+  })
+)
 
 export function parseBatch(body: Buffer): Batch | Refusal {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
@@ -163,28 +168,25 @@ function parseRevisionCheck(key: Buffer, given: unknown, expiresAt: unknown): Ch
 
 function parseOperation(given: unknown): Operation | Refusal {
   if (typeof given !== 'object' || given === null) return badRequest('', 'must be one JSON object')
-  const op = fieldOf(given, 'op')
-  const known = fieldsByOp.get(op)
-  if (known === undefined) return badValue('op', `one of ${[...fieldsByOp.keys()].join(', ')}`, op)
-  const fields = checkObject('', given, known)
-  if (fields instanceof Refusal) return fields
-  const key = jsonKey(fields)
+  const name = fieldOf(given, 'op')
+  const form = formByOp.get(name)
+  if (form === undefined) return badValue('op', `one of ${OPERATION_NAMES.join(', ')}`, name)
+  const json = checkObject('', given, form.names)
+  if (json instanceof Refusal) return json
+  const key = jsonKey(json)
   if (key instanceof Refusal) return key
-  if (op === 'get' || op === 'delete' || op === 'persist') return { op, key }
-  const expiry = parseExpiry(fields)
+  const { fields } = definitionOf(form.op)
+  const expiry = parseExpiry(json)
   if (expiry instanceof Refusal) return expiry
-  if (op === 'set') {
-    const value = jsonValue(fields)
-    return value instanceof Refusal ? value : setOperation(key, value, expiry)
-  }
-  if (expiry === 'keep') return badRequest('ttl', 'can be "keep" only in a set')
-  if (op === 'expire')
+  if (!allowsExpiry(fields, expiry)) {
     return expiry === undefined
       ? badRequest('ttl', 'is absent, and so is expiresAt; "persist" removes an expiry')
-      : { op, key, expiry }
-  const by = parseInteger(fields.by === undefined ? 1 : fields.by)
-  if (by instanceof Refusal) return by
-  return expiry === undefined ? { op: 'add', key, by } : { op: 'add', key, by, expiry }
+      : badRequest('ttl', 'can be "keep" only in a set')
+  }
+  const value = fields.value === undefined ? undefined : jsonValue(json)
+  if (value instanceof Refusal) return value
+  const by = fields.by === undefined ? undefined : parseInteger(json.by === undefined ? 1 : json.by)
+  return by instanceof Refusal ? by : operationOf(form.op, key, value, by, expiry)
 }
 
 function parseExpiry({ ttl, expiresAt }: JsonFields): Expiry | 'keep' | undefined | Refusal {

@@ -2,10 +2,11 @@ import { transactionProblem } from '../../access/index.js'
 import type { KvErrorDetail, Revision } from '../../../base/index.js'
 import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
 import {
+  isWriting,
   type Operation,
   type OperationResult,
-  TRANSACTION_SIZE_BYTES_MAX,
-  type Transaction
+  type Transaction,
+  TRANSACTION_SIZE_BYTES_MAX
 } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { errorObject } from '../error-status.js'
@@ -72,8 +73,6 @@ function onlyKey({ checks, operations }: Batch): Uint8Array {
 const ageHeaders = ({ consistency }: StoreOptions, ageMsMax: number): Header[] =>
   consistency === 'local' ? ['X-Max-Age-Ms', ageMsMax] : []
 
-const hasWrite = (operations: readonly Operation[]): boolean => operations.some(({ op }) => op !== 'get')
-
 function runAtomic(exchange: BaseExchange, transaction: Transaction, options: StoreOptions): void {
   exchange.api.store.transact(
     transaction,
@@ -89,7 +88,7 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
       for (const [index, result] of results.entries())
         writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
       const { bytes } = json.ascii(']}')
-      if (!exchange.hasAnswerRoom(bytes.length) && hasWrite(transaction.operations)) return answerLost()
+      if (!exchange.hasAnswerRoom(bytes.length) && transaction.operations.some(isWriting)) return answerLost()
       exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
     })
   )
@@ -166,7 +165,7 @@ function answerEach(
     else writeResult(json, index, outcome.result, outcome.revision)
   }
   const { bytes } = json.ascii(']}')
-  if (!exchange.hasAnswerRoom(bytes.length) && hasWrite(operations))
+  if (!exchange.hasAnswerRoom(bytes.length) && operations.some(isWriting))
     return exchange.fail({ code: 'write_unknown', reason: 'this node has no room for the results of the batch' })
   exchange.succeed(bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
 }

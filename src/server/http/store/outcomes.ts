@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { TransactionAnswer } from '../../../ports/index.js'
-import { type InvalidReason, TRANSACTION_SIZE_BYTES_MAX, type Transaction } from '../../../../protocols/kv/index.js'
+import { INVALID_REASONS, type InvalidReason, type Transaction } from '../../../../protocols/kv/index.js'
 import { quote } from '../refusal.js'
 
 /** The errors that HTTP makes of a transaction that was not committed. */
@@ -8,16 +8,10 @@ import { quote } from '../refusal.js'
 /** The field that replaces the results of a transaction that was committed, if the cluster no longer has them. */
 export const ANSWER_LOST = '"answerLost":true'
 
-const invalidReasons: Readonly<Record<InvalidReason, string>> = {
-  not_an_integer: 'the value is not a signed 64-bit integer in decimal',
-  overflow: 'the sum does not fit into a signed 64-bit integer',
-  answer_too_large: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
-}
-
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
   code: 'operation_invalid',
   operation,
-  reason: invalidReasons[reason]
+  reason: INVALID_REASONS[reason].text
 })
 
 /** @param revision the key's present revision, or 0 if it is absent */

@@ -1,4 +1,5 @@
 /** Parts that many commands are made of. */
+import { isWriting } from '../../../../protocols/kv/index.js'
 import type { Operation, OperationResult } from '../../../../protocols/kv/index.js'
 import type { Action, Entry, Step } from '../execution/action.js'
 import type { Reply } from '../resp/reply.js'
@@ -40,7 +41,7 @@ export function forEachKey(
   part: (result: OperationResult | undefined) => Reply,
   merge: (replies: readonly Reply[]) => Reply
 ): Action {
-  const isWrite = operations[0]?.op !== 'get'
+  const isWrite = operations.some(isWriting)
   const partReply = (results: readonly OperationResult[]): Reply => part(results[0])
   const single = (operation: Operation): Action => ({
     keys: [operation.key],

@@ -1,5 +1,6 @@
 /** What a command does with keys, said in the store's terms. Commands only describe this; `batch.ts` carries it out. */
 import { tagOf } from '../../../core/placement/index.js'
+import { returnsValue } from '../../../../protocols/kv/index.js'
 import type { Check, Operation, OperationResult } from '../../../../protocols/kv/index.js'
 import type { Reply } from '../resp/reply.js'
 
@@ -68,7 +69,7 @@ export const dependsOnKeys = ({ plan }: Action): boolean => typeof plan === 'fun
 
 /** Whether the store's results for an action have values in them, whose size is not known beforehand. */
 export const fetchesValues = ({ plan }: Action): boolean =>
-  typeof plan !== 'function' && plan.operations.some(({ op }) => op === 'get')
+  typeof plan !== 'function' && plan.operations.some(returnsValue)
 
 /**
  * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not

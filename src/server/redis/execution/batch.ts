@@ -3,7 +3,11 @@
  * "From commands to transactions").
  */
 import type { TransactionAnswer } from '../../../ports/index.js'
-import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import {
+  givenValueBytes,
+  TRANSACTION_OPERATION_COUNT_MAX,
+  TRANSACTION_SIZE_BYTES_MAX
+} from '../../../../protocols/kv/index.js'
 import type { Check, Operation, OperationResult, Transaction } from '../../../../protocols/kv/index.js'
 import { ANSWER_LOST, failureReply, INVALID, tryAgain } from '../errors.js'
 import { NO_ARRAY } from '../resp/reply.js'
@@ -291,7 +295,7 @@ export class Batch {
 }
 
 const valueBytes = ({ operations }: Step): number =>
-  operations.reduce((bytes, each) => bytes + (each.op === 'set' ? each.value.length : 0), 0)
+  operations.reduce((bytes, each) => bytes + givenValueBytes(each), 0)
 
 /** The key of a step that does nothing but give it a new value. */
 function replacedKey({ operations, reply }: Step): Uint8Array | undefined {

@@ -1,6 +1,13 @@
 import { assert, toRevision } from '../../../base/index.js'
-import { INTEGER_MAX, INTEGER_MIN, integerOf, withExpiry } from '../../../../protocols/kv/index.js'
-import type { Check, Expiry, Operation, OperationResult } from '../../../../protocols/kv/index.js'
+import { definitionOf, withExpiry } from '../../../../protocols/kv/index.js'
+import type {
+  Check,
+  Expiry,
+  KeyEditor,
+  Operation,
+  OperationResult,
+  StoredValue
+} from '../../../../protocols/kv/index.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { only } from './action.js'
 import type { Action, Entry, KeyReader, Step } from './action.js'
@@ -10,16 +17,50 @@ const LOGGED_VALUE_BYTES_MAX = 32
 /** No reply shows a revision. */
 const NO_REVISION = toRevision(0)
 
-interface DraftKey {
+type Read = OperationResult & { readonly kind: 'value' }
+
+/** Takes the changes that a replica is going to make to a key. */
+class DraftKey implements KeyEditor {
   readonly key: Uint8Array
   /** The key as it was read. */
-  readonly read: (OperationResult & { readonly kind: 'value' }) | undefined
+  readonly read: Read | undefined
   /** The key after the steps so far. */
-  now: Entry | undefined
+  now: StoredValue | undefined
   /** Whether the steps so far have given the key a point in time at which it ends. */
-  hasFixedEnd: boolean
+  hasFixedEnd = false
   /** How much of `read` the steps rely on. */
-  dependence: 'nothing' | 'presence' | 'all'
+  dependence: 'nothing' | 'presence' | 'all' = 'nothing'
+  readonly #timeMs: number
+
+  constructor(key: Uint8Array, read: Read | undefined, timeMs: number) {
+    this.key = key
+    this.read = this.now = read
+    this.#timeMs = timeMs
+  }
+
+  endOf(expiry: Expiry | undefined): number | undefined {
+    if (expiry === undefined) return undefined
+    this.hasFixedEnd = expiry.kind === 'at'
+    return endOf(expiry, this.#timeMs)
+  }
+
+  /** An expiry that the key had when it was read does not end it here, whatever this node's clock says. */
+  put(value: Uint8Array, expiresAtMs: number | undefined): void {
+    const hasEnded = expiresAtMs !== undefined && expiresAtMs !== this.now?.expiresAtMs && expiresAtMs <= this.#timeMs
+    this.now = hasEnded ? undefined : withExpiry({ value, revision: NO_REVISION }, expiresAtMs)
+  }
+
+  delete(): void {
+    this.now = undefined
+  }
+
+  setExpiry({ value }: StoredValue, expiresAtMs: number | undefined): void {
+    this.put(value, expiresAtMs)
+  }
+
+  mayRewrite(): boolean {
+    return true
+  }
 }
 
 /**
@@ -44,7 +85,7 @@ export class Draft implements KeyReader {
     for (const [at, key] of keys.entries()) {
       const result = results[at]
       const read = result?.kind === 'value' ? result : undefined
-      this.#keys.set(latin1(key), { key, read, now: read, hasFixedEnd: false, dependence: 'nothing' })
+      this.#keys.set(latin1(key), new DraftKey(key, read, timeMs))
     }
   }
 
@@ -128,48 +169,10 @@ export class Draft implements KeyReader {
     return (known.now === undefined) === (check.kind === 'absent')
   }
 
-  /** Does here what `src/core/kv/evaluation.ts` will do with the operation. */
+  /** Does here what a replica will do with the operation. */
   #follow(operation: Operation): void {
     const known = this.#keys.get(latin1(operation.key))
-    if (known === undefined) return
-    if ('expiry' in operation && typeof operation.expiry === 'object' && operation.op !== 'add')
-      known.hasFixedEnd = operation.expiry.kind === 'at'
-    const after = this.#after(operation, known.now)
-    known.now =
-      after?.expiresAtMs !== undefined &&
-      after.expiresAtMs !== known.now?.expiresAtMs &&
-      after.expiresAtMs <= this.timeMs
-        ? undefined
-        : after
-  }
-
-  #after(operation: Operation, before: Entry | undefined): Entry | undefined {
-    switch (operation.op) {
-      case 'get':
-        return before
-      case 'delete':
-        return undefined
-      case 'persist':
-        return before && { value: before.value }
-      case 'expire':
-        return before && { value: before.value, expiresAtMs: endOf(operation.expiry, this.timeMs) }
-      case 'set':
-        return {
-          value: operation.value,
-          expiresAtMs:
-            operation.expiry === 'keep' ? before?.expiresAtMs : operation.expiry && endOf(operation.expiry, this.timeMs)
-        }
-      case 'add': {
-        const integer = before === undefined ? 0n : integerOf(before.value)
-        const sum = integer === undefined ? undefined : integer + operation.by
-        if (sum === undefined || sum < INTEGER_MIN || sum > INTEGER_MAX) return before
-        return {
-          value: Buffer.from(String(sum)),
-          expiresAtMs:
-            before === undefined ? operation.expiry && endOf(operation.expiry, this.timeMs) : before.expiresAtMs
-        }
-      }
-    }
+    if (known !== undefined) definitionOf(operation.op).evaluate(operation, known.now, known)
   }
 }
 

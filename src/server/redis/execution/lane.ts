@@ -1,4 +1,4 @@
-import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import { givenValueBytes, TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import { INVALID, isTransient, tryAgain } from '../errors.js'
 import { replyBytes } from '../resp/reply.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
@@ -90,8 +90,7 @@ export class Lane {
     for (const job of jobs) {
       for (const { keys, plan } of job.actions) {
         operations += typeof plan === 'function' ? 2 * keys.length : plan.operations.length
-        if (typeof plan !== 'function')
-          for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
+        if (typeof plan !== 'function') for (const each of plan.operations) bytes += givenValueBytes(each)
       }
       const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
       if (

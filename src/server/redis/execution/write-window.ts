@@ -5,6 +5,7 @@
  */
 import { isTransient } from '../errors.js'
 import type { ErrorReply } from '../resp/reply.js'
+import { givenValueBytes } from '../../../../protocols/kv/index.js'
 import type { Job, Outcome } from './batch.js'
 
 /** The limit at first, and the lowest. */
@@ -145,8 +146,7 @@ function costOf(jobs: readonly Job[]): number {
     for (const { keys, plan } of actions) {
       cost += keys.length
       if (typeof plan !== 'function')
-        for (const each of plan.operations)
-          if (each.op === 'set') cost += Math.floor(each.value.length / BYTES_PER_COST)
+        for (const each of plan.operations) cost += Math.floor(givenValueBytes(each) / BYTES_PER_COST)
     }
   }
   return cost

@@ -1,0 +1,263 @@
+/**
+ * The operations of a transaction. Each is one row of `OPERATIONS`. Its type, its encoding, its JSON and OpenAPI forms,
+ * the right that it needs, and what a master checks before logging it all follow from that row.
+ */
+import type { Revision } from '../types/index.js'
+import { INTEGER_MAX, INTEGER_MIN, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
+import type { StoredValue } from './stored-value.js'
+
+/**
+ * When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole
+ * numbers.
+ */
+export type Expiry = { readonly kind: 'after'; readonly ms: number } | { readonly kind: 'at'; readonly ms: number }
+
+/** Why an operation is impossible: the reason's number on the wire, and its text for people. */
+export const INVALID_REASONS = {
+  not_an_integer: { number: 1, text: 'the value is not a signed 64-bit integer in decimal' },
+  overflow: { number: 2, text: 'the sum does not fit into a signed 64-bit integer' },
+  answer_too_large: {
+    number: 3,
+    text: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
+  }
+} as const
+
+export type InvalidReason = keyof typeof INVALID_REASONS
+
+/** The result of one operation. `expiresAtMs` is in ms since 1970, and absent if the key does not end. */
+export type OperationResult =
+  | { readonly kind: 'value'; readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
+  /** A `get`, `expire` or `persist` found no key. */
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'set'; readonly created: boolean; readonly expiresAtMs?: number }
+  | { readonly kind: 'delete'; readonly deleted: boolean }
+  | { readonly kind: 'add'; readonly sum: bigint; readonly expiresAtMs?: number }
+  /**
+   * Of `expire` and `persist`. `revision` is that of the key, which they keep. `hadExpiry`: whether the key was going
+   * to end before.
+   */
+  | { readonly kind: 'expiry'; readonly revision: Revision; readonly hadExpiry: boolean; readonly expiresAtMs?: number }
+  /** Only with `onFailure: 'continue'`. */
+  | { readonly kind: 'invalid'; readonly reason: InvalidReason }
+
+/** The fields that an operation has besides its key. */
+export interface OperationFields {
+  /** 0 to 1 MiB of any bytes. */
+  readonly value?: 'required'
+  /** A signed 64-bit integer. */
+  readonly by?: 'required'
+  /** With `keep` in place of an `Expiry`, the key ends when it was going to. */
+  readonly expiry?: 'required' | 'optional' | 'optional-or-keep'
+}
+
+type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly value: Uint8Array } : unknown) &
+  (Fields extends { by: 'required' } ? { readonly by: bigint } : unknown) &
+  (Fields extends { expiry: 'required' } ? { readonly expiry: Expiry } : unknown) &
+  (Fields extends { expiry: 'optional' } ? { readonly expiry?: Expiry } : unknown) &
+  (Fields extends { expiry: 'optional-or-keep' } ? { readonly expiry?: Expiry | 'keep' } : unknown)
+
+/**
+ * How an operation changes its key. A replica implements this (`src/core/kv/evaluation.ts`), and so does the Redis
+ * front end, to foresee what a replica will do.
+ */
+export interface KeyEditor {
+  /** When the key ends if it gets this expiry now, in ms since 1970. Undefined for none. */
+  endOf(expiry: Expiry | undefined): number | undefined
+  /** Gives the key a string, and a new revision. */
+  put(value: Uint8Array, expiresAtMs: number | undefined): void
+  delete(): void
+  /** Changes nothing but the expiry. Needs `mayRewrite` first. */
+  setExpiry(found: StoredValue, expiresAtMs: number | undefined): void
+  /** Counts the found bytes as written again. False if the transaction has reached its limit of them. */
+  mayRewrite(found: StoredValue): boolean
+}
+
+export interface OperationDefinition<Fields extends OperationFields = OperationFields> {
+  /** On the wire and in logs. It never changes. */
+  readonly number: number
+  /** For the OpenAPI document, in the names of the HTTP API. */
+  readonly description: string
+  /** An operation that is given an `Expiry` needs the time (`hasExpiry`). */
+  readonly fields: Fields
+  /** A write goes through the log, and needs the right to write. */
+  readonly isWrite: boolean
+  /** Whether it may take more space than it frees. A full disk refuses only these. */
+  readonly needsFreeSpace: boolean
+  /**
+   * What it does with the bytes of the value that it finds. Those that are `ignored` stay on the disk. Those that are
+   * `returned` or `rewritten` count towards the size of the log entry, and towards the limits of the transaction.
+   */
+  readonly foundBytes: 'ignored' | 'read' | 'returned' | 'rewritten'
+  /**
+   * Must give the same outcome on every replica, and change nothing if the result is `invalid`.
+   * @param found undefined if the key is absent or has ended
+   */
+  evaluate(operation: Arguments<Fields>, found: StoredValue | undefined, key: KeyEditor): OperationResult
+}
+
+const define = <const Fields extends OperationFields>(row: OperationDefinition<Fields>): OperationDefinition<Fields> =>
+  row
+
+const MISSING: OperationResult = { kind: 'missing' }
+const invalid = (reason: InvalidReason): OperationResult => ({ kind: 'invalid', reason })
+
+const OPERATIONS = {
+  get: define({
+    number: 1,
+    description: 'Returns the value.',
+    fields: {},
+    isWrite: false,
+    needsFreeSpace: false,
+    foundBytes: 'returned',
+    evaluate: (_operation, found) =>
+      found === undefined
+        ? MISSING
+        : withExpiry({ kind: 'value', value: found.value, revision: found.revision }, found.expiresAtMs)
+  }),
+  set: define({
+    number: 2,
+    description: 'Without `ttl` and `expiresAt` the key does not end, even if it was going to.',
+    fields: { value: 'required', expiry: 'optional-or-keep' },
+    isWrite: true,
+    needsFreeSpace: true,
+    foundBytes: 'ignored',
+    evaluate({ value, expiry }, found, key) {
+      const expiresAtMs = expiry === 'keep' ? found?.expiresAtMs : key.endOf(expiry)
+      key.put(value, expiresAtMs)
+      return withExpiry({ kind: 'set', created: found === undefined }, expiresAtMs)
+    }
+  }),
+  delete: define({
+    number: 3,
+    description: 'Deletes the key, if it exists.',
+    fields: {},
+    isWrite: true,
+    needsFreeSpace: false,
+    foundBytes: 'ignored',
+    evaluate(_operation, found, key) {
+      key.delete()
+      return { kind: 'delete', deleted: found !== undefined }
+    }
+  }),
+  add: define({
+    number: 4,
+    description:
+      'Adds `by` (default 1) to a signed 64-bit integer in decimal. A missing key counts as 0, and only a missing key gets the expiry.',
+    fields: { by: 'required', expiry: 'optional' },
+    isWrite: true,
+    needsFreeSpace: true,
+    foundBytes: 'read',
+    evaluate({ by, expiry }, found, key) {
+      const before = found === undefined ? 0n : integerOf(found.value)
+      if (before === undefined) return invalid('not_an_integer')
+      const sum = before + by
+      if (sum < INTEGER_MIN || sum > INTEGER_MAX) return invalid('overflow')
+      const expiresAtMs = found === undefined ? key.endOf(expiry) : found.expiresAtMs
+      key.put(Buffer.from(String(sum), 'latin1'), expiresAtMs)
+      return withExpiry({ kind: 'add', sum }, expiresAtMs)
+    }
+  }),
+  expire: define({
+    number: 5,
+    description: 'Needs `ttl` or `expiresAt`. The key keeps its revision.',
+    fields: { expiry: 'required' },
+    isWrite: true,
+    needsFreeSpace: true,
+    foundBytes: 'rewritten',
+    evaluate: ({ expiry }, found, key) => changeExpiry(found, key, key.endOf(expiry))
+  }),
+  persist: define({
+    number: 6,
+    description: 'Removes the expiry. The key keeps its revision.',
+    fields: {},
+    isWrite: true,
+    needsFreeSpace: true,
+    foundBytes: 'rewritten',
+    evaluate: (_operation, found, key) => changeExpiry(found, key, undefined)
+  })
+}
+
+function changeExpiry(
+  found: StoredValue | undefined,
+  key: KeyEditor,
+  expiresAtMs: number | undefined
+): OperationResult {
+  if (found === undefined) return MISSING
+  if (expiresAtMs !== found.expiresAtMs) {
+    if (!key.mayRewrite(found)) return invalid('answer_too_large')
+    key.setExpiry(found, expiresAtMs)
+  }
+  const hadExpiry = found.expiresAtMs !== undefined
+  return withExpiry({ kind: 'expiry', revision: found.revision, hadExpiry }, expiresAtMs)
+}
+
+export type OperationName = keyof typeof OPERATIONS
+
+/** One step of a transaction. Keys are 1 to 1024 bytes, of any bytes. */
+export type Operation = {
+  [Name in OperationName]: { readonly op: Name; readonly key: Uint8Array } & Arguments<
+    (typeof OPERATIONS)[Name]['fields']
+  >
+}[OperationName]
+
+/** An operation as it is seen by code that serves all of them. Every `Operation` is one. */
+export interface AnyOperation {
+  readonly op: OperationName
+  readonly key: Uint8Array
+  readonly value?: Uint8Array | undefined
+  readonly by?: bigint | undefined
+  readonly expiry?: Expiry | 'keep' | undefined
+}
+
+export const OPERATION_NAMES = Object.keys(OPERATIONS) as readonly OperationName[]
+
+export const definitionOf = (op: OperationName): OperationDefinition => OPERATIONS[op]
+
+export const isWriting = ({ op }: AnyOperation): boolean => OPERATIONS[op].isWrite
+/** Whether its result may have a stored value in it, whose size is not known beforehand. */
+export const returnsValue = ({ op }: AnyOperation): boolean => OPERATIONS[op].foundBytes === 'returned'
+/** Whether it gives its key a time at which it ends. Its log entry then has to carry the time. */
+export const hasExpiry = ({ expiry }: AnyOperation): boolean => typeof expiry === 'object'
+/** The bytes of the value that it brings along. */
+export const givenValueBytes = ({ value }: AnyOperation): number => value?.length ?? 0
+
+/** Whether an operation with these fields may have this expiry, or none. */
+export function allowsExpiry({ expiry: allowed }: OperationFields, expiry: AnyOperation['expiry']): boolean {
+  if (expiry === undefined) return allowed !== 'required'
+  return expiry === 'keep' ? allowed === 'optional-or-keep' : allowed !== undefined
+}
+
+/** Puts an operation together. The caller has checked that it has exactly the fields of its definition. */
+export function operationOf(
+  op: OperationName,
+  key: Uint8Array,
+  value: Uint8Array | undefined,
+  by: bigint | undefined,
+  expiry: AnyOperation['expiry']
+): Operation {
+  const operation: { -readonly [Field in keyof AnyOperation]: AnyOperation[Field] } =
+    value === undefined ? { op, key } : { op, key, value }
+  if (by !== undefined) operation.by = by
+  if (expiry !== undefined) operation.expiry = expiry
+  return operation as Operation
+}
+
+/** An integer as Redis accepts it: no plus sign, no spaces, no leading zeros, no "-0". */
+const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
+const INTEGER_BYTES_MAX = 20
+
+/** The number to which `add` adds, or undefined if the value is not a signed 64-bit integer in decimal. */
+export function integerOf(value: Uint8Array): bigint | undefined {
+  const text = value.length > INTEGER_BYTES_MAX ? '' : String.fromCharCode(...value)
+  const integer = INTEGER.test(text) ? BigInt(text) : undefined
+  return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer
+}
+
+/** Adds `expiresAtMs` to a new object, unless it is undefined. */
+export function withExpiry<const Fields extends object>(
+  fields: Fields,
+  expiresAtMs: number | undefined
+): Fields & { readonly expiresAtMs?: number } {
+  if (expiresAtMs !== undefined) (fields as { expiresAtMs?: number }).expiresAtMs = expiresAtMs
+  return fields
+}
