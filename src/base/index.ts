@@ -1,4 +1,5 @@
 export * from '../../protocols/types/index.js'
+export * from './backoff.js'
 export * from './binary-heap.js'
 export * from './closest.js'
 export * from './errors.js'

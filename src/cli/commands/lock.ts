@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { constants, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { doubling } from '../../base/index.js'
 import { acquireLock, STOP_SHARE } from '../../client/http/index.js'
 import type { Lock } from '../../client/http/index.js'
 import { LOCK_EXIT } from '../data/exit-codes.js'
@@ -168,10 +169,11 @@ function startCommand(
  * child may still finish its work.
  */
 async function awaitGroup(groupId: number, streams: Session['streams']): Promise<void> {
-  for (let pauseMs = GONE_CHECK_MS_MIN; isGroupRunning(groupId); pauseMs *= 2) {
-    if (pauseMs === GONE_CHECK_MS_MAX)
+  const pauseMs = doubling(GONE_CHECK_MS_MIN, GONE_CHECK_MS_MAX)
+  for (let count = 1; isGroupRunning(groupId); count++) {
+    if (pauseMs(count) === GONE_CHECK_MS_MAX && pauseMs(count - 1) < GONE_CHECK_MS_MAX)
       streams.tell(`the command has ended; waiting for the processes that it has started (process group ${groupId})`)
-    await sleep(Math.min(pauseMs, GONE_CHECK_MS_MAX))
+    await sleep(pauseMs(count))
   }
 }
 

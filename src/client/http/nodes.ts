@@ -2,6 +2,7 @@ import { Agent, request as httpRequest } from 'node:http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { doubling, jittered } from '../../base/index.js'
 import { certificateProblemOf } from './certificate.js'
 import type { ClientCertificate } from './certificate.js'
 import { ClientError, errorIn, isTemporary, parseObject, tlsProblemOf, unexpectedAnswer } from './errors.js'
@@ -206,8 +207,7 @@ export class Nodes {
 }
 
 /** The pause after a number of failed rounds, in ms. It is partly random, so that clients do not come back together. */
-export const pauseMs = (rounds: number): number =>
-  (Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (rounds - 1)) * (1 + Math.random())) / 2
+export const pauseMs = (rounds: number): number => jittered(doubling(PAUSE_MS_MIN, PAUSE_MS_MAX)(rounds), Math.random())
 
 function unreachable(url: string, cause: unknown, wasConnected: boolean): ClientError {
   const tlsProblem = wasConnected ? undefined : tlsProblemOf(url, cause)

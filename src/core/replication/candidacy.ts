@@ -1,4 +1,4 @@
-import { toTerm } from '../../base/index.js'
+import { Backoff, doubling, toTerm } from '../../base/index.js'
 import type { MemberId, Term } from '../../base/index.js'
 import type { Verdict } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
@@ -29,11 +29,8 @@ export class Candidacy {
   readonly #answers = new Map<MemberId, boolean>()
   readonly #backoff: number
   #electionMs: number
-  #repeatMs: number
-  /**
-   * The delay in ms from the last request to the next one. It grows, so that slow voters are not flooded with requests.
-   */
-  #repeatAfterMs: number
+  /** When to ask again. The delay grows, so that slow voters are not flooded with requests. */
+  readonly #repeat: Backoff
 
   /**
    * @param transfer whether the leader told this replica to campaign
@@ -52,8 +49,9 @@ export class Candidacy {
     this.term = role === 'candidate' ? state.term : toTerm(state.term + 1)
     this.#electionMs = wait.electionMs
     this.#backoff = wait.backoff
-    this.#repeatAfterMs = REPEAT_AFTER_BEATS * state.options.heartbeatMs
-    this.#repeatMs = state.nowMs + this.#repeatAfterMs
+    const { heartbeatMs } = state.options
+    this.#repeat = new Backoff(doubling(REPEAT_AFTER_BEATS * heartbeatMs, REPEAT_BEATS_MAX * heartbeatMs))
+    this.#repeat.failed(state.nowMs)
   }
 
   /** The time at which this candidate gives up and starts over. */
@@ -62,7 +60,7 @@ export class Candidacy {
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.#electionMs, this.#repeatMs)
+    return Math.min(this.#electionMs, this.#repeat.untilMs)
   }
 
   /**
@@ -87,9 +85,8 @@ export class Candidacy {
   }
 
   repeatIfDue(): void {
-    if (this.#state.nowMs < this.#repeatMs) return
-    this.#repeatAfterMs = Math.min(2 * this.#repeatAfterMs, REPEAT_BEATS_MAX * this.#state.options.heartbeatMs)
-    this.#repeatMs = this.#state.nowMs + this.#repeatAfterMs
+    if (this.#state.nowMs < this.#repeat.untilMs) return
+    this.#repeat.failed(this.#state.nowMs)
     this.ask()
   }
 
@@ -99,8 +96,7 @@ export class Candidacy {
    */
   memberConnected(member: MemberId): void {
     const { nowMs, options, voters } = this.#state
-    if (!this.#answers.has(member) && voters.includes(member))
-      this.#repeatMs = Math.min(this.#repeatMs, nowMs + options.heartbeatMs)
+    if (!this.#answers.has(member) && voters.includes(member)) this.#repeat.endBy(nowMs + options.heartbeatMs)
   }
 
   /** Asks every voter that has not answered. */

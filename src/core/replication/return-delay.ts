@@ -1,3 +1,4 @@
+import { Backoff, doubling } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import type { GroupTuning } from './options.js'
 
@@ -21,7 +22,7 @@ const DELAY_MS_MAX = 5 * 60_000
  * them may have to decide on the next return.
  */
 export class ReturnDelay {
-  readonly #options: GroupTuning
+  readonly #backoff: Backoff
   /** The most recent known leader, or undefined if none has been known since this replica started. */
   #leader: MemberId | undefined
   /**
@@ -31,7 +32,6 @@ export class ReturnDelay {
   #ledSinceMs = -Infinity
   /** The preferred voter that most recently lost leadership. The delay does not apply to any other voter. */
   #delayed: MemberId | undefined
-  #delayMs = 0
   /**
    * The time of the last interruption, from which the delay runs. An interruption is any moment at which the delayed
    * voter is unreachable. A change of leader also counts as an interruption, because the new leader cannot know whether
@@ -39,8 +39,9 @@ export class ReturnDelay {
    */
   #interruptedMs = -Infinity
 
-  constructor(options: GroupTuning) {
-    this.#options = options
+  constructor({ transferBackAfterMs, electionTimeoutMsMin }: GroupTuning) {
+    const firstMs = RETRY_FACTOR * Math.max(transferBackAfterMs, electionTimeoutMsMin)
+    this.#backoff = new Backoff(doubling(firstMs, DELAY_MS_MAX))
   }
 
   /**
@@ -57,10 +58,9 @@ export class ReturnDelay {
   }
 
   #lost(preferred: MemberId, nowMs: number): void {
-    const { transferBackAfterMs, electionTimeoutMsMin } = this.#options
-    const previousMs = preferred === this.#delayed ? this.#delayMs : 0
-    const delayMs = Math.max(2 * previousMs, RETRY_FACTOR * Math.max(transferBackAfterMs, electionTimeoutMsMin))
-    this.#delayMs = nowMs - this.#ledSinceMs >= DELAY_MS_MAX ? 0 : Math.min(delayMs, DELAY_MS_MAX)
+    const hasLasted = nowMs - this.#ledSinceMs >= DELAY_MS_MAX
+    if (hasLasted || preferred !== this.#delayed) this.#backoff.reset()
+    if (!hasLasted) this.#backoff.failed(nowMs)
     this.#delayed = preferred
   }
 
@@ -71,6 +71,6 @@ export class ReturnDelay {
 
   /** The earliest time at which leadership may return to the preferred voter, if there is no further interruption. */
   endMs(preferred: MemberId): number {
-    return preferred === this.#delayed ? this.#interruptedMs + this.#delayMs : -Infinity
+    return preferred === this.#delayed ? this.#interruptedMs + this.#backoff.delayMs : -Infinity
   }
 }

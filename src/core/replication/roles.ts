@@ -1,4 +1,4 @@
-import { assert, toLogIndex, toTerm } from '../../base/index.js'
+import { assert, doubling, toLogIndex, toTerm } from '../../base/index.js'
 import type { MemberId, Term } from '../../base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { Candidacy } from './candidacy.js'
@@ -150,7 +150,7 @@ export class Roles {
       state.voteFor(state.self)
     }
     if (how === 'pre-vote') this.#campaigns++
-    const backoff = Math.min(BACKOFF_MAX, 2 ** Math.max(0, this.#campaigns - 1))
+    const backoff = doubling(1, BACKOFF_MAX)(Math.max(1, this.#campaigns))
     const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
     const candidacy = new Candidacy(state, how === 'pre-vote' ? 'pre-candidate' : 'candidate', how === 'transfer', {
       electionMs,

@@ -1,3 +1,4 @@
+import { Backoff, doubling } from '../../base/index.js'
 import type { LogIndex } from '../../base/index.js'
 import type { GroupTuning } from './options.js'
 
@@ -9,10 +10,10 @@ const CATCH_UP_MS = 10_000
  * failures.
  */
 export class SnapshotSchedule {
-  readonly #options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>
+  readonly #timeoutMs: number
+  readonly #backoff: Backoff
   #isUnderWay = false
   #notBeforeMs = -Infinity
-  #failureCount = 0
   /**
    * Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must
    * then be repeated soon.
@@ -32,7 +33,8 @@ export class SnapshotSchedule {
   #readRound = Infinity
 
   constructor(options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>) {
-    this.#options = options
+    this.#timeoutMs = options.snapshotTimeoutMs
+    this.#backoff = new Backoff(doubling(options.electionTimeoutMsMin, options.snapshotTimeoutMs))
   }
 
   /** Whether a snapshot was requested whose outcome is not known yet. */
@@ -68,7 +70,7 @@ export class SnapshotSchedule {
   begin(startIndex: LogIndex, nowMs: number): void {
     if (!this.#isUnderWay) this.#fromIndex = startIndex
     this.#isUnderWay = true
-    this.#notBeforeMs = nowMs + this.#options.snapshotTimeoutMs
+    this.#notBeforeMs = nowMs + this.#timeoutMs
     this.#needsLogUntilMs = this.#notBeforeMs
   }
 
@@ -78,22 +80,21 @@ export class SnapshotSchedule {
    * @param newestRound the leader's newest round
    */
   end(outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
-    const { snapshotTimeoutMs, electionTimeoutMsMin } = this.#options
     const isRead = outcome === 'read'
     this.#isUnderWay = false
-    this.#failureCount = isRead ? 0 : this.#failureCount + 1
+    if (isRead) this.#backoff.reset()
+    else this.#backoff.failed(nowMs)
     const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-room' && this.#isOutdated)
     this.#isOutdated = false
-    const delayMs = isRepeatedSoon ? electionTimeoutMsMin * 2 ** (this.#failureCount - 1) : snapshotTimeoutMs
-    this.#notBeforeMs = nowMs + Math.min(delayMs, snapshotTimeoutMs)
+    this.#notBeforeMs = isRepeatedSoon ? this.#backoff.untilMs : nowMs + this.#timeoutMs
     this.#needsLogUntilMs = isRead ? nowMs + CATCH_UP_MS : -Infinity
     this.#readRound = isRead ? newestRound : Infinity
   }
 
   /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
   retry(): void {
-    if (!this.#isUnderWay && this.#failureCount > 0) this.#notBeforeMs = -Infinity
-    this.#failureCount = 0
+    if (!this.#isUnderWay && this.#backoff.failureCount > 0) this.#notBeforeMs = -Infinity
+    this.#backoff.reset()
     this.#isOutdated = this.#isUnderWay
   }
 
@@ -107,7 +108,7 @@ export class SnapshotSchedule {
     this.#notBeforeMs = -Infinity
     this.#readRound = Infinity
     if (isNeeded) return
-    this.#failureCount = 0
+    this.#backoff.reset()
     this.#fromIndex = undefined
   }
 }

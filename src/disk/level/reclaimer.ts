@@ -1,3 +1,4 @@
+import { doubling } from '../../base/index.js'
 import type { DiskUse, KeyRange } from '../../ports/index.js'
 import type { FirstLevels } from './first-levels.js'
 import type { FreeSpace } from './free-space.js'
@@ -151,9 +152,9 @@ export class Reclaimer {
     const beforeBytes = await this.#sizeOf(ranges)
     for (const range of ranges) if (!(await this.#compact(range))) return
     const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
-    this.#intervalMs = isWorthIt
-      ? this.#intervalMsMin
-      : Math.min(2 * this.#intervalMs, this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX)
+    const msMax = this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX
+    // The limit varies, so this goes on from the last interval, and not from a count of failures.
+    this.#intervalMs = isWorthIt ? this.#intervalMsMin : doubling(this.#intervalMs, msMax)(2)
   }
 
   async #measure(): Promise<Stretch[]> {

@@ -1,8 +1,7 @@
-import { assert } from '../../base/index.js'
+import { assert, Backoff, doubling } from '../../base/index.js'
 import type { Bytes, Logger } from '../../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
-import { Backoff } from './backoff.js'
 import { isFull, PIECE_BYTES } from './backpressure.js'
 import type { ChannelRules } from './channel-table.js'
 import type { Counters } from './counters.js'
@@ -45,7 +44,7 @@ export class OutboundChannel implements Writer {
   constructor(host: ChannelHost, rules: ChannelRules) {
     this.#host = host
     this.#rules = rules
-    this.#backoff = new Backoff(host.limits.backoffMsMin, host.limits.backoffMsMax)
+    this.#backoff = new Backoff(doubling(host.limits.backoffMsMin, host.limits.backoffMsMax))
     host.writeScheduler.add(this, rules.priority)
   }
 
@@ -82,7 +81,7 @@ export class OutboundChannel implements Writer {
   /** Opens the stream if there are frames and a connection. */
   open(): void {
     if (this.#stream !== undefined || this.#opening || this.#queue.count === 0 || !this.#host.connected) return
-    const waitMs = this.#backoff.remainingMs(performance.now())
+    const waitMs = Math.max(0, this.#backoff.untilMs - performance.now())
     if (waitMs === 0) void this.#open()
     else this.#reopenIn(waitMs)
   }
@@ -134,7 +133,7 @@ export class OutboundChannel implements Writer {
       this.#attach(await this.#host.openStream(this.#rules.protocol))
     } catch (error) {
       this.#host.log.debug('a stream could not be opened', { protocol: this.#rules.protocol, reason: messageOf(error) })
-      this.#backoff.failed(performance.now())
+      this.#backoff.failed(performance.now(), Math.random())
     } finally {
       this.#opening = false
     }
@@ -169,7 +168,7 @@ export class OutboundChannel implements Writer {
     this.#queue.rewind()
     const nowMs = performance.now()
     if (nowMs - this.#openedAtMs > this.#host.limits.backoffMsMax) this.#backoff.reset()
-    this.#backoff.failed(nowMs)
+    this.#backoff.failed(nowMs, Math.random())
     this.open()
   }
 

@@ -1,9 +1,9 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { Backoff, doubling } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, TransportInput } from '../../ports/index.js'
 import { addressesOfPeer, bareText, toMultiaddr } from './addresses.js'
-import { Backoff } from './backoff.js'
 import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
@@ -84,7 +84,7 @@ export class PeerLink implements ChannelHost {
     this.counters = host.counters
     this.log = host.log
     this.#host = host
-    this.#backoff = new Backoff(host.limits.backoffMsMin, host.limits.backoffMsMax)
+    this.#backoff = new Backoff(doubling(host.limits.backoffMsMin, host.limits.backoffMsMax))
     this.inbound = new InboundChannels({
       counters: host.counters,
       log: host.log,
@@ -298,7 +298,7 @@ export class PeerLink implements ChannelHost {
     }
     this.#announcedConnection = undefined
     if (performance.now() - this.#connectedAtMs >= STABLE_AFTER_MS) this.#backoff.reset()
-    else this.#backoff.failed(performance.now())
+    else this.#backoff.failed(performance.now(), Math.random())
     this.drop()
     this.inbound.clear()
     this.#host.deliver({ kind: 'peer-disconnected', peer: this.peer, reason })
@@ -319,7 +319,7 @@ export class PeerLink implements ChannelHost {
 
   #scheduleDial(): void {
     if (this.#dialing || this.#redialTimer !== undefined) return
-    const waitMs = this.#backoff.remainingMs(performance.now())
+    const waitMs = Math.max(0, this.#backoff.untilMs - performance.now())
     if (waitMs === 0) {
       void this.#dial()
       return
@@ -360,7 +360,7 @@ export class PeerLink implements ChannelHost {
 
   #dialFailed(failure: DialFailure): void {
     if (this.connected) return // the peer has connected to this node in the meantime
-    this.#backoff.failed(performance.now())
+    this.#backoff.failed(performance.now(), Math.random())
     this.drop()
     this.#host.deliver({ kind: 'dial-failed', target: this.peer, ...failure })
   }

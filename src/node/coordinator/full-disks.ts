@@ -1,3 +1,4 @@
+import { Backoff, doubling } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 
@@ -13,7 +14,7 @@ const REPORT_VALID_MS = 90_000
  */
 const AVOIDED_MS = 60_000
 /**
- * The upper limit of `FullDisk.avoidedMs`, the backoff during which a member gets no new copies. The backoff starts at
+ * The upper limit of `FullDisk.avoided`, the backoff during which a member gets no new copies. The backoff starts at
  * `AVOIDED_MS`. It doubles whenever new copies fill the disk up again, because data are then moved onto the disk only
  * to be moved off again.
  */
@@ -36,7 +37,7 @@ interface FullDisk {
    * disk has room again.
    */
   readonly reportedMs: Map<PartitionId, number>
-  /** The time since which the disk has been full, apart from pauses shorter than `avoidedMs`. */
+  /** The time since which the disk has been full, apart from pauses shorter than the backoff. */
   sinceMs: number
   /** The time of the last report that the disk is nearly full. */
   lastMs: number
@@ -45,7 +46,7 @@ interface FullDisk {
    * no copies left.
    */
   hasRoom: boolean
-  avoidedMs: number
+  readonly avoided: Backoff
   /** The number of copies that the disk probably has room for, or Infinity if none has been moved off it yet. */
   keptCount: number
   /** The number of copies that the member held or was assigned at the last call of `plan`. */
@@ -89,15 +90,15 @@ export class FullDisks {
         sinceMs: nowMs,
         lastMs: nowMs,
         hasRoom: false,
-        avoidedMs: AVOIDED_MS,
+        avoided: new Backoff(doubling(AVOIDED_MS, AVOIDED_MS_MAX)),
         keptCount: Infinity,
         count: 0,
         roundCount: 1,
         nextRoundMs: 0
       }
-      if (nowMs - disk.lastMs >= disk.avoidedMs) {
-        // the backoff had ended, and the disk has filled up again
-        disk.avoidedMs = Math.min(AVOIDED_MS_MAX, 2 * disk.avoidedMs)
+      if (nowMs - disk.lastMs >= disk.avoided.delayMs) {
+        // the disk has filled up for the first time, or again after the backoff had ended
+        disk.avoided.failed(nowMs)
         disk.sinceMs = nowMs
         disk.roundCount = 1
       }
@@ -114,7 +115,7 @@ export class FullDisks {
     for (const [member, disk] of this.#disks) {
       for (const [partition, reportedMs] of disk.reportedMs)
         if (nowMs - reportedMs >= REPORT_VALID_MS) disk.reportedMs.delete(partition)
-      if (nowMs - disk.lastMs >= disk.avoidedMs + REMEMBERED_MS) this.#disks.delete(member)
+      if (nowMs - disk.lastMs >= disk.avoided.delayMs + REMEMBERED_MS) this.#disks.delete(member)
     }
   }
 
@@ -142,13 +143,14 @@ export class FullDisks {
 
   /**
    * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for
-   * `avoidedMs` after the last report. Without this delay, a copy could move back and forth between two full disks
+   * the backoff after the last report. Without this delay, a copy could move back and forth between two full disks
    * forever.
    */
   isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return (
-      disk !== undefined && (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoidedMs))
+      disk !== undefined &&
+      (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoided.delayMs))
     )
   }
 
@@ -176,7 +178,7 @@ export class FullDisks {
     const disk = this.#disks.get(member)
     return (
       disk !== undefined &&
-      (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoidedMs || disk.count >= mostCopies(disk))
+      (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoided.delayMs || disk.count >= mostCopies(disk))
     )
   }
 

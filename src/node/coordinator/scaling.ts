@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
+import { Backoff, BUCKET_COUNT, doubling, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
   bucketCountOf,
@@ -147,11 +147,8 @@ export class Scaling {
    * (map version) of the merge.
    */
   readonly #sealedMs = new Map<Epoch, number>()
-  /**
-   * For each partition whose merge was abandoned, the earliest time at which it may be sealed again, and the current
-   * backoff in ms.
-   */
-  readonly #retries = new Map<PartitionId, { readonly atMs: number; readonly afterMs: number }>()
+  /** For each partition whose merge was abandoned, when it may be sealed again. */
+  readonly #retries = new Map<PartitionId, Backoff>()
   readonly #laggards: Laggards
 
   /** @param stallMsMax how long a plan may go without progress before it is cancelled, in ms */
@@ -372,7 +369,7 @@ export class Scaling {
       const obstacle = this.#findObstacle(map, plan, right, target, nowMs)
       if (obstacle !== undefined)
         progress.waitingFor = `${obstacle}, and partitions merge only while all their replicas follow`
-      else if (nowMs < (this.#retries.get(id)?.atMs ?? 0))
+      else if (nowMs < (this.#retries.get(id)?.untilMs ?? 0))
         progress.waitingFor = `partition ${map.partitions.findIndex((partition) => partition.id === id)} could not be merged in time, and is tried again later`
       else if (this.#parts.reports.isSettled(left) && this.#parts.reports.isSettled(right)) {
         commands.push({ kind: 'seal', partition: id })
@@ -443,8 +440,9 @@ export class Scaling {
     }
     if (nowMs - sinceMs < SEALED_MS_MAX) return undefined
     this.#laggards.missedSeal(seal?.unconfirmed.filter(this.#parts.attendance.isPresent) ?? [])
-    const afterMs = Math.min(MERGE_RETRY_MS_MAX, 2 * (this.#retries.get(partition)?.afterMs ?? MERGE_RETRY_MS / 2))
-    this.#retries.set(partition, { atMs: nowMs + afterMs, afterMs })
+    const backoff = this.#retries.get(partition) ?? new Backoff(doubling(MERGE_RETRY_MS, MERGE_RETRY_MS_MAX))
+    backoff.failed(nowMs)
+    this.#retries.set(partition, backoff)
     progress.retries.set('merge', (progress.retries.get('merge') ?? 0) + 1)
     return { kind: 'unseal', partition, epoch }
   }

@@ -1,3 +1,5 @@
+import { Backoff, doubling } from '../../base/index.js'
+
 /**
  * How long a reported problem counts (is assumed to still exist), in ms. After that, the failed operation is tried
  * again, because only a trial can show whether the problem has ended.
@@ -12,8 +14,8 @@ const COUNTS_MS_MAX = 3_600_000
 interface Setback<Subject> {
   readonly subject: Subject
   readonly reportedMs: number
-  /** The problem counts for this many ms after the report. */
-  readonly forMs: number
+  /** The problem counts for its `delayMs` after the report. */
+  readonly backoff: Backoff
 }
 
 /**
@@ -34,9 +36,9 @@ export class Setbacks<Subject> {
 
   report(subject: Subject, nowMs: number): void {
     const known = this.#known.find((each) => this.#isSame(each.subject, subject))
-    const isFoundAgain = known !== undefined && nowMs - known.reportedMs >= known.forMs
-    const forMs = isFoundAgain ? Math.min(COUNTS_MS_MAX, 2 * known.forMs) : (known?.forMs ?? COUNTS_MS)
-    this.#known = [...this.#known.filter((each) => each !== known), { subject, reportedMs: nowMs, forMs }]
+    const backoff = known?.backoff ?? new Backoff(doubling(COUNTS_MS, COUNTS_MS_MAX))
+    if (known === undefined || nowMs - known.reportedMs >= backoff.delayMs) backoff.failed(nowMs)
+    this.#known = [...this.#known.filter((each) => each !== known), { subject, reportedMs: nowMs, backoff }]
   }
 
   /**
@@ -46,14 +48,16 @@ export class Setbacks<Subject> {
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#known.length > 0)
-      this.#known = this.#known.filter(({ reportedMs, forMs }) => nowMs - reportedMs < 2 * forMs + this.#noticedAfterMs)
+      this.#known = this.#known.filter(
+        ({ reportedMs, backoff }) => nowMs - reportedMs < 2 * backoff.delayMs + this.#noticedAfterMs
+      )
   }
 
   /** A problem has probably ended. It does not count until it is reported again. */
   ended(subject: Subject): void {
     this.#known = this.#known.map((each) =>
       this.#isSame(each.subject, subject)
-        ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.forMs) }
+        ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.backoff.delayMs) }
         : each
     )
   }
@@ -62,6 +66,8 @@ export class Setbacks<Subject> {
   get current(): readonly Subject[] {
     return this.#known.length === 0
       ? []
-      : this.#known.filter(({ reportedMs, forMs }) => this.#nowMs - reportedMs < forMs).map(({ subject }) => subject)
+      : this.#known
+          .filter(({ reportedMs, backoff }) => this.#nowMs - reportedMs < backoff.delayMs)
+          .map(({ subject }) => subject)
   }
 }

@@ -1,3 +1,4 @@
+import { Backoff } from '../../base/index.js'
 import type { ReplicationGroup } from '../../core/replication/index.js'
 
 /**
@@ -18,24 +19,23 @@ const FORGET_MS = 60 * 60_000
 
 /** Decides when a replica that cannot read its state may get a new one. The delay grows with each failure. */
 export class Refills {
-  #count = 0
+  readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1] as number)
   #failedMs = -Infinity
-  #fromMs = -Infinity
 
   /** Called when the state could not be read: sets the time of the refill. */
   begin(nowMs: number): void {
-    if (nowMs - this.#failedMs >= FORGET_MS) this.#count = 0
+    if (nowMs - this.#failedMs >= FORGET_MS) this.#backoff.reset()
     this.#failedMs = nowMs
-    this.#fromMs = nowMs + (DELAYS_MS[Math.min(this.#count++, DELAYS_MS.length - 1)] as number)
+    this.#backoff.failed(nowMs)
   }
 
   isDue(nowMs: number): boolean {
-    return nowMs >= this.#fromMs
+    return nowMs >= this.#backoff.untilMs
   }
 
   /** Whether a replica that hears from no master may retry reading its old state. */
   mayReread(nowMs: number): boolean {
-    return nowMs >= Math.min(this.#fromMs, this.#failedMs + REREAD_DELAY_MS_MAX)
+    return nowMs >= Math.min(this.#backoff.untilMs, this.#failedMs + REREAD_DELAY_MS_MAX)
   }
 
   /**
@@ -45,8 +45,8 @@ export class Refills {
    */
   accepts(nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {
-      this.#fromMs = nowMs
-      this.#count-- // the delay was cut short, so do not back off further: the next failure gets the same delay
+      this.#backoff.endBy(nowMs)
+      this.#backoff.repeat() // the delay was cut short, so do not back off further
     }
     return this.isDue(nowMs)
   }

@@ -1,0 +1,64 @@
+/** The delay after this many failures in a row, which is at least 1. */
+export type Delays = (failureCount: number) => number
+
+/** Delays that begin with `first`, and double up to `max`. */
+export const doubling =
+  (first: number, max: number): Delays =>
+  (failureCount) =>
+    Math.min(max, first * 2 ** Math.min(failureCount - 1, 64)) // 0 times Infinity would be NaN
+
+/**
+ * Between half of a delay and all of it, so that those who failed together do not come back together.
+ * @param chance a random number from 0 to 1
+ */
+export const jittered = (delayMs: number, chance: number): number => (delayMs * (1 + chance)) / 2
+
+/** A delay that grows with each failure in a row. Times are in ms, by any one clock. */
+export class Backoff {
+  readonly #delays: Delays
+  #failureCount = 0
+  #untilMs = -Infinity
+
+  constructor(delays: Delays) {
+    this.#delays = delays
+  }
+
+  get failureCount(): number {
+    return this.#failureCount
+  }
+
+  /** The delay that the last failure has caused, without jitter. 0 if there was none. */
+  get delayMs(): number {
+    return this.#failureCount === 0 ? 0 : this.#delays(this.#failureCount)
+  }
+
+  /** When the next attempt may begin. -Infinity if there was no failure. */
+  get untilMs(): number {
+    return this.#untilMs
+  }
+
+  /**
+   * Counts a failure, and begins its delay.
+   * @param chance for `jittered`. By default the delay is exact
+   */
+  failed(nowMs: number, chance = 1): void {
+    this.#failureCount++
+    this.#untilMs = nowMs + jittered(this.delayMs, chance)
+  }
+
+  /** Ends the present delay by this time. The next one is longer all the same. */
+  endBy(atMs: number): void {
+    this.#untilMs = Math.min(this.#untilMs, atMs)
+  }
+
+  /** The next failure gets the same delay as the last. */
+  repeat(): void {
+    this.#failureCount = Math.max(0, this.#failureCount - 1)
+  }
+
+  /** Ends the present delay, and forgets all failures. */
+  reset(): void {
+    this.#failureCount = 0
+    this.#untilMs = -Infinity
+  }
+}
