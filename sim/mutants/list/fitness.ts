@@ -36,8 +36,8 @@ export const fitnessMutants: readonly Mutant[] = [
       'A disk counts as slow only if one flush takes an election timeout. Many shorter delays in a row go unnoticed.',
     breaks: 'masterships move to nodes that work',
     file: 'src/node/peers/fitness-monitor.ts',
-    find: 'this.#lostMs -= (nowMs - beforeMs) / PROOF_FACTOR',
-    replace: 'this.#lostMs -= PROOF_FACTOR * (nowMs - beforeMs)',
+    find: 'this.#lost.payOff(nowMs - beforeMs)',
+    replace: 'this.#lost.payOff(PROOF_FACTOR * PROOF_FACTOR * (nowMs - beforeMs))',
     scenario: 'crawling-disk-master',
     seedsMax: 1,
     liveness: true

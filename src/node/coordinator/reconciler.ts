@@ -383,10 +383,10 @@ export class Reconciler {
     const known = this.#useless.get(partition)
     if (useless.length === 0 && known === undefined) return []
     const copies = addUseless(known, useless, { nowMs, msMax: this.#replaceAfterMs })
-    if (copies.msOf.size === 0) this.#useless.delete(partition)
+    if (copies.counters.size === 0) this.#useless.delete(partition)
     else this.#useless.set(partition, copies)
     this.#checkBy(nowMs + CHECK_EVERY_MS)
-    return [...copies.msOf].filter(([, ms]) => ms >= this.#replaceAfterMs).map(([member]) => member)
+    return [...copies.counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
   }
 
   /**

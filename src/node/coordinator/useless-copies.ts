@@ -1,3 +1,4 @@
+import { LeakyCounter } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 
 /**
@@ -6,13 +7,13 @@ import type { MemberId } from '../../base/index.js'
  */
 export interface UselessCopies {
   readonly atMs: number
-  readonly msOf: ReadonlyMap<MemberId, number>
+  readonly counters: ReadonlyMap<MemberId, LeakyCounter>
 }
 
 /**
  * For each copy that is useless now, adds the time that has passed since the last call. For every other copy, subtracts
- * the same amount. Subtracting instead of resetting the total to zero means that a copy that fails again soon after
- * each repair is noticed too.
+ * the same amount, so that a copy that fails again soon after each repair is noticed too.
+ * @param known must not be used afterwards
  * @param msMax the cap on each copy's total, in ms
  */
 export function addUseless(
@@ -20,11 +21,12 @@ export function addUseless(
   useless: readonly MemberId[],
   { nowMs, msMax }: { readonly nowMs: number; readonly msMax: number }
 ): UselessCopies {
-  const msOf = new Map<MemberId, number>(useless.map((member) => [member, 0]))
-  for (const [member, ms] of known?.msOf ?? []) {
-    const passedMs = nowMs - (known?.atMs ?? nowMs)
-    const nextMs = useless.includes(member) ? Math.min(msMax, ms + passedMs) : ms - passedMs
-    if (nextMs > 0) msOf.set(member, nextMs)
+  const counters = new Map(useless.map((member) => [member, new LeakyCounter(msMax, 1)]))
+  const passedMs = nowMs - (known?.atMs ?? nowMs)
+  for (const [member, counter] of known?.counters ?? []) {
+    if (useless.includes(member)) counter.add(passedMs)
+    else counter.payOff(passedMs)
+    if (counter.ms > 0) counters.set(member, counter)
   }
-  return { atMs: nowMs, msOf }
+  return { atMs: nowMs, counters }
 }

@@ -1,3 +1,4 @@
+import { LeakyCounter } from '../../base/index.js'
 import type { Generation, MemberId } from '../../base/index.js'
 
 /**
@@ -24,9 +25,9 @@ interface Known {
   readonly isAbsent: boolean
   /** The time from which the newest process has run for long enough to count as present. */
   readonly steadyAtMs: number
-  /** Milliseconds of absence that presence has not made up for yet. */
-  readonly owedMs: number
-  /** Number of absences since `owedMs` was last 0. */
+  /** The absence that presence has not made up for yet. */
+  readonly owed: LeakyCounter
+  /** Number of absences since `owed` was last 0. */
   readonly count: number
 }
 
@@ -76,16 +77,15 @@ export class Absences {
     const isNewProcess = generation !== undefined && known?.generation !== undefined && generation !== known.generation
     const steadyAtMs = isNewProcess ? nowMs + Math.min(STEADY_MS, this.#owedMsMax / 2) : (known?.steadyAtMs ?? nowMs)
     const countsAsAbsent = isAbsent || nowMs < steadyAtMs
-    const owedMs = Math.max(
-      0,
-      Math.min(this.#owedMsMax, (known?.owedMs ?? 0) + (countsAsAbsent ? passedMs : -passedMs / PRESENCE_PER_ABSENCE))
-    )
+    const owed = known?.owed ?? new LeakyCounter(this.#owedMsMax, PRESENCE_PER_ABSENCE)
+    if (countsAsAbsent) owed.add(passedMs)
+    else owed.payOff(passedMs)
     // For a member that was absent in the previous update and now has a new process, there are two cases. If the member
     // is present now, the restart is part of the same absence. If the member is absent now too, it must have been
     // present in between, so a new absence has begun.
     const isNewAbsence = known?.isAbsent === true ? isAbsent && isNewProcess : isAbsent || isNewProcess
-    const count = countsAsAbsent || owedMs > 0 ? (known?.count ?? 0) + Number(isNewAbsence) : 0
-    return { generation: generation ?? known?.generation, isAbsent, steadyAtMs, owedMs, count }
+    const count = countsAsAbsent || owed.ms > 0 ? (known?.count ?? 0) + Number(isNewAbsence) : 0
+    return { generation: generation ?? known?.generation, isAbsent, steadyAtMs, owed, count }
   }
 
   /**
@@ -102,6 +102,6 @@ export class Absences {
    */
   owedMs(member: MemberId): number {
     const known = this.#known.get(member)
-    return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owedMs
+    return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owed.ms
   }
 }

@@ -1,3 +1,4 @@
+import { LeakyCounter } from '../../base/index.js'
 import type { Fitness } from '../../core/replication/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
@@ -36,8 +37,7 @@ export class FitnessMonitor {
   #nowMs: number
   /** The latest time at which the next turn should begin. */
   #dueMs = Infinity
-  /** Lost time (ms) that has not been deducted yet. */
-  #lostMs = 0
+  readonly #lost: LeakyCounter
   /** The time at which a delay was last counted. */
   #lostAtMs = -Infinity
   #isSound = true
@@ -48,6 +48,7 @@ export class FitnessMonitor {
   ) {
     this.#toleratedMs = TOLERATED_BEATS * heartbeatMs
     this.#limitMs = electionTimeoutMsMin
+    this.#lost = new LeakyCounter(REMEMBERED_TIMEOUTS * electionTimeoutMsMin, PROOF_FACTOR)
     this.#lateCountsFromMs = nowMs + START_TIMEOUTS * electionTimeoutMsMin
     this.#nowMs = nowMs
   }
@@ -75,18 +76,12 @@ export class FitnessMonitor {
     // on time, with no turn running to notice.
     const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
     if (nowMs > lostSinceMs && isCounted) {
-      this.#lostMs = Math.min(
-        this.#lostMs + nowMs - Math.max(beforeMs, lostSinceMs),
-        REMEMBERED_TIMEOUTS * this.#limitMs
-      )
+      this.#lost.add(nowMs, Math.max(beforeMs, lostSinceMs))
       this.#lostAtMs = nowMs
-      if (this.#lostMs >= this.#limitMs) this.#isSound = false
-    } else if (this.#lostMs > 0) {
-      this.#lostMs -= (nowMs - beforeMs) / PROOF_FACTOR
-      if (this.#lostMs <= 0) {
-        this.#lostMs = 0
-        this.#isSound = true
-      }
+      if (this.#lost.ms >= this.#limitMs) this.#isSound = false
+    } else if (this.#lost.ms > 0) {
+      this.#lost.payOff(nowMs - beforeMs)
+      if (this.#lost.ms === 0) this.#isSound = true
     }
   }
 }
