@@ -1,3 +1,4 @@
+import { TokenBucket } from '../../base/index.js'
 import type { MemoryGauge } from '../../ports/index.js'
 
 /** Values of up to this many bytes are never refused for lack of memory. */
@@ -7,7 +8,7 @@ const SMALL_BYTES = 16 * 1024
  * Raft log is only compacted after a write to its partition. Besides, a node may be short of memory for reasons that
  * have nothing to do with writes.
  */
-const SHORT_BYTES_PER_MS = 1024
+const SHORT_BYTES_PER_SECOND = 1000 * 1024
 
 /**
  * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master (Raft leader)
@@ -16,7 +17,7 @@ const SHORT_BYTES_PER_MS = 1024
  */
 export class LargeWrites {
   readonly #memory: MemoryGauge | undefined
-  #nextAtMs = -Infinity
+  readonly #rate = new TokenBucket({ perSecond: SHORT_BYTES_PER_SECOND, burst: 0 })
 
   /** @param memory undefined if the node has no memory limit */
   constructor(memory: MemoryGauge | undefined) {
@@ -29,8 +30,8 @@ export class LargeWrites {
    */
   admits(valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
-    if (nowMs < this.#nextAtMs) return false
-    this.#nextAtMs = nowMs + valueBytes / SHORT_BYTES_PER_MS
+    if (this.#rate.waitSeconds(0, nowMs) > 0) return false
+    this.#rate.spend(valueBytes, nowMs)
     return true
   }
 }

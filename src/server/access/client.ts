@@ -1,3 +1,4 @@
+import { TokenBucket } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { nothingHeld } from '../../ports/index.js'
 import type { Holder } from '../../ports/index.js'
@@ -17,41 +18,10 @@ const BURST_SECONDS = 1
  */
 const DEBT_SECONDS_MAX = 60
 
-/** A token bucket. Times are in ms, by `performance.now()`. */
-class RateLimit {
-  readonly perSecond: number
-  #level: number
-  #atMs = -Infinity
-
-  constructor(perSecond: number) {
-    this.perSecond = perSecond
-    this.#level = perSecond * BURST_SECONDS
-  }
-
-  /** Seconds until at least one unit is left. 0 or less if one is. */
-  waitSeconds(nowMs: number): number {
-    return (1 - this.#refill(nowMs)) / this.perSecond
-  }
-
-  isFull(nowMs: number): boolean {
-    return this.#refill(nowMs) === this.perSecond * BURST_SECONDS
-  }
-
-  spend(amount: number, nowMs: number): void {
-    this.#level = Math.max(this.#refill(nowMs) - amount, -this.perSecond * DEBT_SECONDS_MAX)
-  }
-
-  #refill(nowMs: number): number {
-    if (nowMs > this.#atMs) {
-      this.#level = Math.min(
-        this.#level + ((nowMs - this.#atMs) / 1000) * this.perSecond,
-        this.perSecond * BURST_SECONDS
-      )
-      this.#atMs = nowMs
-    }
-    return this.#level
-  }
-}
+const bucketFor = (perSecond: number | undefined): TokenBucket | undefined =>
+  perSecond === undefined
+    ? undefined
+    : new TokenBucket({ perSecond, burst: perSecond * BURST_SECONDS, debtMax: perSecond * DEBT_SECONDS_MAX })
 
 /**
  * What one client uses of this node, over all its connections and both protocols. A client is a token, or else an
@@ -65,13 +35,13 @@ export class Client implements Holder {
   /** By `Resource`. */
   readonly held = nothingHeld()
   readonly hasRates: boolean
-  readonly #requests: RateLimit | undefined
-  readonly #bytes: RateLimit | undefined
+  readonly #requests: TokenBucket | undefined
+  readonly #bytes: TokenBucket | undefined
 
   constructor(name: string, { requestsPerSecond, bytesPerSecond }: ClientQuota = {}) {
     this.name = name
-    this.#requests = requestsPerSecond === undefined ? undefined : new RateLimit(requestsPerSecond)
-    this.#bytes = bytesPerSecond === undefined ? undefined : new RateLimit(bytesPerSecond)
+    this.#requests = bucketFor(requestsPerSecond)
+    this.#bytes = bucketFor(bytesPerSecond)
     this.hasRates = (requestsPerSecond ?? bytesPerSecond) !== undefined
   }
 
@@ -102,8 +72,8 @@ export class Client implements Holder {
     )
   }
 
-  #rateProblem(rate: RateLimit | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
-    const seconds = rate?.waitSeconds(nowMs) ?? 0
+  #rateProblem(rate: TokenBucket | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
+    const seconds = rate?.waitSeconds(1, nowMs) ?? 0
     if (rate === undefined || seconds <= 0) return undefined
     return {
       code: 'client_limited',
