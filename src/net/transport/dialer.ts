@@ -1,16 +1,11 @@
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { Semaphore } from '../../base/index.js'
 import { bareText, peerOfMultiaddr } from './addresses.js'
 import { ReachableAddresses } from './reachable-addresses.js'
 import type { Counters } from './counters.js'
 import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
 import type { TransportLimits } from './options.js'
-
-interface WaitingDial {
-  readonly addresses: Libp2pMultiaddr[]
-  readonly resolve: (connection: Connection) => void
-  readonly reject: (error: Error) => void
-}
 
 /** A dial in progress. */
 interface PendingDial {
@@ -36,7 +31,7 @@ export class Dialer {
   readonly #limits: TransportLimits
   readonly #counters: Counters
   readonly #hasFallbackSecret: boolean
-  readonly #waiting: WaitingDial[] = []
+  readonly #turns = new Semaphore((count) => this.#stopped || count < this.#limits.dialsMax)
   readonly #running = new Set<AbortController>()
   readonly #pending = new Set<PendingDial>()
   #stopped = false
@@ -81,7 +76,7 @@ export class Dialer {
   /** Aborts running dials and rejects waiting ones. */
   stop(): void {
     this.#stopped = true
-    for (const { reject } of this.#waiting.splice(0)) reject(new DialError(STOPPING))
+    this.#turns.wake()
     for (const controller of this.#running) controller.abort()
   }
 
@@ -98,22 +93,19 @@ export class Dialer {
   }
 
   async #enqueue(addresses: Libp2pMultiaddr[]): Promise<Connection> {
+    const { waitingCount } = this.#turns
+    if (waitingCount >= this.#limits.dialsWaitingMax)
+      throw new DialError({ reason: `${waitingCount} dials are waiting already`, refused: false })
+    await new Promise<void>((resolve) => this.#turns.acquire(1, { resume: resolve }))
+    try {
+      return await this.#run(addresses)
+    } finally {
+      this.#turns.release(1)
+    }
+  }
+
+  async #run(addresses: Libp2pMultiaddr[]): Promise<Connection> {
     if (this.#stopped) throw new DialError(STOPPING)
-    if (this.#waiting.length >= this.#limits.dialsWaitingMax)
-      throw new DialError({ reason: `${this.#waiting.length} dials are waiting already`, refused: false })
-    return await new Promise((resolve, reject) => {
-      this.#waiting.push({ addresses, resolve, reject })
-      this.#startNext()
-    })
-  }
-
-  #startNext(): void {
-    if (this.#running.size >= this.#limits.dialsMax) return
-    const dial = this.#waiting.shift()
-    if (dial !== undefined) void this.#run(dial)
-  }
-
-  async #run({ addresses, resolve, reject }: WaitingDial): Promise<void> {
     const controller = new AbortController()
     this.#running.add(controller)
     this.#counters.dials++
@@ -122,24 +114,21 @@ export class Dialer {
       controller.abort()
     }, this.#limits.dialTimeoutMs)
     try {
-      resolve(await this.#connect(addresses, controller.signal))
+      return await this.#connect(addresses, controller.signal)
     } catch (error) {
       this.#counters.dialsFailed++
-      reject(
-        new DialError(
-          this.#stopped
-            ? STOPPING
-            : describeDialError(
-                error,
-                controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs
-              ),
-          { cause: error }
-        )
+      throw new DialError(
+        this.#stopped
+          ? STOPPING
+          : describeDialError(
+              error,
+              controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs
+            ),
+        { cause: error }
       )
     } finally {
       clearTimeout(timer)
       this.#running.delete(controller)
-      this.#startNext()
     }
   }
 

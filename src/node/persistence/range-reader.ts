@@ -1,4 +1,4 @@
-import { assert, DecodeError } from '../../base/index.js'
+import { assert, DecodeError, Semaphore } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../core/disk-format/index.js'
 import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
@@ -20,8 +20,8 @@ const RUNNING_MAX = 4
 const WAITING_MAX = 4096
 
 /**
- * A read of record keys (`src/core/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with
- * a few bytes of overhead.
+ * A read of record keys (`src/core/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored,
+ * with a few bytes of overhead.
  */
 export interface BucketRead extends RangeRead {
   readonly bucket: Bucket
@@ -89,7 +89,7 @@ export class RangeReader {
   readonly #parts: RangeReaderParts
   readonly #running = new Map<number, Job['done']>()
   readonly #refused = new Map<number, Job['done']>()
-  readonly #waiting: Job[] = []
+  readonly #turns = new Semaphore(() => this.#running.size < RUNNING_MAX)
   #jobCount = 0
 
   constructor(parts: RangeReaderParts) {
@@ -152,9 +152,8 @@ export class RangeReader {
     done: (outcome: RangeOutcome<RangeResult>) => void,
     snapshot?: DiskSnapshot
   ): void {
-    if (this.#waiting.length < WAITING_MAX) {
-      this.#waiting.push({ plan, done, snapshot })
-      this.#begin()
+    if (this.#turns.waitingCount < WAITING_MAX) {
+      this.#turns.acquire(0, { resume: () => this.#begin({ plan, done, snapshot }) })
       return
     }
     const job = ++this.#jobCount
@@ -178,22 +177,13 @@ export class RangeReader {
         ? { kind: 'failed', reason: outcome.reason, isDamage: outcome.code !== 'closed' }
         : { kind: 'read', results: outcome }
     )
-    this.#begin()
+    this.#turns.wake()
   }
 
-  #begin(): void {
-    while (this.#running.size < RUNNING_MAX) {
-      const next = this.#waiting.shift()
-      if (next === undefined) return
-      const job = ++this.#jobCount
-      this.#running.set(job, next.done)
-      this.#parts.effects.ask({
-        kind: 'read-ranges',
-        job,
-        reads: next.plan(),
-        ...(next.snapshot && { snapshot: next.snapshot })
-      })
-    }
+  #begin({ plan, done, snapshot }: Job): void {
+    const job = ++this.#jobCount
+    this.#running.set(job, done)
+    this.#parts.effects.ask({ kind: 'read-ranges', job, reads: plan(), ...(snapshot && { snapshot }) })
   }
 }
 

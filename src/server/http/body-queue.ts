@@ -1,3 +1,6 @@
+import { Semaphore } from '../../base/index.js'
+import type { Waiter } from '../../base/index.js'
+
 /**
  * Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much
  * anyway.
@@ -46,7 +49,7 @@ const afterByTimer: After = (ms, body) => {
   }
 }
 
-interface Entry {
+interface Entry extends Waiter {
   readonly body: PausableBody
   readonly sizeBytes: number
   hasPlace: boolean
@@ -61,10 +64,8 @@ interface Entry {
 export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #after: After
-  /** In order of arrival. */
-  readonly #waiting = new Set<Entry>()
-  /** The announced sizes of the bodies that have a place. */
-  #placedBytes = 0
+  /** Holds the announced sizes of the bodies that have a place. */
+  readonly #places = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
 
   /**
    * @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A
@@ -84,29 +85,29 @@ export class BodyQueue {
    */
   enter(body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
     if (!(sizeBytes > SMALL_BYTES)) return undefined
-    if (this.#waiting.size * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
+    if (this.#places.waitingCount * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
       refuse()
       return undefined
     }
-    const entry: Entry = { body, sizeBytes, hasPlace: false, cancelTimer: this.#after(WAIT_MS_MAX, refuse) }
+    const entry: Entry = {
+      body,
+      sizeBytes,
+      hasPlace: false,
+      cancelTimer: this.#after(WAIT_MS_MAX, refuse),
+      resume: () => this.#place(entry)
+    }
     body.pause()
-    this.#waiting.add(entry)
-    this.#admit()
+    this.#places.acquire(sizeBytes, entry)
     return () => {
       this.#leave(entry)
     }
   }
 
-  #admit(): void {
-    for (const entry of this.#waiting) {
-      if (this.#placedBytes > 0 && this.#placedBytes + entry.sizeBytes > this.#sizeBytesMax) return
-      this.#waiting.delete(entry)
-      this.#placedBytes += entry.sizeBytes
-      entry.hasPlace = true
-      entry.cancelTimer()
-      this.#watch(entry, PLACE_MS_MAX)
-      entry.body.resume()
-    }
+  #place(entry: Entry): void {
+    entry.hasPlace = true
+    entry.cancelTimer()
+    this.#watch(entry, PLACE_MS_MAX)
+    entry.body.resume()
   }
 
   /** Takes the place away after `leftMs`, or sooner if the body stops arriving. */
@@ -122,9 +123,9 @@ export class BodyQueue {
 
   #leave(entry: Entry): void {
     entry.cancelTimer()
-    if (this.#waiting.delete(entry)) entry.body.resume()
-    if (entry.hasPlace) this.#placedBytes -= entry.sizeBytes
-    entry.hasPlace = false
-    this.#admit()
+    if (entry.hasPlace) {
+      entry.hasPlace = false
+      this.#places.release(entry.sizeBytes)
+    } else if (this.#places.cancel(entry)) entry.body.resume()
   }
 }

@@ -1,8 +1,8 @@
+import { Semaphore } from '../../base/index.js'
 import type { Gate } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { RESOURCES } from '../../ports/index.js'
 import type { Budget } from '../../ports/index.js'
-import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
@@ -56,7 +56,7 @@ export class ServerState {
     this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
     this.options = options
-    this.hotKeys = new HotKeys(new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
+    this.hotKeys = new HotKeys(new Semaphore((heldBytes) => heldBytes < COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)

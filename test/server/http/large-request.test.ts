@@ -1,16 +1,17 @@
+import { Semaphore } from '../../../src/base/index.js'
 import { LargeRequest } from '../../../src/server/http/fast/large-request.js'
 import { expect, suite } from '../../harness.js'
 import { RawClient, post, withFixture } from './fixture.js'
 
 suite('a request that takes several reads', ({ test }) => {
-  test('shows only the bytes that have arrived, and gives its room back', () => {
-    const room = { freeBytes: 10 }
-    const request = new LargeRequest(room, 6, () => {})
-    expect.equal([LargeRequest.fits(room, 4), LargeRequest.fits(room, 5)], [true, false])
+  test('shows only the bytes that have arrived, and releases them', () => {
+    const budget = new Semaphore((held, sizeBytes) => held + sizeBytes <= 10)
+    const request = new LargeRequest(budget, 6, () => {})
+    expect.equal([LargeRequest.fits(budget, 4), LargeRequest.fits(budget, 5)], [true, false])
     expect.equal([String(request.add(Buffer.from('abcd'))), request.isComplete], ['abcd', false])
     expect.equal([String(request.add(Buffer.from('efgh'))), request.isComplete], ['abcdefgh', true])
     request.end()
-    expect.is(room.freeBytes, 10)
+    expect.is(budget.held, 0)
   })
 
   test('keeps its bytes and its place in a pipeline', () =>

@@ -9,8 +9,8 @@ import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
 import type { HeadReader } from './head.js'
 import { LargeRequest } from './large-request.js'
-import type { LargeRequestRoom } from './large-request.js'
 import { assert } from '../../../base/index.js'
+import type { Semaphore } from '../../../base/index.js'
 import { parseSet, parseSetQuery } from '../data-requests.js'
 import { getValue, setValue } from '../hot-routes.js'
 import { bodyFormat, charsetProblem } from '../media.js'
@@ -29,7 +29,11 @@ export interface FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
-  readonly largeRequests: LargeRequestRoom
+  /**
+   * The bytes of a server's `LargeRequest`s. They are separate from the per-client budgets, because these requests are
+   * not authenticated yet.
+   */
+  readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
   forget(connection: FastConnection): void
   /** Hands a connection over to node:http, with the input that was not processed. */
@@ -209,12 +213,12 @@ export class FastConnection {
    * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
    */
   #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
-    const room = this.#front.largeRequests
-    const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(room, sizeBytes)
+    const budget = this.#front.largeRequestBudget
+    const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(budget, sizeBytes)
     if (this.#wasUnfinished || !(isSmall || isLarge)) return this.#handOver(begun)
     this.#wasUnfinished = true
     if (isLarge)
-      this.#large = new LargeRequest(room, sizeBytes, () => {
+      this.#large = new LargeRequest(budget, sizeBytes, () => {
         this.#read(this.#unread ?? NOTHING)
       })
     this.#unread = this.#large?.add(begun) ?? begun

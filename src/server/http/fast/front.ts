@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { Semaphore } from '../../../base/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
@@ -8,7 +9,6 @@ import { FastConnection } from './connection.js'
 import type { FastConnections } from './connection.js'
 import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
-import type { LargeRequestRoom } from './large-request.js'
 
 /**
  * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128
@@ -30,7 +30,7 @@ export class FastFront implements FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
-  readonly largeRequests: LargeRequestRoom
+  readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
   readonly #connections = new Set<FastConnection>()
   readonly #toNodeHttp: (socket: Socket) => void
@@ -40,7 +40,8 @@ export class FastFront implements FastConnections {
   constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
     this.shared = shared
     this.other = other
-    this.largeRequests = { freeBytes: shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0 }
+    const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
+    this.largeRequestBudget = new Semaphore((held, sizeBytes) => held + sizeBytes <= largeBytesMax)
     this.#toNodeHttp = toNodeHttp
     this.headReader = new HeadReader(shared.options.headersBytesMax)
     this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)

@@ -1,3 +1,5 @@
+import type { Semaphore } from '../../../base/index.js'
+
 /** Larger requests are left to node:http. Every route that is parsed here allows a body of this size. */
 const REQUEST_BYTES_MAX = 256 * 1024
 /**
@@ -6,30 +8,22 @@ const REQUEST_BYTES_MAX = 256 * 1024
  */
 const ARRIVAL_MS_MAX = 50
 
-/**
- * A server's memory budget for `LargeRequest`s. It is separate from the per-client budgets, because these requests are
- * not authenticated yet.
- */
-export interface LargeRequestRoom {
-  freeBytes: number
-}
-
 /** Collects a request that takes several reads, in one buffer of its announced size. */
 export class LargeRequest {
-  readonly #room: LargeRequestRoom
+  readonly #budget: Semaphore
   readonly #bytes: Buffer
   readonly #timer: NodeJS.Timeout
   #immediate: NodeJS.Immediate | undefined
   #length = 0
 
-  static fits(room: LargeRequestRoom, sizeBytes: number): boolean {
-    return sizeBytes <= Math.min(REQUEST_BYTES_MAX, room.freeBytes)
+  static fits(budget: Semaphore, sizeBytes: number): boolean {
+    return sizeBytes <= REQUEST_BYTES_MAX && budget.fits(sizeBytes)
   }
 
   /** `end` must follow. @param onSlow is called if it does not in time */
-  constructor(room: LargeRequestRoom, sizeBytes: number, onSlow: () => void) {
-    this.#room = room
-    room.freeBytes -= sizeBytes
+  constructor(budget: Semaphore, sizeBytes: number, onSlow: () => void) {
+    this.#budget = budget
+    budget.take(sizeBytes)
     this.#bytes = Buffer.allocUnsafeSlow(sizeBytes)
     // The sockets are read once more, so that a client does not seem slow because this process was busy.
     this.#timer = setTimeout(() => {
@@ -53,6 +47,6 @@ export class LargeRequest {
   end(): void {
     clearTimeout(this.#timer)
     clearImmediate(this.#immediate)
-    this.#room.freeBytes += this.#bytes.length
+    this.#budget.release(this.#bytes.length)
   }
 }

@@ -2,6 +2,7 @@
  * Carries out jobs on keys of one bucket as one transaction, in their order (`../DESIGN.md`,
  * "From commands to transactions").
  */
+import type { Semaphore } from '../../../base/index.js'
 import type { TransactionAnswer } from '../../../ports/index.js'
 import {
   givenValueBytes,
@@ -15,7 +16,6 @@ import type { ErrorReply, Reply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { dependsOnKeys, fetchesValues } from './action.js'
 import type { Action, Step } from './action.js'
-import type { ComposingRoom } from './composing-room.js'
 import { Draft } from './draft.js'
 import type { PatientStore } from './patient-store.js'
 
@@ -64,10 +64,14 @@ export interface Attempt {
 
 /** What all batches of a node share. */
 export interface BatchHost {
-  readonly composing: ComposingRoom
+  /**
+   * The budget for composed values, in bytes. A command of a few bytes, such as `APPEND` or `COPY`, can make a value of
+   * 1 MiB, which stays in memory until the store has answered. The budget for commands knows nothing of that.
+   */
+  readonly composing: Semaphore
 }
 
-/** Values that are composed from up to this many bytes need no room in `ComposingRoom`. */
+/** Values that are composed from up to this many bytes do not count in `BatchHost.composing`. */
 const SMALL_SOURCE_BYTES = 4096
 /**
  * The most bytes of values that the jobs of a batch with a write may fetch. Unlike a batch of reads, it cannot be put
@@ -99,13 +103,13 @@ export function needsRead(jobs: readonly Job[]): boolean {
 /** One attempt. `done` is called once. */
 export class Batch {
   readonly #store: PatientStore
-  readonly #composing: ComposingRoom
+  readonly #composing: Semaphore
   readonly #database: number
   readonly #jobs: readonly Job[]
   readonly #onDone: (attempt: Attempt) => void
   /** One for each action of each job. */
   readonly #steps: Step[] = []
-  /** The room that was taken for composed values. */
+  /** The bytes that were taken from the budget for composed values. */
   #heldBytes = 0
   #fetchedBytes: number | undefined
 
@@ -148,20 +152,20 @@ export class Batch {
       if (answer.kind !== 'committed' || answer.results === undefined)
         return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
       this.#fetched(answer.results)
-      if (this.#hasRoom(actions)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
+      if (this.#mayCompose(actions)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
     })
   }
 
-  /** Whether there is room for the values that the actions may make. If not, the keys are read again once there is. */
-  #hasRoom(actions: readonly Action[]): boolean {
+  /** Whether the values that the actions may make fit the budget. If not, the keys are read again once they do. */
+  #mayCompose(actions: readonly Action[]): boolean {
     const composed = actions.filter(({ plan }) => typeof plan === 'function')
     if (this.#heldBytes > 0 || composed.length === 0) return true
     const sourceBytes = Math.max(...composed.map(({ paddingBytes = 0 }) => paddingBytes)) + (this.#fetchedBytes ?? 0)
     if (sourceBytes <= SMALL_SOURCE_BYTES) return true
     this.#heldBytes = Math.min(TRANSACTION_SIZE_BYTES_MAX, composed.length * sourceBytes)
-    return this.#composing.take(this.#heldBytes, () => {
-      this.#read()
-    })
+    if (this.#composing.tryAcquire(this.#heldBytes)) return true
+    this.#composing.acquire(this.#heldBytes, { resume: () => this.#read() })
+    return false
   }
 
   #compose(draft: Draft): void {

@@ -1,6 +1,6 @@
+import type { Semaphore } from '../../../base/index.js'
 import { latin1 } from '../resp/reply-writer.js'
 import type { Attempt } from './batch.js'
-import type { ComposingRoom } from './composing-room.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import type { WholeJob } from './spread.js'
@@ -28,11 +28,11 @@ interface Streak {
  * always win, as its way is the shortest. So a node that keeps winning pauses now and then.
  */
 export class HotKeys implements LaneHost {
-  readonly composing: ComposingRoom
+  readonly composing: Semaphore
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #streaks = new Map<Lane['id'], Streak>()
 
-  constructor(composing: ComposingRoom) {
+  constructor(composing: Semaphore) {
     this.composing = composing
   }
 

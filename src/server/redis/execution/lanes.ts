@@ -1,4 +1,5 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
+import type { Semaphore } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import { crossSlot, tryAgain } from '../errors.js'
@@ -7,7 +8,6 @@ import { strayKey } from './action.js'
 import type { Action } from './action.js'
 import { isWrite, needsRead, withholdsValues } from './batch.js'
 import type { Attempt } from './batch.js'
-import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
@@ -30,7 +30,7 @@ const NOT_TRIED: Attempt = {
  * not wait for each other.
  */
 export class Lanes implements LaneHost {
-  readonly composing: ComposingRoom
+  readonly composing: Semaphore
   readonly #hotKeys: HotKeys
   readonly #room: ReplyRoom
   readonly #lanes = new Map<Lane['id'], Lane>()

@@ -1,3 +1,4 @@
+import type { Waiter } from '../../../base/index.js'
 import type { Slot } from '../../access/index.js'
 import type { Budget } from '../../../ports/index.js'
 
@@ -23,10 +24,6 @@ export interface ReplyOrder {
    * get to reading.
    */
   changed(): void
-}
-
-interface Waiter {
-  resume(): void
 }
 
 /**

@@ -3,6 +3,8 @@
  * the store is called, so a write that waits here loses nothing. Writes are measured by their cost, which is about the
  * number of their keys.
  */
+import { Semaphore } from '../../../base/index.js'
+import type { Waiter } from '../../../base/index.js'
 import { isTransient } from '../errors.js'
 import type { ErrorReply } from '../resp/reply.js'
 import { givenValueBytes } from '../../../../protocols/kv/index.js'
@@ -71,20 +73,15 @@ export class WriteBudget {
   }
 }
 
-interface Writer {
-  resume(): void
-}
-
 /**
  * One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake
  * these.
  */
 export class WriteWindow {
   readonly #budget: WriteBudget
-  readonly #underWay = new Map<Writer, Write>()
-  readonly #waiting: Writer[] = []
-  #cost = 0
-  #isWaking = false
+  readonly #underWay = new Map<Waiter, Write>()
+  /** Holds the cost of the writes that are under way. */
+  readonly #window = new Semaphore((cost) => this.#isReleasing || this.#budget.admits(cost))
   #isReleasing = false
 
   constructor(budget: WriteBudget) {
@@ -92,9 +89,9 @@ export class WriteWindow {
   }
 
   /** Whether a write may begin now. If not, the writer is resumed later, and asks again. */
-  admits(writer: Writer): boolean {
-    const isOpen = this.#isOpen
-    if (!isOpen) this.#waiting.push(writer)
+  admits(writer: Waiter): boolean {
+    const isOpen = this.#window.fits(0)
+    if (!isOpen) this.#window.acquire(0, writer)
     return isOpen
   }
 
@@ -104,12 +101,12 @@ export class WriteWindow {
   }
 
   /** `ended` must follow. */
-  begin(writer: Writer, jobs: readonly Job[]): void {
+  begin(writer: Waiter, jobs: readonly Job[]): void {
     this.#underWay.set(writer, this.open(costOf(jobs)))
   }
 
   /** Ignores a writer that has not begun. */
-  ended(writer: Writer, outcome: Outcome): void {
+  ended(writer: Waiter, outcome: Outcome): void {
     const write = this.#underWay.get(writer)
     if (write === undefined) return
     this.#underWay.delete(writer)
@@ -118,25 +115,18 @@ export class WriteWindow {
 
   /** Counts a write until it is given to `close`. @param cost at least 1 */
   open(cost: number): Write {
-    if (this.#cost === 0) this.#budget.writerCount++
-    this.#cost += cost
+    if (this.#window.held === 0) this.#budget.writerCount++
+    this.#window.take(cost)
     return this.#budget.begin(cost, performance.now())
   }
 
   /** After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
   close(write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
-    this.#cost -= write.cost
-    if (this.#cost === 0) this.#budget.writerCount--
+    if (this.#window.held === write.cost) this.#budget.writerCount--
     this.#budget.end(write, isAnswered, performance.now())
     this.#isReleasing ||= failure !== undefined && isTransient(failure)
-    if (this.#isWaking) return
-    this.#isWaking = true
-    while (this.#waiting.length > 0 && this.#isOpen) this.#waiting.shift()?.resume()
-    this.#isWaking = this.#isReleasing = false
-  }
-
-  get #isOpen(): boolean {
-    return this.#isReleasing || this.#budget.admits(this.#cost)
+    this.#window.release(write.cost)
+    if (this.#window.waitingCount === 0) this.#isReleasing = false
   }
 }
 

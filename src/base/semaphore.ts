@@ -1,0 +1,88 @@
+/** Whether `weight` more may be taken while `held` is taken. */
+export type SemaphoreRule = (held: number, weight: number) => boolean
+
+export interface Waiter {
+  /** Its weight has been taken for it. It may call the semaphore again. */
+  resume(): void
+}
+
+/**
+ * A weighted semaphore: counts what is held of something, such as bytes, and lets those who want more wait, first come,
+ * first served. The limit is a rule, because some limits move, and users differ in who may exceed theirs.
+ */
+export class Semaphore {
+  readonly #fits: SemaphoreRule
+  readonly #waiting: Array<{ readonly waiter: Waiter; readonly weight: number }> = []
+  #held = 0
+  #isWaking = false
+
+  constructor(fits: SemaphoreRule) {
+    this.#fits = fits
+  }
+
+  get held(): number {
+    return this.#held
+  }
+
+  get waitingCount(): number {
+    return this.#waiting.length
+  }
+
+  /** Whether the rule allows this much more now, whoever waits. */
+  fits(weight: number): boolean {
+    return this.#fits(this.#held, weight)
+  }
+
+  /** Counts a weight until `release`, whether it fits or not. */
+  take(weight: number): void {
+    this.#held += weight
+  }
+
+  /** Takes a weight if it fits and nobody waits. @returns whether it has */
+  tryAcquire(weight: number): boolean {
+    const isFree = this.#waiting.length === 0 && this.fits(weight)
+    if (isFree) this.take(weight)
+    return isFree
+  }
+
+  /**
+   * Takes a weight once it fits and all earlier waiters have theirs, and resumes `waiter`: perhaps before this returns.
+   * @param weight 0 for a waiter that only wants to know when to ask again
+   */
+  acquire(weight: number, waiter: Waiter): void {
+    this.#waiting.push({ waiter, weight })
+    this.wake()
+  }
+
+  /** Ends a wait, without resuming. @returns false if `waiter` was not waiting */
+  cancel(waiter: Waiter): boolean {
+    const at = this.#waiting.findIndex((each) => each.waiter === waiter)
+    if (at === -1) return false
+    this.#waiting.splice(at, 1)
+    this.wake()
+    return true
+  }
+
+  release(weight: number): void {
+    this.#held -= weight
+    this.wake()
+  }
+
+  /**
+   * Resumes the waiters that fit. To be called if the rule has become more generous by itself. A loop and not a
+   * recursion, because thousands of waiters may each release at once.
+   */
+  wake(): void {
+    if (this.#isWaking) return
+    this.#isWaking = true
+    try {
+      for (let next = this.#waiting[0]; next !== undefined && this.fits(next.weight); next = this.#waiting[0]) {
+        this.#waiting.shift()
+        this.take(next.weight)
+        next.waiter.resume()
+      }
+    } finally {
+      this.#isWaking = false
+    }
+  }
+}
