@@ -9,7 +9,7 @@ import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
-import type { CommandRoom, GetRun, Input } from './resp/command-reader.js'
+import type { CommandBudget, GetRun, Input } from './resp/command-reader.js'
 import { ErrorReply } from './resp/reply.js'
 import { ReplyWriter } from './resp/reply-writer.js'
 import type { ServerState } from './server-state.js'
@@ -142,7 +142,7 @@ export class Connection implements ReplyListener {
     this.#replies.take(socket.writable ? writer : undefined, nowMs)
     for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
     this.#countUnsent()
-    this.#replies.room.wake()
+    this.#replies.budget.wake()
     this.#read(nowMs)
     if (!this.#isClosed || this.#replies.length > 0) return
     this.#session.slot.release()
@@ -211,7 +211,7 @@ export class Connection implements ReplyListener {
   readonly #onClose = (): void => {
     this.#isClosed = true
     this.#server.sessions.delete(this.#session)
-    this.#replies.room.close()
+    this.#replies.budget.close()
     this.#end()
   }
 
@@ -261,12 +261,12 @@ export class Connection implements ReplyListener {
 
   /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
   get #readsAhead(): boolean {
-    const { room, nextOrder } = this.#replies
+    const { budget, nextOrder } = this.#replies
     return (
       !this.isDrained &&
       this.#session.principal !== ANONYMOUS &&
-      this.#ahead.hasRoom &&
-      (room.hasWaiting || !room.admits(nextOrder, 0))
+      this.#ahead.canGrow &&
+      (budget.hasWaiting || !budget.admits(nextOrder, 0))
     )
   }
 
@@ -274,7 +274,7 @@ export class Connection implements ReplyListener {
   #takeCommands(): boolean {
     const { slice } = this.#server.gate.limits
     let [needsInput, nowMs] = [false, performance.now()]
-    while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#hasRoom) {
+    while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#mayTakeCommand) {
       if (slice.isOver) {
         this.#isWaiting = true
         this.#session.slot.awaitSlice(this.#onWaited, 'wait')
@@ -291,7 +291,7 @@ export class Connection implements ReplyListener {
     const gets = this.#reader.nextGets(BURST_COUNT_MAX)
     if (gets !== undefined) return this.#takeGets(gets, nowMs)
     const maySet = this.#replies.length === 0 && this.#session.database === 0 && this.#session.principal !== ANONYMOUS
-    const sets = maySet ? this.#reader.nextSets(SET_BURST_COUNT_MAX, this.#hasRoomFor) : undefined
+    const sets = maySet ? this.#reader.nextSets(SET_BURST_COUNT_MAX, this.#fitsBudgets) : undefined
     if (sets === undefined) return this.#takeCommand(nowMs)
     const shareBytes = Math.ceil(sets.sizeBytes / sets.keys.length)
     this.#dispatcher.takeSets(
@@ -316,14 +316,14 @@ export class Connection implements ReplyListener {
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
     }
-    if (!this.#reader.awaitsRoom) return input === undefined || !this.#reader.hasUnread
+    if (!this.#reader.awaitsBudget) return input === undefined || !this.#reader.hasUnread
     this.#isWaiting = true
     setTimeout(this.#onWaited, RECHECK_MS)
     return false
   }
 
   /** Whenever this is false, something is under way that calls `changed` in the end. */
-  get #hasRoom(): boolean {
+  get #mayTakeCommand(): boolean {
     const replies = this.#replies
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
@@ -332,14 +332,14 @@ export class Connection implements ReplyListener {
     if (
       replies.length >= PIPELINE_COUNT_MAX ||
       replies.unansweredBytes >= PIPELINE_BYTES_MAX ||
-      !replies.room.admits(replies.nextOrder, 0)
+      !replies.budget.admits(replies.nextOrder, 0)
     )
       return false
-    return replies.unansweredCount === 0 || this.#hasRoomFor(1, 1)
+    return replies.unansweredCount === 0 || this.#fitsBudgets(1, 1)
   }
 
   /** Whether the node has room for more commands than the one that a connection may always have. */
-  readonly #hasRoomFor = (count: number, sizeBytes: number): boolean => {
+  readonly #fitsBudgets = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server
     const { client } = this.#session.slot
     return (
@@ -370,7 +370,7 @@ export class Connection implements ReplyListener {
     )
   }
 
-  #commandProblem(sizeBytes: number): ReturnType<CommandRoom> {
+  #commandProblem(sizeBytes: number): ReturnType<CommandBudget> {
     if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
@@ -382,7 +382,7 @@ export class Connection implements ReplyListener {
     if (commandBytes.hasRoom(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
     const nowMs = performance.now()
     this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
-    return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'no_room'
+    return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'over_budget'
   }
 
   #countArriving(nowMs: number): void {
@@ -398,7 +398,7 @@ export class Connection implements ReplyListener {
 
   #countUnsent(): void {
     const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
-    this.#replies.room.hold(bytes - this.#unsentBytes)
+    this.#replies.budget.hold(bytes - this.#unsentBytes)
     this.#unsentBytes = bytes
   }
 }

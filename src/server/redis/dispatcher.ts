@@ -37,8 +37,11 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
   argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
   too_many_arguments: `ERR a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
   command_too_large: 'ERR the command is too large for this node; send fewer keys or values at once',
-  no_room: failureReply({ code: 'overloaded', reason: 'it is receiving too many large commands', retryAfterSeconds: 1 })
-    .text
+  over_budget: failureReply({
+    code: 'overloaded',
+    reason: 'it is receiving too many large commands',
+    retryAfterSeconds: 1
+  }).text
 }
 
 /**
@@ -60,9 +63,9 @@ export class Dispatcher implements Context {
     this.server = server
     this.session = session
     this.#replies = replies
-    this.#lanes = new Lanes(server.hotKeys, replies.room, server.writes)
+    this.#lanes = new Lanes(server.hotKeys, replies.budget, server.writes)
     this.#burstHost = {
-      room: replies.room,
+      budget: replies.budget,
       divide: (whole, count) => replies.divide(whole, count),
       fallBack: (pending, key, database) => {
         pending.actions = [GET.action([key], database)]
@@ -106,7 +109,7 @@ export class Dispatcher implements Context {
       this.session.queued === undefined &&
       !isCounted &&
       this.#lanes.isIdle &&
-      this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
+      this.#replies.budget.admits(Infinity, BURST_BYTES_MAX)
     )
   }
 

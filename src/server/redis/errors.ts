@@ -34,7 +34,7 @@ export const ANSWER_LOST = new ErrorReply(
   'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => new ErrorReply(`TRYAGAIN ${reason}; nothing was changed`)
-export const NO_REPLY_ROOM = tryAgain(
+export const OVER_REPLY_BUDGET = tryAgain(
   'the reply does not fit into the memory that this node has for replies; ask for fewer keys at once'
 )
 

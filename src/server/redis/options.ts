@@ -32,7 +32,7 @@ export interface RedisOptions {
    * `timeoutMs`.
    */
   readonly commandsBytesMax: number
-  /** Total bytes of the replies that clients have not read yet (`ReplyRoom`). No reply can be larger. */
+  /** Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. */
   readonly repliesBytesMax: number
   /** How long a command waits for a master or for room, in ms. */
   readonly timeoutMs: number

@@ -23,7 +23,7 @@ export class ReadAhead {
     this.#budget = budget
   }
 
-  get hasRoom(): boolean {
+  get canGrow(): boolean {
     return this.#budget.heldBytes < this.#budget.bytesMax
   }
 

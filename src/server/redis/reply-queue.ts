@@ -2,11 +2,11 @@ import { ANONYMOUS } from '../access/index.js'
 import { assert } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
-import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
+import { ANSWER_LOST, OVER_REPLY_BUDGET } from './errors.js'
 import type { Action } from './execution/action.js'
 import type { PatientStore } from './execution/patient-store.js'
-import { ReplyRoom } from './execution/reply-room.js'
-import type { ReplyOrder } from './execution/reply-room.js'
+import { ReplyBudget } from './execution/reply-budget.js'
+import type { ReplyOrder } from './execution/reply-budget.js'
 import type { WholeJob } from './execution/spread.js'
 import { ErrorReply, replyBytes } from './resp/reply.js'
 import type { Protocol, Reply } from './resp/reply.js'
@@ -58,15 +58,15 @@ export class PendingCommand implements WholeJob {
 
   /** Counts bytes of the reply. @returns false if there is no room for them */
   reserve(bytes: number): boolean {
-    if (!this.#queue.room.hasRoom(bytes)) return false
-    this.#queue.room.hold(bytes)
+    if (!this.#queue.budget.canKeep(bytes)) return false
+    this.#queue.budget.hold(bytes)
     this.heldBytes += bytes
     return true
   }
 
   keep(part: Reply): Reply {
     if (this.reserve(replyBytes(part)) || part instanceof ErrorReply) return part
-    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : NO_REPLY_ROOM
+    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : OVER_REPLY_BUDGET
   }
 
   done(given: Reply): void {
@@ -93,7 +93,7 @@ export interface ReplyListener {
 
 /** The commands of one connection whose replies are not sent yet, in their order. */
 export class ReplyQueue implements ReplyOrder {
-  readonly room: ReplyRoom
+  readonly budget: ReplyBudget
   /** How many commands have no reply yet, and their bytes. */
   unansweredCount = 0
   unansweredBytes = 0
@@ -107,7 +107,7 @@ export class ReplyQueue implements ReplyOrder {
     this.#server = server
     this.#session = session
     this.#listener = listener
-    this.room = new ReplyRoom(server.replies, session.slot, server.options.timeoutMs, this)
+    this.budget = new ReplyBudget(server.replies, session.slot, server.options.timeoutMs, this)
   }
 
   get length(): number {
@@ -164,7 +164,7 @@ export class ReplyQueue implements ReplyOrder {
       if (reply === undefined) break
       count++
       writer?.add(reply, protocol)
-      this.room.hold(-heldBytes)
+      this.budget.hold(-heldBytes)
       if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
       if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)

@@ -4,7 +4,7 @@ import { addDecimals, parseDecimal } from '../../../src/server/redis/commands/de
 import { Glob } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
-import type { CommandRoom } from '../../../src/server/redis/resp/command-reader.js'
+import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
 import { ErrorReply, MapReply, NO_ARRAY, OK, TextReply } from '../../../src/server/redis/resp/reply.js'
 import type { Reply } from '../../../src/server/redis/resp/reply.js'
 import { ReplyWriter } from '../../../src/server/redis/resp/reply-writer.js'
@@ -22,9 +22,9 @@ const textOf = (alphabet: readonly string[], maxLength: number): fc.Arbitrary<st
 function read(
   input: Buffer,
   sizes: readonly number[] = [input.length],
-  room: CommandRoom = () => undefined
+  budget: CommandBudget = () => undefined
 ): Array<string | string[]> {
-  const reader = new CommandReader(room)
+  const reader = new CommandReader(budget)
   const found: Array<string | string[]> = []
   for (let [at, piece] = [0, 0]; at < input.length; piece++) {
     reader.push(Buffer.from(input.subarray(at, (at += sizes[piece % sizes.length] as number))))
@@ -142,9 +142,9 @@ suite('the reader of commands', ({ test }) => {
       ])
       expect.equal(
         read(encoded(['a', 'v'.repeat(5000), 'c'], ['d']), [size], (sizeBytes) =>
-          sizeBytes > 5000 ? 'no_room' : undefined
+          sizeBytes > 5000 ? 'over_budget' : undefined
         ),
-        ['skipped: no_room', ['d']]
+        ['skipped: over_budget', ['d']]
       )
     }
   })

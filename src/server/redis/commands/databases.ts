@@ -1,7 +1,7 @@
 /** The commands on whole databases: they list, count and clear keys. */
 import { randomInt } from 'node:crypto'
 import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
-import { CommandError, failureReply, NO_REPLY_ROOM, SYNTAX } from '../errors.js'
+import { CommandError, failureReply, OVER_REPLY_BUDGET, SYNTAX } from '../errors.js'
 import { ErrorReply, OK } from '../resp/reply.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
@@ -132,7 +132,7 @@ function allKeys(args: Args, command: Exclusive): void {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
       match(command, keys, glob, (more) => {
         if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0)))
-          return command.done(NO_REPLY_ROOM)
+          return command.done(OVER_REPLY_BUDGET)
         found.push(...more)
         // A client that has gone needs no more.
         if (next === undefined || !command.server.sessions.has(command.session)) command.done(found)

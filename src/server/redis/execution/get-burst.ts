@@ -4,7 +4,7 @@ import { encodedSize, encodeValues } from '../resp/runs.js'
 import { EncodedReply } from '../resp/reply.js'
 import type { Protocol } from '../resp/reply.js'
 import type { Job } from './batch.js'
-import type { ReplyRoom } from './reply-room.js'
+import type { ReplyBudget } from './reply-budget.js'
 
 /** The most keys in a burst. */
 export const BURST_COUNT_MAX = 256
@@ -21,7 +21,7 @@ const BURST_MS_MAX = 100
 
 /** The connection of a burst. */
 export interface BurstHost<Get> {
-  readonly room: ReplyRoom
+  readonly budget: ReplyBudget
   /** Makes the command that has stood for `count` `GET`s the first of as many commands. */
   divide(whole: Get, count: number): readonly Get[]
   /** Carries out a `GET` the usual way. It is called in their order. */
@@ -50,15 +50,15 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
 
   begin(node: Pick<RedisNode, 'getNearby'>): void {
     const host = this.#host
-    host.room.hold(BURST_BYTES_MAX)
+    host.budget.hold(BURST_BYTES_MAX)
     const { requester } = this.#whole.store
     node.getNearby(
       { database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester },
       (values) => {
-        host.room.hold(-BURST_BYTES_MAX)
+        host.budget.hold(-BURST_BYTES_MAX)
         const { order, protocol } = this.#whole
         const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity
-        if (size <= BURST_BYTES_MAX && host.room.admits(order, size) && host.room.hasRoom(size))
+        if (size <= BURST_BYTES_MAX && host.budget.admits(order, size) && host.budget.canKeep(size))
           this.#whole.done(new EncodedReply(encodeValues(values, protocol, size)))
         else this.#answerEach(values)
         host.ended()
@@ -76,11 +76,11 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
    * partition. And once a value has no room, all later keys are read again with it.
    */
   #answerEach(values: readonly NearbyValue[]): void {
-    let hasRoom = true
+    let fits = true
     for (const [at, get] of this.divide().entries()) {
       const found = values[at]
-      hasRoom &&= this.#host.room.admits(get.order, found?.value.length ?? 0)
-      if (found === undefined || !hasRoom) this.#host.fallBack(get, this.#keys[at] as Buffer, this.#database)
+      fits &&= this.#host.budget.admits(get.order, found?.value.length ?? 0)
+      if (found === undefined || !fits) this.#host.fallBack(get, this.#keys[at] as Buffer, this.#database)
       else get.done(found === null ? null : found.value)
     }
   }

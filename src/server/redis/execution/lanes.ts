@@ -12,7 +12,7 @@ import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import { ReadWindow } from './read-window.js'
-import type { ReplyRoom } from './reply-room.js'
+import type { ReplyBudget } from './reply-budget.js'
 import { independentBuckets, SetBurst } from './set-burst.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
@@ -32,18 +32,18 @@ const NOT_TRIED: Attempt = {
 export class Lanes implements LaneHost {
   readonly composing: Semaphore
   readonly #hotKeys: HotKeys
-  readonly #room: ReplyRoom
+  readonly #budget: ReplyBudget
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
   #unstarted: Lane[] = []
   #burst: SetBurst | undefined
 
-  constructor(hotKeys: HotKeys, room: ReplyRoom, writes: WriteBudget) {
+  constructor(hotKeys: HotKeys, budget: ReplyBudget, writes: WriteBudget) {
     this.#writes = new WriteWindow(writes)
     this.composing = hotKeys.composing
     this.#hotKeys = hotKeys
-    this.#room = room
+    this.#budget = budget
   }
 
   /**
@@ -103,7 +103,7 @@ export class Lanes implements LaneHost {
   }
 
   intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean {
-    if (!this.#room.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
+    if (!this.#budget.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
     const [writes, readsFirst] = [jobs.some(isWrite), needsRead(jobs)]
     if (writes && !this.#writes.admits(lane)) return true
     if ((readsFirst || !writes) && !this.#window.enters(lane)) return true
@@ -117,7 +117,7 @@ export class Lanes implements LaneHost {
     const keys = keysOf(jobs)
     const first = keys[0] as Uint8Array
     if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
-    this.#room.tried(lane)
+    this.#budget.tried(lane)
     let missingCount = jobs.length
     let last = NOT_TRIED
     const tried = (attempt: Attempt): void => {
@@ -146,13 +146,13 @@ export class Lanes implements LaneHost {
   }
 
   keeps(lane: Lane, order: number, replyBytes: number): boolean {
-    if (this.#room.admits(order, replyBytes)) return true
-    this.#room.wait(order, replyBytes, lane)
+    if (this.#budget.admits(order, replyBytes)) return true
+    this.#budget.wait(order, replyBytes, lane)
     return false
   }
 
   tried(lane: Lane, attempt: Attempt): void {
-    this.#room.tried(lane)
+    this.#budget.tried(lane)
     this.#writes.ended(lane, attempt.outcome)
     this.#window.ended(lane, attempt)
   }

@@ -49,14 +49,14 @@ export interface SetRun extends GetRun {
   readonly values: readonly Buffer[]
 }
 
-/** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
-export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
+/** One argument is larger than a value may be, there are too many, or `CommandBudget` has refused the command. */
+export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'over_budget'
 
 /**
  * Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and
  * asks again at the next call.
  */
-export type CommandRoom = (sizeBytes: number) => SkipReason | 'wait' | undefined
+export type CommandBudget = (sizeBytes: number) => SkipReason | 'wait' | undefined
 
 const broken = (reason: string): Input => ({ kind: 'broken', reason })
 const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 0, NAME_BYTES_MAX) ?? ''
@@ -66,7 +66,7 @@ const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 
  * that is divided.
  */
 export class CommandReader {
-  readonly #room: CommandRoom
+  readonly #budget: CommandBudget
   #bytes: Buffer = NOTHING
   #at = 0
   /** The arguments of the present command so far, and how many are still to come. */
@@ -83,10 +83,10 @@ export class CommandReader {
   #missingBytes = 0
   /** The beginning of an inline command that did not arrive in one piece. */
   #line = ''
-  #awaitsRoom = false
+  #awaitsBudget = false
 
-  constructor(room: CommandRoom) {
-    this.#room = room
+  constructor(budget: CommandBudget) {
+    this.#budget = budget
   }
 
   /** Adds input. The reader and its commands refer to these bytes, so they must not change. */
@@ -110,8 +110,8 @@ export class CommandReader {
   }
 
   /** Whether the last call of `next` stopped because it was told to wait for room. */
-  get awaitsRoom(): boolean {
-    return this.#awaitsRoom
+  get awaitsBudget(): boolean {
+    return this.#awaitsBudget
   }
 
   /** The memory of the command that has begun to arrive, in bytes. */
@@ -124,13 +124,13 @@ export class CommandReader {
    * Redis.
    */
   next(): Input | undefined {
-    this.#awaitsRoom = false
+    this.#awaitsBudget = false
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
       // An idle connection does not call again, and would keep its last chunk alive.
       if (found !== undefined && !this.hasUnread) this.push(NOTHING)
-      if (found !== undefined || this.awaitsRoom) return found
+      if (found !== undefined || this.awaitsBudget) return found
       if (this.#at === from) break
     }
     this.#keepOnlyRest()
@@ -157,12 +157,12 @@ export class CommandReader {
    * Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined,
    * and consumes nothing.
    */
-  nextSets(countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
+  nextSets(countMax: number, fits: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
     const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)
     if (sets === undefined) return undefined
     const { keys, values } = sets
     const sizeBytes = this.#bytes.length - this.#at + 3 * keys.length * ARGUMENT_OVERHEAD_BYTES
-    if (this.#isChunkTooLargeFor(sizeBytes) || !hasRoom(keys.length, sizeBytes)) return undefined
+    if (this.#isChunkTooLargeFor(sizeBytes) || !fits(keys.length, sizeBytes)) return undefined
     this.#bytes = NOTHING
     this.#at = 0
     return { keys, values, sizeBytes }
@@ -230,7 +230,7 @@ export class CommandReader {
     if (size === undefined) return undefined
     if (!(size >= 0 && size <= BULK_BYTES_MAX)) return broken('invalid bulk length')
     if (this.#skipReason === undefined) this.#grow(size)
-    if (this.#awaitsRoom) {
+    if (this.#awaitsBudget) {
       this.#at = from
       return undefined
     }
@@ -250,7 +250,7 @@ export class CommandReader {
     const sizeBytes = this.#sizeBytes + size + ARGUMENT_OVERHEAD_BYTES
     const problem = this.#problem(size, sizeBytes)
     if (problem === undefined) this.#sizeBytes = sizeBytes
-    else if (problem === 'wait') this.#awaitsRoom = true
+    else if (problem === 'wait') this.#awaitsBudget = true
     else {
       this.#skipReason = problem
       this.#skippedName = nameOf(this.#args)
@@ -259,14 +259,14 @@ export class CommandReader {
     }
   }
 
-  #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
+  #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
     // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its
     // transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
     return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
       ? 'too_many_arguments'
-      : this.#room(commandBytes)
+      : this.#budget(commandBytes)
   }
 
   #continueBulk(): Input | undefined {
@@ -316,9 +316,9 @@ export class CommandReader {
     if (args === undefined) return broken('unbalanced quotes in request')
     if (args.length === 0) return undefined
     const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
-    const reason = args.length === 1 ? undefined : this.#room(sizeBytes)
+    const reason = args.length === 1 ? undefined : this.#budget(sizeBytes)
     return reason === undefined
       ? { kind: 'command', args, sizeBytes }
-      : { kind: 'skipped', reason: reason === 'wait' ? 'no_room' : reason, name: nameOf(args) }
+      : { kind: 'skipped', reason: reason === 'wait' ? 'over_budget' : reason, name: nameOf(args) }
   }
 }

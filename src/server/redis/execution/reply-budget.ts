@@ -12,7 +12,7 @@ const SMALL_REPLY_BYTES = 256
  */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
-/** How often waiting reads look whether other connections have made room, in ms. */
+/** How often waiting reads look whether other connections have released bytes, in ms. */
 const RECHECK_MS = 20
 
 /** The order of a connection's replies. */
@@ -28,12 +28,13 @@ export interface ReplyOrder {
 
 /**
  * Bounds the memory of one connection's replies. The size of a reply is not known before the key is read, and replies
- * come in any order but leave in that of their commands. So a read whose reply has no room is dropped, and done again
- * when there is room for that size. Part of the limit is reserved for the replies that can be sent at once, without
- * which no room would ever be made.
+ * come in any order but leave in that of their commands. So a read whose reply does not fit is dropped, and done again
+ * when that size fits. Part of the limit is reserved for the replies that can be sent at once, without
+ * which nothing would ever be released.
  */
-export class ReplyRoom {
-  readonly #budget: Budget
+export class ReplyBudget {
+  /** Of all connections. */
+  readonly #shared: Budget
   readonly #slot: Slot
   readonly #waitMsMax: number
   readonly #replies: ReplyOrder
@@ -46,35 +47,35 @@ export class ReplyRoom {
   }> = []
   /** The place of the last command that has waited for too long. */
   #overdueOrder = -1
-  /** The room that is set aside for reads that are being done again. */
+  /** The bytes that are set aside for reads that are being done again. */
   readonly #promised = new Map<Waiter, number>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
   /**
-   * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what room
+   * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what
    * is left, or an error
    */
-  constructor(budget: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
+  constructor(shared: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
     this.#slot = slot
     this.#waitMsMax = waitMsMax
-    this.#budget = budget
+    this.#shared = shared
     this.#replies = replies
   }
 
-  /** Whether a read waits for room. */
+  /** Whether a read waits for the budget. */
   get hasWaiting(): boolean {
     return this.#waiting.length > 0
   }
 
-  /** Whether there is room for this many more bytes of the reply to a command. */
+  /** Whether this many more bytes of the reply to a command fit. */
   admits(order: number, bytes: number): boolean {
-    const { held: heldBytes, max: bytesMax } = this.#budget
+    const { held: heldBytes, max: bytesMax } = this.#shared
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
-    if (this.#budget.hasReserve(this.#slot.client, bytes)) return true
-    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A
-    // few small replies are no such room.
+    if (this.#shared.hasReserve(this.#slot.client, bytes)) return true
+    // A reply of many parts must not wait for bytes that it holds itself. It goes on until `canKeep` refuses a part. A
+    // few small replies do not count as such.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
@@ -82,19 +83,19 @@ export class ReplyRoom {
   }
 
   /** The hard limit, for a reply that cannot be put off. */
-  hasRoom(bytes: number): boolean {
+  canKeep(bytes: number): boolean {
     return (
       bytes <= SMALL_REPLY_BYTES ||
       this.#heldBytes + bytes <= ALLOWANCE_BYTES ||
-      this.#budget.held < this.#budget.max ||
-      this.#budget.hasReserve(this.#slot.client, bytes)
+      this.#shared.held < this.#shared.max ||
+      this.#shared.hasReserve(this.#slot.client, bytes)
     )
   }
 
   /** Counts bytes, or stops counting them if the number is negative. */
   hold(bytes: number): void {
     this.#heldBytes += bytes
-    this.#slot.hold(this.#budget, bytes)
+    this.#slot.hold(this.#shared, bytes)
   }
 
   /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
@@ -109,7 +110,7 @@ export class ReplyRoom {
     this.#promised.delete(waiter)
   }
 
-  /** To be called when replies have left. Resumes the reads that have room now, oldest first. */
+  /** To be called when replies have left. Resumes the reads that fit now, oldest first. */
   wake(): void {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting.sort((a, b) => a.order - b.order)
@@ -126,7 +127,7 @@ export class ReplyRoom {
     }
   }
 
-  /** Whether this read was resumed, and so has its room. */
+  /** Whether this read was resumed, and so has its bytes. */
   isPromised(waiter: Waiter): boolean {
     return this.#promised.has(waiter)
   }
