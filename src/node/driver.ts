@@ -204,7 +204,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.replicas.store()
         return
       default:
-        this.administer(input, nowMs)
+        this.handle(input, input.progress, nowMs)
     }
   }
 

@@ -1,19 +1,17 @@
 import { memoized } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import { storeApiOf } from '../ports/index.js'
+import { callMethods, storeApiOf } from '../ports/index.js'
 import type {
-  ActivityCallback,
-  AdminRequest,
-  AdmissionChange,
   AnswerCallback,
+  AnswerOf,
+  ApiCall,
+  CallInput,
+  CallMethods,
+  CallName,
   CallOptions,
-  ChangeCallback,
-  ChangeMemberOptions,
   ClusterState,
   AccessList,
-  MapCallback,
   MapReport,
-  MasterNews,
   Measurements,
   MemberReport,
   NearbyRequest,
@@ -22,16 +20,14 @@ import type {
   NodeCounts,
   NodeInput,
   PartitionReport,
-  PlanCallback,
   ReadinessReport,
-  SettingsCallback,
-  StatusReport,
-  SurveyedMember,
-  SurveyedPartition,
-  TokenChange
+  RequestOf,
+  ResultOf,
+  StatusReport
 } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordinator/admission-changes.js'
+import type { SeenChangeParts } from './coordinator/seen-changes.js'
 import type { Findings, SurveyAnswer, SurveySource } from './coordinator/survey.js'
 import { changeTokens } from './coordinator/token-changes.js'
 import { ClusterStates, masterNews } from './status/cluster-state.js'
@@ -43,11 +39,29 @@ import { settingsReport } from './status/settings-report.js'
 import { statusReport } from './status/status.js'
 import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
+type Handlers = {
+  readonly [Name in CallName]: (
+    request: RequestOf<Name>,
+    answer: (answer: AnswerOf<Name>) => void,
+    nowMs: number
+  ) => ResultOf<Name>
+}
+
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class's static block adds these methods
+export interface LocalApi extends CallMethods {}
+
 /**
- * A node's API for clients. Reads, changes and surveys (reports that query the other members) are queued for the next
- * turn, or iteration, of the node's main loop. Other reports are returned at once.
+ * A node's API for clients. Requests for keys and `CALLS` are queued for the next turn, or iteration, of the node's
+ * main loop. `REPORTS` are returned at once.
  */
 export abstract class LocalApi implements NodeApi, SurveySource {
+  static {
+    Object.assign(
+      this.prototype,
+      callMethods<LocalApi>((call, api) => api.#queue(call))
+    )
+  }
+
   protected abstract readonly parts: NodeParts
   readonly #clusterStates = new ClusterStates()
   readonly #surveyedMembers = memoized((findings: Findings) => surveyedMembers(this.view(), findings))
@@ -55,6 +69,66 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   readonly store = storeApiOf((call) => {
     this.input({ kind: 'store', call })
   })
+
+  readonly #handlers: Handlers = {
+    changeMember: ([name, change, options], answer, nowMs) => {
+      this.parts.rebalancer.client.changeMember(name, change, options, nowMs, answer)
+    },
+    recover: ([lost, options], answer, nowMs) => {
+      this.parts.rebalancer.client.recover(lost, options, nowMs, answer)
+    },
+    plan: ([options], answer, nowMs) => {
+      this.parts.rebalancer.client.plan(options.partitions, options, nowMs, answer)
+    },
+    scale: ([partitions, options], answer, nowMs) => {
+      this.parts.rebalancer.client.scale(partitions, options, nowMs, answer)
+    },
+    cancelPlan: ([options], answer, nowMs) => {
+      this.parts.rebalancer.client.cancelPlan(options, nowMs, answer)
+    },
+    changeTokens: ([change, options], answer) => {
+      changeTokens(this.#changing, change, options, answer)
+    },
+    changeAdmission: ([change, options], answer) => {
+      const peers = { self: this.view().options.peer, known: this.parts.peerManager }
+      changeAdmission(this.#changing, peers, change, options, answer)
+    },
+    settings: ([{ timeoutMs }], answer, nowMs) => {
+      const { cluster, rebalancer } = this.parts
+      if (cluster.map === undefined) answer(undefined)
+      else
+        rebalancer.settings.ask(undefined, timeoutMs, nowMs, (found) => {
+          answer(cluster.map && settingsReport(cluster.map, this.view().options, found))
+        })
+    },
+    watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.watches.watch(after, timeoutMs, nowMs, answer),
+    surveyMembers: (_request, answer, nowMs) => {
+      this.parts.rebalancer.surveys.ask('members', nowMs, (findings) => {
+        answer(this.#surveyedMembers(findings))
+      })
+    },
+    surveyPartitions: (_request, answer, nowMs) => {
+      this.parts.rebalancer.surveys.ask('partitions', nowMs, (findings) => {
+        answer(this.#surveyedPartitions(findings))
+      })
+    },
+    surveyMasters: ([names], answer, nowMs) => {
+      const wanted = new Set(
+        this.parts.cluster.map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : []))
+      )
+      this.parts.rebalancer.surveys.ask(
+        'masters',
+        nowMs,
+        (findings) => {
+          answer(masterNews(this.view(), findings))
+        },
+        (member) => wanted.has(member)
+      )
+    },
+    activity: (_request, answer, nowMs) => {
+      this.parts.rebalancer.activity.ask(nowMs, answer)
+    }
+  }
 
   /** Queues an input and schedules a turn of the main loop. */
   abstract input(input: NodeInput): void
@@ -81,174 +155,31 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'write', operation, timeoutMs: options.timeoutMs, requester: options.requester, answer })
   }
 
-  changeMember(
-    name: string | undefined,
-    change: 'leave' | 'stay',
-    options: ChangeMemberOptions,
-    answer: ChangeCallback
-  ): void {
-    this.input({ kind: 'change-member', name, change, options, answer })
-  }
-
-  recover(lost: readonly string[], options: CallOptions, answer: ChangeCallback): void {
-    this.input({ kind: 'recover', lost, options, answer })
-  }
-
-  plan(
-    { partitions, ...options }: CallOptions & { readonly partitions: number | undefined },
-    answer: PlanCallback
-  ): void {
-    this.input({ kind: 'plan', partitions, options, answer })
-  }
-
-  scale(partitions: number, options: CallOptions, answer: ChangeCallback): void {
-    this.input({ kind: 'scale', partitions, options, answer })
-  }
-
-  cancelPlan(options: CallOptions, answer: ChangeCallback): void {
-    this.input({ kind: 'cancel-plan', options, answer })
-  }
-
-  changeTokens(change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
-    this.input({ kind: 'change-tokens', change, options, answer })
-  }
-
-  changeAdmission(change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void {
-    this.input({ kind: 'change-admission', change, options, answer })
-  }
-
-  accessList(): AccessList | undefined {
-    return this.parts.cluster.map
-  }
-
-  settings(options: CallOptions, answer: SettingsCallback): void {
-    this.input({ kind: 'settings', options, answer })
-  }
-
-  watchMap({ after, ...options }: CallOptions & { readonly after: number }, answer: MapCallback): () => void {
-    let cancel: (() => void) | undefined
-    let isCancelled = false
-    this.input({
-      kind: 'watch-map',
-      after,
-      options,
-      answer,
-      isWanted: () => !isCancelled,
-      onStarted: (end) => {
-        cancel = end
-      }
-    })
+  #queue(call: ApiCall): () => void {
+    const progress: CallInput['progress'] = { isCancelled: false }
+    this.input({ kind: 'call', ...call, progress })
     return () => {
-      isCancelled = true
-      cancel?.()
+      progress.isCancelled = true
+      progress.cancel?.()
     }
   }
 
-  surveyMembers(answer: (members: readonly SurveyedMember[]) => void): void {
-    this.input({ kind: 'survey-members', answer })
+  /** Begins a queued call. */
+  protected handle<Name extends CallName>(
+    { name, request, answer }: ApiCall<Name>,
+    progress: CallInput['progress'],
+    nowMs: number
+  ): void {
+    if (!progress.isCancelled) progress.cancel = this.#handlers[name](request, answer, nowMs)
   }
 
-  surveyPartitions(answer: (partitions: readonly SurveyedPartition[]) => void): void {
-    this.input({ kind: 'survey-partitions', answer })
-  }
-
-  activity(answer: ActivityCallback): void {
-    this.input({ kind: 'activity', answer })
-  }
-
-  surveyMasters(members: readonly string[], answer: (news: readonly MasterNews[]) => void): void {
-    this.input({ kind: 'survey-masters', members, answer })
+  get #changing(): SeenChangeParts {
+    const { rebalancer, cluster, watches, gateway } = this.parts
+    return { cluster, client: rebalancer.client, watches, gateway, turn: this.parts }
   }
 
   surveyAnswer(wantsReported: boolean): SurveyAnswer {
     return surveyAnswer(this.view(), wantsReported)
-  }
-
-  /** Handles a queued request that does not read or write a key. */
-  protected administer(request: AdminRequest, nowMs: number): void {
-    const {
-      rebalancer: { client, surveys },
-      cluster,
-      watches,
-      gateway
-    } = this.parts
-    const changing = { cluster, client, watches, gateway, turn: this.parts }
-    switch (request.kind) {
-      case 'change-member':
-        client.changeMember(request.name, request.change, request.options, nowMs, request.answer)
-        return
-      case 'recover':
-        client.recover(request.lost, request.options, nowMs, request.answer)
-        return
-      case 'plan':
-        client.plan(request.partitions, request.options, nowMs, request.answer)
-        return
-      case 'scale':
-        client.scale(request.partitions, request.options, nowMs, request.answer)
-        return
-      case 'cancel-plan':
-        client.cancelPlan(request.options, nowMs, request.answer)
-        return
-      case 'change-tokens':
-        changeTokens(changing, request.change, request.options, request.answer)
-        return
-      case 'change-admission':
-        changeAdmission(
-          changing,
-          { self: this.view().options.peer, known: this.parts.peerManager },
-          request.change,
-          request.options,
-          request.answer
-        )
-        return
-      case 'settings':
-        this.#reportSettings(request.options, nowMs, request.answer)
-        return
-      case 'activity':
-        this.parts.rebalancer.activity.ask(nowMs, request.answer)
-        return
-      case 'survey-members':
-        surveys.ask('members', nowMs, (findings) => {
-          request.answer(this.#surveyedMembers(findings))
-        })
-        return
-      case 'survey-masters':
-        this.#reportMasters(request.members, nowMs, request.answer)
-        return
-      case 'survey-partitions':
-        surveys.ask('partitions', nowMs, (findings) => {
-          request.answer(this.#surveyedPartitions(findings))
-        })
-        return
-      case 'watch-map':
-        if (request.isWanted())
-          request.onStarted(watches.watch(request.after, request.options.timeoutMs, nowMs, request.answer))
-    }
-  }
-
-  #reportMasters(names: readonly string[], nowMs: number, answer: (news: readonly MasterNews[]) => void): void {
-    const {
-      cluster: { map },
-      rebalancer: { surveys }
-    } = this.parts
-    const wanted = new Set(map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : [])))
-    surveys.ask(
-      'masters',
-      nowMs,
-      (findings) => {
-        answer(masterNews(this.view(), findings))
-      },
-      (member) => wanted.has(member)
-    )
-  }
-
-  #reportSettings({ timeoutMs }: CallOptions, nowMs: number, answer: SettingsCallback): void {
-    const { cluster, rebalancer } = this.parts
-    if (cluster.map === undefined) answer(undefined)
-    else
-      rebalancer.settings.ask(undefined, timeoutMs, nowMs, (found) => {
-        answer(cluster.map && settingsReport(cluster.map, this.view().options, found))
-      })
   }
 
   /** Counts the requests and the peers for which this node keeps state in memory. */
@@ -283,6 +214,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   /** This node's estimate of the cluster's time at the monotonic time `nowMs`, in ms since 1970. */
   timeMs(nowMs: number): number {
     return this.parts.time.timeMs(nowMs)
+  }
+
+  accessList(): AccessList | undefined {
+    return this.parts.cluster.map
   }
 
   status(): StatusReport {

@@ -5,6 +5,7 @@
  * The other files define a node's options and inputs, and the requests that it answers.
  */
 export * from './activity.js'
+export * from './api-calls.js'
 export * from './budget.js'
 export * from './channel-limits.js'
 export * from './disk.js'

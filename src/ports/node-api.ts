@@ -10,11 +10,11 @@ import type {
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { ClusterState, MasterNews } from './cluster-state.js'
-import type { ActivityCallback } from './activity.js'
+import type { ActivityReport, PlacedKey } from './activity.js'
 import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
 import type { CallOptions } from './requester.js'
-import type { StoreApi } from './store-api.js'
+import type { Failed, StoreApi } from './store-api.js'
 
 export type { PlanStage }
 
@@ -340,9 +340,6 @@ export interface SettingsReport {
   readonly requests: readonly RequestReport[]
 }
 
-/** The report is undefined if the node does not belong to a cluster yet. */
-export type SettingsCallback = (report: SettingsReport | undefined) => void
-
 /** The cluster map, with names for members. */
 export interface MapReport {
   /** The map's version, which each change raises by one. */
@@ -474,11 +471,161 @@ export type AdmissionChange =
 /** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
+/** With `none`, the node is open to every client that a route has let through. */
+type CallRight = 'none' | 'admin'
+
+/** A row of `CALLS` or `REPORTS`. `Request` is the list of the method's parameters, without the callback. */
+export interface CallRow<Request extends unknown[], Answer> {
+  readonly right: CallRight | ((request: Request) => CallRight)
+  /** The answer while the node is starting, and for a client without the right. */
+  readonly refusal: (detail: KvErrorDetail) => Answer
+  /**
+   * About what the node spends on the call, in ms, if the route's own work does not outweigh that. The client's time is
+   * charged with it in advance.
+   */
+  readonly costMs?: number
+  /** Removes the keys from the answer that the client may not read. */
+  readonly redact?: (answer: Answer, isReadable: (key: PlacedKey) => boolean) => Answer
+}
+
+type ReportRow<Answer> = Pick<CallRow<[], Answer>, 'refusal'> & { readonly right: CallRight }
+
+const call = <Request extends unknown[], Answer>(row: CallRow<Request, Answer>): CallRow<Request, Answer> => row
+const report = <Answer>(row: ReportRow<Answer>): ReportRow<Answer> => row
+/** A call that is answered with why the change was not made, or with undefined once it is in effect. */
+const change = <Request extends [...unknown[], CallOptions]>(row: { readonly right: CallRight }) =>
+  call<Request, KvErrorDetail | undefined>({ ...row, refusal: (detail) => detail })
+/** The method returns a function that cancels the call, so that it is not answered any more. */
+const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
+const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
+
 /**
- * The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly
- * before the call returns.
+ * The calls that wait for a turn of the node, and usually for other nodes. Each is a method of `NodeApi`, which takes
+ * the request and then a callback for the answer. `CallOptions` come last in a request. The handlers are in
+ * `../node/local-api.ts`, which does not compile without one for each row.
  */
-export interface NodeApi {
+export const CALLS = {
+  /**
+   * Makes a member leave the cluster, or cancels its leaving (`stay`). `name` is undefined for this node. Answered once
+   * a majority has stored the change, or once it is known that the change failed.
+   */
+  changeMember: change<[name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions]>({
+    right: 'admin'
+  }),
+  /**
+   * Removes members that have been lost permanently, along with their disks. `lost` names all members that cannot be
+   * reached; they must all have stopped running. A partition that has no quorum without them continues from the newest
+   * remaining copy; data that only the lost members had is lost. Answered like `changeMember`.
+   */
+  recover: change<[lost: readonly string[], options: CallOptions]>({ right: 'admin' }),
+  /**
+   * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of
+   * partitions instead, and changes nothing.
+   */
+  plan: call<[options: CallOptions & { readonly partitions: number | undefined }], PlanAnswer>({
+    // A preview computes a whole placement at the coordinator.
+    right: ([{ partitions }]) => (partitions === undefined ? 'none' : 'admin'),
+    refusal: failed
+  }),
+  /**
+   * Begins a plan for this number of partitions, a power of two. Answered once the plan has begun, long before it is
+   * completed.
+   */
+  scale: change<[partitions: number, options: CallOptions]>({ right: 'admin' }),
+  /** Cancels the current plan and reverts what it has done. */
+  cancelPlan: change<[options: CallOptions]>({ right: 'admin' }),
+  /**
+   * Adds or revokes a client's token. Answered like `changeMember`, and the other nodes follow as they get the map. A
+   * revocation is answered only once every partition has confirmed it, or else with `revocation_unconfirmed`.
+   */
+  changeTokens: change<[change: TokenChange, options: CallOptions]>({ right: 'admin' }),
+  /**
+   * Adds or cancels invites, or revokes a node. Answered like `changeTokens`. A revocation with `force` waits for no
+   * partition.
+   */
+  changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ right: 'admin' }),
+  /**
+   * Asks the coordinator which settings the cluster follows, and where they came from. Undefined if the node does not
+   * belong to a cluster yet.
+   */
+  settings: call<[options: CallOptions], SettingsReport | undefined>({ right: 'none', refusal: () => undefined }),
+  /**
+   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
+   * client sets `after` to the last epoch that it received from any node. Returns a function that cancels the watch.
+   */
+  watchMap: cancellable(
+    call<[options: CallOptions & { readonly after: number }], MapAnswer>({ right: 'none', refusal: failed, costMs: 1 })
+  ),
+  /** Asks the members about themselves. Answered within a second, with what is known by then. */
+  surveyMembers: call<[], readonly SurveyedMember[]>({ right: 'none', refusal: () => [] }),
+  /** Asks the members which partitions they are the masters of. Answered like `surveyMembers`. */
+  surveyPartitions: call<[], readonly SurveyedPartition[]>({ right: 'none', refusal: () => [] }),
+  /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
+  surveyMasters: call<[members: readonly string[]], readonly MasterNews[]>({ right: 'none', refusal: () => [] }),
+  /**
+   * Asks the members what their clients ask. Answered within half a second, with a report that is at most a second old.
+   * Undefined if the node does not belong to a cluster yet.
+   */
+  activity: call<[], ActivityReport | undefined>({
+    right: 'none',
+    refusal: () => undefined,
+    redact: (found, isReadable) =>
+      found && { ...found, hotKeys: found.hotKeys.filter(isReadable), slowKeys: found.slowKeys.filter(isReadable) }
+  })
+}
+
+/**
+ * What the node tells at once, without asking other nodes. Each is a method of `NodeApi` without parameters, which
+ * `../node/local-api.ts` implements.
+ */
+export const REPORTS = {
+  /**
+   * From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not
+   * belong to a cluster yet.
+   */
+  accessList: report<AccessList | undefined>({ right: 'admin', refusal: () => undefined }),
+  /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
+  map: report<MapReport | undefined>({ right: 'none', refusal: () => undefined }),
+  /** The state of this node, or undefined while it is still starting. */
+  status: report<StatusReport | undefined>({ right: 'none', refusal: () => undefined }),
+  /** Further figures for monitoring, or undefined while the node is still starting. */
+  measurements: report<Measurements | undefined>({ right: 'none', refusal: () => undefined }),
+  /** The members as this node knows them. */
+  members: report<readonly MemberReport[]>({ right: 'none', refusal: () => [] }),
+  /** The partitions as this node knows them. */
+  partitions: report<readonly PartitionReport[]>({ right: 'none', refusal: () => [] }),
+  /**
+   * Members, masters and replicas in one report. It is the same object until something changes, and cheap then.
+   * Undefined without a map.
+   */
+  clusterState: report<ClusterState | undefined>({ right: 'none', refusal: () => undefined }),
+  /** Whether the node can serve requests, and if not, why. */
+  readiness: report<ReadinessReport>({
+    right: 'none',
+    refusal: () => ({ ready: false, checks: [{ name: 'running', ok: false, detail: STARTING.reason }], behindCount: 0 })
+  })
+}
+
+/** The failure of every call while the node is starting. */
+export const STARTING = { code: 'not_ready', reason: 'it is still starting' } as const satisfies KvErrorDetail
+
+type Calls = typeof CALLS
+export type CallName = keyof Calls
+export type RequestOf<Name extends CallName> = Calls[Name] extends CallRow<infer Request, infer _> ? Request : never
+export type AnswerOf<Name extends CallName> = ReturnType<Calls[Name]['refusal']>
+export type ResultOf<Name extends CallName> = Calls[Name] extends { isCancellable: true } ? () => void : void
+
+export type CallMethods = {
+  [Name in keyof Calls]: (...given: [...RequestOf<Name>, answer: (answer: AnswerOf<Name>) => void]) => ResultOf<Name>
+}
+
+export type ReportMethods = { [Name in keyof typeof REPORTS]: () => ReturnType<(typeof REPORTS)[Name]['refusal']> }
+
+/**
+ * The requests that the HTTP server and embedding programs make to a node: `CALLS`, `REPORTS`, and those for keys,
+ * which are too frequent to go through a table. Callbacks are called exactly once, possibly before the call returns.
+ */
+export interface NodeApi extends CallMethods, ReportMethods {
   /**
    * Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of
    * database 0.
@@ -492,90 +639,6 @@ export interface NodeApi {
    */
   getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
-  /**
-   * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored
-   * the change, or once it is known that the change failed.
-   * @param name the member's name, or undefined for this node
-   */
-  changeMember(
-    name: string | undefined,
-    change: 'leave' | 'stay',
-    options: ChangeMemberOptions,
-    answer: ChangeCallback
-  ): void
-  /**
-   * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without
-   * them continues from the newest remaining copy; data that only the lost members had is lost. `answer` is called as
-   * for `changeMember`.
-   * @param lost names of all members that cannot be reached; they must all have stopped running
-   */
-  recover(lost: readonly string[], options: CallOptions, answer: ChangeCallback): void
-  /**
-   * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of
-   * partitions instead, and changes nothing.
-   */
-  plan(options: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void
-  /**
-   * Begins a plan for this number of partitions, a power of two. `answer` is called once the plan has begun, long
-   * before it is completed.
-   */
-  scale(partitions: number, options: CallOptions, answer: ChangeCallback): void
-  /** Cancels the current plan and reverts what it has done. */
-  cancelPlan(options: CallOptions, answer: ChangeCallback): void
-  /**
-   * Adds or revokes a client's token. `answer` is called as for `changeMember`, and the other nodes follow as they get
-   * the map. A revocation is answered only once every partition has confirmed it, or else with
-   * `revocation_unconfirmed`.
-   */
-  changeTokens(change: TokenChange, options: CallOptions, answer: ChangeCallback): void
-  /**
-   * Adds or cancels invites, or revokes a node. `answer` is called as for `changeTokens`. A revocation with `force`
-   * waits for no partition.
-   */
-  changeAdmission(change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void
-  /**
-   * From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not
-   * belong to a cluster yet.
-   */
-  accessList(): AccessList | undefined
-  /** Asks the coordinator which settings the cluster follows, and where they came from. */
-  settings(options: CallOptions, answer: SettingsCallback): void
-  /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
-  map(): MapReport | undefined
-  /**
-   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
-   * client sets `after` to the last epoch that it received from any node.
-   * @returns a function that cancels the watch, so that `answer` is not called any more
-   */
-  watchMap(options: CallOptions & { readonly after: number }, answer: MapCallback): () => void
-  /** The state of this node, or undefined while it is still starting. */
-  status(): StatusReport | undefined
-  /** Further figures for monitoring, or undefined while the node is still starting. */
-  measurements(): Measurements | undefined
-  /** The members as this node knows them, without asking other nodes. */
-  members(): readonly MemberReport[]
-  /** The partitions as this node knows them, without asking other nodes. */
-  partitions(): readonly PartitionReport[]
-  /**
-   * Members, masters and replicas in one report. It is the same object until something changes, and cheap then.
-   * Undefined without a map.
-   */
-  clusterState(): ClusterState | undefined
-  /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
-  surveyMembers(answer: (members: readonly SurveyedMember[]) => void): void
-  /**
-   * Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known
-   * by then.
-   */
-  surveyPartitions(answer: (partitions: readonly SurveyedPartition[]) => void): void
-  /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
-  surveyMasters(members: readonly string[], answer: (news: readonly MasterNews[]) => void): void
-  /**
-   * Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a
-   * second old.
-   */
-  activity(answer: ActivityCallback): void
-  readiness(): ReadinessReport
 }
 
 /** The longest deadline that a client may ask for, shown in `/status`. */

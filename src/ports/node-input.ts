@@ -1,23 +1,9 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { ActivityCallback } from './activity.js'
-import type { MasterNews } from './cluster-state.js'
-import type {
-  AdmissionChange,
-  AnswerCallback,
-  ChangeCallback,
-  ChangeMemberOptions,
-  MapCallback,
-  NearbyRequest,
-  NearbyValue,
-  PlanCallback,
-  SettingsCallback,
-  SurveyedMember,
-  SurveyedPartition,
-  TokenChange
-} from './node-api.js'
+import type { ApiCall } from './api-calls.js'
+import type { AnswerCallback, NearbyRequest, NearbyValue } from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
-import type { CallOptions, Requester } from './requester.js'
+import type { Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
@@ -27,7 +13,7 @@ import type { TransportInput } from './transport.js'
  */
 export type NodeInput =
   | TransportInput
-  | AdminRequest
+  | CallInput
   /** The disk batch in progress is durable, or could not be written. */
   | { readonly kind: 'flushed'; readonly error: DiskError | undefined }
   | {
@@ -100,66 +86,9 @@ export type InstallCompletion =
   /** All records of the snapshot are durable. */
   | { readonly kind: 'records-stored'; readonly stream: number }
 
-/**
- * Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the
- * methods of `NodeApi`.
- */
-export type AdminRequest =
-  | {
-      readonly kind: 'change-member'
-      readonly name: string | undefined
-      readonly change: 'leave' | 'stay'
-      readonly options: ChangeMemberOptions
-      readonly answer: ChangeCallback
-    }
-  | {
-      readonly kind: 'recover'
-      readonly lost: readonly string[]
-      readonly options: CallOptions
-      readonly answer: ChangeCallback
-    }
-  | {
-      readonly kind: 'plan'
-      readonly partitions: number | undefined
-      readonly options: CallOptions
-      readonly answer: PlanCallback
-    }
-  | {
-      readonly kind: 'scale'
-      readonly partitions: number
-      readonly options: CallOptions
-      readonly answer: ChangeCallback
-    }
-  | { readonly kind: 'cancel-plan'; readonly options: CallOptions; readonly answer: ChangeCallback }
-  | {
-      readonly kind: 'change-tokens'
-      readonly change: TokenChange
-      readonly options: CallOptions
-      readonly answer: ChangeCallback
-    }
-  | {
-      readonly kind: 'change-admission'
-      readonly change: AdmissionChange
-      readonly options: CallOptions
-      readonly answer: ChangeCallback
-    }
-  | { readonly kind: 'settings'; readonly options: CallOptions; readonly answer: SettingsCallback }
-  | { readonly kind: 'activity'; readonly answer: ActivityCallback }
-  | { readonly kind: 'survey-members'; readonly answer: (members: readonly SurveyedMember[]) => void }
-  | {
-      readonly kind: 'survey-masters'
-      readonly members: readonly string[]
-      readonly answer: (news: readonly MasterNews[]) => void
-    }
-  | { readonly kind: 'survey-partitions'; readonly answer: (partitions: readonly SurveyedPartition[]) => void }
-  /**
-   * `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch.
-   */
-  | {
-      readonly kind: 'watch-map'
-      readonly after: number
-      readonly options: CallOptions
-      readonly answer: MapCallback
-      readonly isWanted: () => boolean
-      readonly onStarted: (cancel: () => void) => void
-    }
+/** A call of `CALLS`. These are infrequent: a few per minute, from operators and monitoring systems. */
+export type CallInput = ApiCall & {
+  readonly kind: 'call'
+  /** The caller sets `isCancelled`. The node sets `cancel` when it begins a call that can be cancelled. */
+  readonly progress: { isCancelled: boolean; cancel?: (() => void) | void }
+}

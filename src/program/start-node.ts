@@ -9,12 +9,13 @@ import { dialableIp, isLoopbackMultiaddr, isWildcard } from '../config/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from '../server/http/index.js'
 import type { HttpOptions, HttpServer } from '../server/http/index.js'
 import { newInvite, takeInvite } from './invites.js'
+import { lateApi } from './late-api.js'
 import type { LabRelay } from '../client/lab/index.js'
 import type { Surroundings } from '../server/metrics/index.js'
 import { openDataDirectory } from './data-directory.js'
-import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from '../ports/index.js'
+import { EffectRunner, memoryBudgetsOf, nodeTuningOf } from '../ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../node/index.js'
-import type { Failed, MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from '../ports/index.js'
+import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from '../ports/index.js'
 import type { NodePorts } from '../node/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
 import type { RedisOptions } from '../server/redis/index.js'
@@ -443,65 +444,6 @@ const delay = (ms: number): Promise<void> =>
   })
 
 /**
- * An API that answers "not ready" until the driver (the node's main loop) exists. The HTTP server starts first, because
- * the driver announces the server's port.
- */
-function lateApi(driver: () => NodeDriver | undefined): NodeApi {
-  const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
-  return {
-    ...lateKeys(driver, refusal),
-    ...lateReports(driver),
-    changeMember: (name, change, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.changeMember(name, change, options, answer)
-    },
-    recover: (lost, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.recover(lost, options, answer)
-    },
-    plan: (options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.plan(options, answer)
-    },
-    scale: (partitions, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.scale(partitions, options, answer)
-    },
-    settings: (options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(undefined)
-      else found.settings(options, answer)
-    },
-    map: () => driver()?.map(),
-    watchMap: (options, answer) => {
-      const found = driver()
-      if (found !== undefined) return found.watchMap(options, answer)
-      answer(refusal)
-      return () => {}
-    },
-    cancelPlan: (options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.cancelPlan(options, answer)
-    },
-    changeTokens: (change, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.changeTokens(change, options, answer)
-    },
-    changeAdmission: (change, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal.detail)
-      else found.changeAdmission(change, options, answer)
-    }
-  }
-}
-
-/**
  * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
  * stores this marker instead. Such a node never bootstraps a cluster, even at a later start without `--join`.
  */
@@ -515,85 +457,3 @@ function originOf(settings: StartSettings, before: string | undefined): NodeOrig
 }
 
 const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)
-
-/** The part of `lateApi` that reads and writes keys. */
-function lateKeys(
-  driver: () => NodeDriver | undefined,
-  refusal: Failed
-): Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write'> {
-  return {
-    store: storeApiOf((call) => {
-      const found = driver()
-      if (found === undefined) refuseCall(call, refusal.detail)
-      else found.input({ kind: 'store', call })
-    }),
-    get: (key, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.get(key, options, answer)
-    },
-    getNearby: (request, answer) => {
-      const found = driver()
-      if (found === undefined) answer(request.keys.map(() => undefined))
-      else found.getNearby(request, answer)
-    },
-    write: (operation, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.write(operation, options, answer)
-    }
-  }
-}
-
-/** The part of `lateApi` that reports on the node and its cluster. */
-function lateReports(
-  driver: () => NodeDriver | undefined
-): Pick<
-  NodeApi,
-  | 'accessList'
-  | 'status'
-  | 'measurements'
-  | 'members'
-  | 'partitions'
-  | 'clusterState'
-  | 'surveyMasters'
-  | 'surveyMembers'
-  | 'surveyPartitions'
-  | 'activity'
-  | 'readiness'
-> {
-  return {
-    accessList: () => driver()?.accessList(),
-    status: () => driver()?.status(),
-    measurements: () => driver()?.measurements(),
-    members: () => driver()?.members() ?? [],
-    partitions: () => driver()?.partitions() ?? [],
-    clusterState: () => driver()?.clusterState(),
-    surveyMasters: (members, answer) => {
-      const found = driver()
-      if (found === undefined) answer([])
-      else found.surveyMasters(members, answer)
-    },
-    surveyMembers: (answer) => {
-      const found = driver()
-      if (found === undefined) answer([])
-      else found.surveyMembers(answer)
-    },
-    surveyPartitions: (answer) => {
-      const found = driver()
-      if (found === undefined) answer([])
-      else found.surveyPartitions(answer)
-    },
-    activity: (answer) => {
-      const found = driver()
-      if (found === undefined) answer(undefined)
-      else found.activity(answer)
-    },
-    readiness: () =>
-      driver()?.readiness() ?? {
-        ready: false,
-        checks: [{ name: 'running', ok: false, detail: 'it is still starting' }],
-        behindCount: 0
-      }
-  }
-}

@@ -1,8 +1,10 @@
 import type { KvErrorDetail } from '../../base/index.js'
+import { callMethods, passCall, refuseApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
-  ActivityReport,
+  ApiCall,
+  CallMethods,
+  CallName,
   CallOptions,
-  ChangeCallback,
   Failed,
   Holder,
   NodeApi,
@@ -23,7 +25,7 @@ import type { TimeSlice } from './time-slice.js'
  * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
  * cost too little for that, and listings have a limit in the node.
  */
-const COST_MS = { operation: 0.01, watchTarget: 0.01, mapChanges: 1 }
+const COST_MS = { operation: 0.01, watchTarget: 0.01 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -41,8 +43,8 @@ export function transactionProblem(
 
 /**
  * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was
- * admitted, and names its `Requester`, so that the node can check again later. A new method of `NodeApi` does not
- * compile until it is decided here. Reports are passed on: who may see them is decided by the route.
+ * admitted, and names its `Requester`, so that the node can check again later. The rights are those in `CALLS` and
+ * `REPORTS`.
  */
 export function guardedApi(
   api: NodeApi,
@@ -52,12 +54,6 @@ export function guardedApi(
 ): NodeApi {
   const { lapse } = principal
   const requester: Requester = { client, lapse, hasToken: isTokenName(principal.name) }
-  const own = <Options extends CallOptions>(options: Options): Options => ({ ...options, requester })
-  const asAdmin = (answer: ChangeCallback, call: () => void): void => {
-    const problem = lapse?.() ?? principal.adminProblem()
-    if (problem === undefined) call()
-    else answer(problem)
-  }
   return {
     store: guardedStore(api.store, principal, requester, slice),
     get: (key, { timeoutMs, consistency }, answer) => {
@@ -73,79 +69,38 @@ export function guardedApi(
       if (problem === undefined) api.write(operation, { timeoutMs, requester }, answer)
       else answer(failed(problem))
     },
-    changeMember: (name, change, options, answer) => {
-      asAdmin(answer, () => {
-        api.changeMember(name, change, own(options), answer)
-      })
-    },
-    recover: (lost, options, answer) => {
-      asAdmin(answer, () => {
-        api.recover(lost, own(options), answer)
-      })
-    },
-    scale: (partitions, options, answer) => {
-      asAdmin(answer, () => {
-        api.scale(partitions, own(options), answer)
-      })
-    },
-    cancelPlan: (options, answer) => {
-      asAdmin(answer, () => {
-        api.cancelPlan(own(options), answer)
-      })
-    },
-    changeTokens: (change, options, answer) => {
-      asAdmin(answer, () => {
-        api.changeTokens(change, own(options), answer)
-      })
-    },
-    changeAdmission: (change, options, answer) => {
-      asAdmin(answer, () => {
-        api.changeAdmission(change, own(options), answer)
-      })
-    },
-    accessList: () => (principal.isAdmin ? api.accessList() : undefined),
-    // A dry run computes a whole placement at the coordinator.
-    plan: (options, answer) => {
-      const problem = options.partitions === undefined ? undefined : (lapse?.() ?? principal.adminProblem())
-      if (problem === undefined) api.plan(own(options), answer)
-      else answer(failed(problem))
-    },
-    settings: (options, answer) => {
-      api.settings(own(options), answer)
-    },
-    map: () => api.map(),
-    watchMap: (options, answer) => {
-      slice.charge(COST_MS.mapChanges)
-      return api.watchMap(own(options), answer)
-    },
-    status: () => api.status(),
-    measurements: () => api.measurements(),
-    members: () => api.members(),
-    partitions: () => api.partitions(),
-    clusterState: () => api.clusterState(),
-    surveyMasters: (members, answer) => {
-      api.surveyMasters(members, answer)
-    },
-    surveyMembers: (answer) => {
-      api.surveyMembers(answer)
-    },
-    surveyPartitions: (answer) => {
-      api.surveyPartitions(answer)
-    },
-    activity: (answer) => {
-      api.activity((report) => {
-        answer(report && readableActivity(report, principal))
-      })
-    },
-    readiness: () => api.readiness()
+    ...guardedCalls(api, principal, requester, slice),
+    ...reportMethods((name) => (REPORTS[name].right === 'none' ? api : (principal.adminProblem() ?? api)))
   }
 }
 
-function readableActivity(report: ActivityReport, principal: Principal): ActivityReport {
-  const hasLapsed = principal.lapse?.() !== undefined
-  const isReadable = ({ database, key }: PlacedKey): boolean => !hasLapsed && principal.may('read', database, key)
-  return { ...report, hotKeys: report.hotKeys.filter(isReadable), slowKeys: report.slowKeys.filter(isReadable) }
+function guardedCalls(
+  api: CallMethods,
+  principal: Principal,
+  requester: Requester,
+  slice: Pick<TimeSlice, 'charge'>
+): CallMethods {
+  const own = (given: unknown): unknown => (isCallOptions(given) ? { ...given, requester } : given)
+  const readableNow = (): ((key: PlacedKey) => boolean) => {
+    const hasLapsed = principal.lapse?.() !== undefined
+    return ({ database, key }) => !hasLapsed && principal.may('read', database, key)
+  }
+  return callMethods(<Name extends CallName>(call: ApiCall<Name>) => {
+    const { name, request, answer } = call
+    const { right, costMs, redact } = rowOf(name)
+    const isOpen = (typeof right === 'function' ? right(request) : right) === 'none'
+    const problem = isOpen ? undefined : (principal.lapse?.() ?? principal.adminProblem())
+    if (problem !== undefined) return refuseApiCall(call, problem)
+    if (costMs !== undefined) slice.charge(costMs)
+    const tell: typeof answer = (found) => {
+      answer(redact === undefined ? found : redact(found, readableNow()))
+    }
+    return passCall(api, { name, request: request.map(own) as typeof request, answer: tell })
+  })
 }
+
+const isCallOptions = (given: unknown): given is CallOptions =>
+  typeof given === 'object' && given !== null && 'timeoutMs' in given
 
 function guardedStore(
   store: StoreApi,

@@ -18,7 +18,6 @@ import type {
   PlanCallback,
   PlanReport,
   ReadinessReport,
-  SettingsCallback,
   StatusReport,
   SurveyedMember,
   SurveyedPartition
@@ -317,7 +316,7 @@ export class FakeNode implements NodeApi {
     ]
   }
 
-  settings(_options: unknown, answer: SettingsCallback): void {
+  settings(_options: unknown, answer: (report: undefined) => void): void {
     setImmediate(() => {
       answer(undefined)
     })

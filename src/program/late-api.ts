@@ -1,0 +1,48 @@
+import type { NodeDriver } from '../node/index.js'
+import {
+  callMethods,
+  passCall,
+  refuseApiCall,
+  refuseCall,
+  reportMethods,
+  STARTING,
+  storeApiOf
+} from '../ports/index.js'
+import type { NodeApi } from '../ports/index.js'
+
+/**
+ * An API that answers "not ready" until the driver (the node's main loop) exists. The HTTP server starts first, because
+ * the driver announces the server's port.
+ */
+export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
+  const refusal = { kind: 'failed', detail: STARTING } as const
+  return {
+    store: storeApiOf((call) => {
+      const found = driver()
+      if (found === undefined) refuseCall(call, STARTING)
+      else found.input({ kind: 'store', call })
+    }),
+    get: (key, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal)
+      else found.get(key, options, answer)
+    },
+    getNearby: (request, answer) => {
+      const found = driver()
+      if (found === undefined) answer(request.keys.map(() => undefined))
+      else found.getNearby(request, answer)
+    },
+    write: (operation, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal)
+      else found.write(operation, options, answer)
+    },
+    ...callMethods((call) => {
+      const found = driver()
+      return found === undefined ? refuseApiCall(call, STARTING) : passCall(found, call)
+    }),
+    ...reportMethods(() => driver() ?? STARTING),
+    // Every request with a token reads this, so it takes the short way too.
+    accessList: () => driver()?.accessList()
+  }
+}

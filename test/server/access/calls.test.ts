@@ -1,0 +1,63 @@
+import { lateApi } from '../../../src/program/late-api.js'
+import { CALLS, REPORTS, STARTING } from '../../../src/ports/index.js'
+import type { CallName, CallOptions, NodeApi } from '../../../src/ports/index.js'
+import { Client, guardedApi, Principal } from '../../../src/server/access/index.js'
+import { expect, suite } from '../../harness.js'
+
+const ADMIN = { isAdmin: true, read: [], write: [], databases: [] }
+const REVOKED = { code: 'unauthorized', reason: 'revoked' } as const
+const NAMES = Object.keys(CALLS) as CallName[]
+/** Written out, so that opening another call to every client is a decision that shows in a review. */
+const OPEN = ['plan', 'settings', 'watchMap', 'surveyMembers', 'surveyPartitions', 'surveyMasters', 'activity']
+
+/**
+ * Makes a call with nothing but options, which is all that the layers in front of the node read.
+ * @returns its answers
+ */
+function make(api: NodeApi, name: CallName, options: object = {}): unknown[] {
+  const answers: unknown[] = []
+  Reflect.apply(api[name], api, [{ timeoutMs: 1, ...options }, (answer: unknown) => answers.push(answer)])
+  return answers
+}
+
+/** A guarded node that records the options of the calls that reach it, and what the client is charged. */
+function guarded(principal: Principal): { api: NodeApi; reached: Map<unknown, CallOptions>; charged: number[] } {
+  const reached = new Map<unknown, CallOptions>()
+  const charged: number[] = []
+  const node = new Proxy({} as NodeApi, { get: (_node, name) => (options: CallOptions) => reached.set(name, options) })
+  const api = guardedApi(node, principal, new Client('web'), { charge: (ms) => charged.push(ms) })
+  return { api, reached, charged }
+}
+
+suite('the table of calls', ({ test }) => {
+  test('a reader and a revoked administrator reach only the open calls, and get one refusal from each other one', () => {
+    const reader = new Principal('web', { ...ADMIN, isAdmin: false, read: ['*'] })
+    for (const principal of [reader, new Principal('web', ADMIN, () => REVOKED)]) {
+      const { api, reached } = guarded(principal)
+      const detail = principal.adminProblem() ?? REVOKED
+      expect.equal(make(api, 'plan', { partitions: 4 }), [{ kind: 'failed', detail }], 'a preview')
+      for (const name of NAMES)
+        expect.equal(make(api, name), OPEN.includes(name) ? [] : [CALLS[name].refusal(detail)], name)
+      expect.equal([...reached.keys()], OPEN)
+    }
+  })
+
+  test('each call names its true requester, and a watch of the map is charged', () => {
+    const principal = new Principal('web', ADMIN, () => undefined)
+    const { api, reached, charged } = guarded(principal)
+    for (const name of NAMES) {
+      make(api, name, { requester: { lapse: undefined } })
+      expect.is(reached.get(name)?.requester?.lapse, principal.lapse, name)
+    }
+    expect.equal(charged, [1])
+  })
+
+  test('a node that is starting answers every call once, and every report', () => {
+    const api = lateApi(() => undefined)
+    for (const name of NAMES) expect.equal(make(api, name), [CALLS[name].refusal(STARTING)], name)
+    for (const [name, row] of Object.entries(REPORTS))
+      expect.equal(api[name as keyof typeof REPORTS](), row.refusal(STARTING), name)
+    expect.equal([make(api, 'cancelPlan'), api.readiness().ready], [[STARTING], false])
+    api.watchMap({ after: 0, timeoutMs: 1 }, () => {})()
+  })
+})
