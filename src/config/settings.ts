@@ -89,7 +89,7 @@ export const SETTINGS = {
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.name': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/node-options.ts',
     usedAs: 'clusterName',
     ...text(clusterNameSchema),
     default: 'gokeydb',
@@ -151,14 +151,14 @@ export const SETTINGS = {
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'network.hosts': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/node-options.ts',
     usedAs: 'nodes',
     ...structure,
     comment:
       'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
   },
   'network.port': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'httpPort',
     ...number(portSchema),
     default: 8080,
@@ -174,21 +174,21 @@ export const SETTINGS = {
       'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
   'network.redis_port': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'redisPort',
     ...number(portSchema),
     comment:
       'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
   },
   'network.redis_database': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'redisDatabase',
     ...number(wholeNumber(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
   'network.require_token': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'requiresToken',
     ...boolean,
     comment:
@@ -202,26 +202,26 @@ export const SETTINGS = {
       'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
   },
   'network.client_requests_per_second': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next keys
   },
   'network.client_bytes_per_second': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next key
   },
   'network.client_connections_max': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment:
       'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/reference/security.md).'
   },
   'network.bind_ip': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'httpHost',
     ...text(bindIpSchema),
     /**
@@ -242,7 +242,7 @@ export const SETTINGS = {
       'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
   },
   'network.join': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/node-options.ts',
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
@@ -263,20 +263,20 @@ export const SETTINGS = {
     comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/behind-a-proxy.md.`
   },
   'network.tls.cert': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment: '' // described together with the next key
   },
   'network.tls.key': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:
       'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/how-to/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
   },
   'network.tls.ca': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/program/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:

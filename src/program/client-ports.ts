@@ -1,0 +1,162 @@
+import type { Logger, Signatures } from '../base/index.js'
+import type { StartSettings } from '../cli/index.js'
+import type { LabRelay } from '../client/lab/index.js'
+import { TlsGate } from '../net/sockets/index.js'
+import type { MemoryBudgets, NodeApi } from '../ports/index.js'
+import { oncePerMs } from '../runtime/index.js'
+import { Gate, Limits } from '../server/access/index.js'
+import type { GateOptions } from '../server/access/index.js'
+import { createHttpServer, httpOptionsDefault, middlewareOf } from '../server/http/index.js'
+import type { HttpOptions } from '../server/http/index.js'
+import type { Surroundings } from '../server/metrics/index.js'
+import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
+import type { RedisOptions } from '../server/redis/index.js'
+import { newInvite } from './invites.js'
+import { urlOf } from './node-options.js'
+
+/** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
+const LAST_REQUESTS_MS_MAX = 2000
+/**
+ * For this many ms after `RunningNode.drain` is called, the node closes each connection after responding on it. This
+ * makes clients switch to another node if they know one.
+ */
+const CLOSE_CONNECTIONS_MS = 1000
+/**
+ * How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets
+ * `Connection: close`.
+ */
+const LAST_ANSWER_MS = 1000
+
+/** The steps that close what a start has opened so far. The last one is taken first. */
+export type Undo = Array<() => Promise<void> | void>
+
+/** The node behind the ports, and its limits. */
+interface ServedNode {
+  readonly api: NodeApi
+  /** The cluster's time, in ms since 1970. */
+  readonly timeMs: () => number
+  /** The figures of the disk and the transport. Undefined while the node is starting. */
+  readonly figures: () => Surroundings | undefined
+  readonly signatures: Signatures
+  readonly budgets: MemoryBudgets | undefined
+  readonly connectionsMax: number
+  readonly requestsMax: number
+}
+
+/** The open ports for HTTP and the Redis protocol. */
+export interface ClientPorts {
+  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. */
+  readonly url: string
+  /** Makes clients reconnect to other nodes. */
+  drain(): void
+  /** A stop begins: from now on connections are closed after their next answer, unless `drain` came first. */
+  beginStop(): void
+  /** Answers the requests that clients have already sent, and closes the ports. */
+  stop(): Promise<unknown>
+}
+
+/**
+ * Opens the ports for clients, behind one gate that decides who may do what.
+ * @throws {ListenError} with a message for the operator
+ */
+export async function openClientPorts(
+  settings: StartSettings & { readonly lab?: LabRelay | undefined },
+  { api, timeMs, figures, signatures, budgets, connectionsMax, requestsMax }: ServedNode,
+  log: Logger,
+  undo: Undo
+): Promise<ClientPorts> {
+  const gate = new Gate(api, log, {
+    trusts: trustedBy(settings),
+    timeMs: oncePerMs(timeMs),
+    verify: signatures.verify,
+    limits: new Limits({ quota: settings.quota, connectionsMax, requestsMax })
+  })
+  const tls = settings.tls && new TlsGate(settings.tls, log)
+  undo.push(() => tls?.stop())
+  const surroundings = (): Surroundings => {
+    const found = figures()
+    return found === undefined ? {} : { ...found, redis: redis.counts, certificate: tls?.report() }
+  }
+  const redis: RedisServer = new RedisServer(
+    { ...api, timeMs, surroundings },
+    redisOptionsOf(settings, connectionsMax, budgets),
+    log,
+    gate
+  )
+  const http = createHttpServer(
+    api,
+    {
+      ...httpOptionsOf(settings, connectionsMax, budgets),
+      timeMs,
+      lab: settings.lab,
+      tls,
+      surroundings,
+      newInvite: () => newInvite({ api, signatures, secret: settings.secret })
+    },
+    log,
+    middlewareOf(settings, log, gate.log),
+    redis,
+    gate
+  )
+
+  const { port } = await http.listen(settings.httpHost, settings.httpPort)
+  undo.push(
+    () => http.stop(0),
+    () => redis.stop(0)
+  )
+  if (settings.redisPort !== undefined)
+    await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => {
+      http.admit(socket, to)
+    })
+
+  let isDraining = false
+  let idleMs: number | undefined
+  return {
+    url: urlOf(settings, port),
+    drain: () => {
+      isDraining = true
+      http.drainFor(CLOSE_CONNECTIONS_MS)
+    },
+    beginStop: () => {
+      if (isDraining) idleMs = LAST_ANSWER_MS
+      else http.drain()
+    },
+    stop: () => Promise.all([redis.stop(LAST_REQUESTS_MS_MAX), http.stop(LAST_REQUESTS_MS_MAX, idleMs)])
+  }
+}
+
+const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> =>
+  isInsecure ? 'all' : requiresToken ? 'none' : 'local'
+
+function httpOptionsOf(
+  { tuning }: StartSettings,
+  connectionsMax: number,
+  budgets: MemoryBudgets | undefined
+): HttpOptions {
+  const options = { ...httpOptionsDefault, connectionsMax, timeoutMsDefault: tuning.timeoutMsDefault }
+  if (budgets === undefined) return options
+  const { bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax } = budgets
+  return { ...options, bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax }
+}
+
+/** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
+function redisOptionsOf(
+  { tuning, redisDatabase, hasAccessLog }: StartSettings,
+  connectionsMax: number,
+  budgets: MemoryBudgets | undefined
+): RedisOptions {
+  const options = {
+    ...redisOptionsDefault,
+    database: redisDatabase,
+    hasAccessLog,
+    connectionsMax: Math.floor((connectionsMax * 7) / 8),
+    timeoutMs: tuning.timeoutMsDefault
+  }
+  if (budgets === undefined) return options
+  return {
+    ...options,
+    commandsMax: budgets.requestsMax >> 1,
+    commandsBytesMax: budgets.bodiesBytesMax,
+    repliesBytesMax: budgets.answersBytesMax
+  }
+}

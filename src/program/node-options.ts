@@ -1,0 +1,103 @@
+/** What a node makes of its settings, and of what it finds when it starts. */
+import { toClusterId } from '../base/index.js'
+import type { Logger, Multiaddr } from '../base/index.js'
+import type { StartSettings } from '../cli/index.js'
+import { dialableIp, isLoopbackMultiaddr, isWildcard } from '../config/index.js'
+import { transportLimits } from '../net/transport/index.js'
+import type { MemoryBudgets, NodeOptions, NodeOrigin } from '../ports/index.js'
+import { descriptorsMax, randomSeed, shareDescriptors } from '../runtime/index.js'
+import { httpOptionsDefault } from '../server/http/index.js'
+import { VERSION } from './version.js'
+
+export const nodeOptionsOf = (
+  settings: StartSettings,
+  own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'invite' | 'origin'>
+): NodeOptions => ({
+  ...own,
+  clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
+  join: settings.join,
+  memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
+  version: VERSION,
+  seed: randomSeed(),
+  freshClusterId: toClusterId(randomSeed())
+})
+
+/**
+ * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
+ * stores this marker instead. Such a node never bootstraps a cluster, even at a later start without `--join`.
+ */
+const JOINED = 'join'
+
+/** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
+export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
+  settings.signature ?? (settings.join.length > 0 ? JOINED : (before ?? ''))
+
+/** How the node comes to its cluster. `before` is as for `configurationOf`. */
+export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
+  const { nodes, partitions, groups, replicas, signature, join: addresses } = settings
+  if (signature !== undefined)
+    return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
+  return addresses.length > 0 || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
+}
+
+const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)
+
+/** The address at which clients reach the node. */
+export const urlOf = ({ tls, advertisedHost }: StartSettings, port: number): string =>
+  `${tls === undefined ? 'http' : 'https'}://${formatHost(advertisedHost)}:${port}`
+
+/**
+ * A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They
+ * are told its first other one.
+ */
+export function announcedUrl(
+  url: string,
+  { httpHost, advertisedHost }: StartSettings,
+  multiaddrs: readonly Multiaddr[]
+): string {
+  if (!isWildcard(httpHost) || advertisedHost !== dialableIp(httpHost)) return url
+  const host = multiaddrs
+    .find((each) => !isLoopbackMultiaddr(each) && (httpHost.includes(':') || !each.startsWith('/ip6/')))
+    ?.split('/')[2]
+  return host === undefined ? url : url.replace(formatHost(advertisedHost), formatHost(host))
+}
+
+/**
+ * Returns how many client and peer connections may be open at the same time: as configured, or fewer if the limit on
+ * memory or on open files is too low.
+ */
+export function connectionLimits(budgets: MemoryBudgets | undefined, log: Logger): ReturnType<typeof shareDescriptors> {
+  const descriptors = descriptorsMax()
+  const limits = {
+    clients: budgets?.clientConnectionsMax ?? httpOptionsDefault.connectionsMax,
+    peers: transportLimits.connectionsMax
+  }
+  const connections = shareDescriptors(descriptors, limits)
+  if (connections.clients < limits.clients) {
+    log.info(
+      'the limit of open files allows fewer connections than configured; raise it (ulimit -n, LimitNOFILE) to serve more clients at once',
+      { openFilesMax: descriptors, ...connections }
+    )
+  }
+  return connections
+}
+
+/** Warns if the cluster is open to outsiders, or if a change of its secret is not finished. */
+export function warnIfOpen({ secret, fallback, isInsecure }: StartSettings, needsInvites: boolean, log: Logger): void {
+  if (isInsecure)
+    log.warn(
+      "--insecure is set: ANYONE who can reach this node's port for clients can read, write and administer everything, without a token (docs/reference/security.md)"
+    )
+  if (secret === undefined) {
+    if (!needsInvites)
+      log.warn(
+        "no cluster.secret is set: anyone who can reach this node's peer port can read and write, and tokens do not prevent that; set one wherever the network is not trusted"
+      )
+  } else if (fallback !== undefined) {
+    log.warn(
+      fallback.secret === undefined
+        ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/how-to/the-secret.md describes'
+        : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/how-to/the-secret.md describes'
+    )
+  }
+}
