@@ -63,8 +63,8 @@ type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly valu
 export interface KeyEditor {
   /** When the key ends if it gets this expiry now, in ms since 1970. Undefined for none. */
   endOf(expiry: Expiry | undefined): number | undefined
-  /** Gives the key a string, and a new revision. */
-  put(value: Uint8Array, expiresAtMs: number | undefined): void
+  /** Gives the key a value, and a new revision. Without `typeTag` it is a string. */
+  put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void
   delete(): void
   /** Changes nothing but the expiry. Needs `mayRewrite` first. */
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void

@@ -1,5 +1,13 @@
 import type { Revision } from '../types/index.js'
 
+/**
+ * The types of values. A type's index is its tag, which is stored in four bits (`src/core/disk-format/value-record.ts`)
+ * and never changes.
+ */
+export const VALUE_TYPES: readonly string[] = ['string']
+/** The tag of a plain value. */
+export const STRING_TAG = 0
+
 /** A key's value, as a replica keeps it. */
 export interface StoredValue {
   readonly value: Uint8Array
@@ -7,4 +15,17 @@ export interface StoredValue {
   readonly revision: Revision
   /** The logged time at which the key ends, in ms since 1970. Absent if it does not end. */
   readonly expiresAtMs?: number
+  /** An index of `VALUE_TYPES`. Absent for a string. */
+  readonly typeTag?: number
+}
+
+/** Leaves out the fields that have their default, so that a plain value takes no memory for them. */
+export function storedValue(
+  value: Uint8Array,
+  revision: Revision,
+  expiresAtMs: number | undefined,
+  typeTag: number | undefined
+): StoredValue {
+  const stored = expiresAtMs === undefined ? { value, revision } : { value, revision, expiresAtMs }
+  return typeTag === undefined || typeTag === STRING_TAG ? stored : { ...stored, typeTag }
 }

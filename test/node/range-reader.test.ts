@@ -50,7 +50,13 @@ class Bench {
   store(key: string, value: string, bucket = BUCKET): void {
     const stored = dataKey(bucket, Buffer.from(key), true)
     this.disk.write(
-      [{ kind: 'put', key: stored, value: encodeValueRecord(stored, toRevision(1), Buffer.from(value)) }],
+      [
+        {
+          kind: 'put',
+          key: stored,
+          value: encodeValueRecord(stored, { value: Buffer.from(value), revision: toRevision(1) })
+        }
+      ],
       () => {}
     )
     this.settle()

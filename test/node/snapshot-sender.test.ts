@@ -38,7 +38,7 @@ class Disk implements DiskSnapshot {
     for (let i = 0; i < 10; i++) {
       this.chunks++
       const key = dataKey(toBucket(0), Buffer.of(i))
-      const value = encodeValueRecord(key, toRevision(1), Buffer.alloc(30_000))
+      const value = encodeValueRecord(key, { value: Buffer.alloc(30_000), revision: toRevision(1) })
       if (i === this.damagedAt) value[value.length - 1] = 1
       yield [{ key, value }]
     }

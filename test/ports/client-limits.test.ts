@@ -38,7 +38,7 @@ suite('limits for clients', ({ test }) => {
 
   test('the largest record fits in a snapshot', () => {
     const storageKey = dataKey(toBucket(0), key)
-    const record = encodeValueRecord(storageKey, toRevision(Number.MAX_SAFE_INTEGER), value)
+    const record = encodeValueRecord(storageKey, { value, revision: toRevision(Number.MAX_SAFE_INTEGER) })
     const frame = encodeSnapshotFrame({ kind: 'records', records: [{ key: storageKey, value: record }] })
     expect.is(decodeSnapshotFrame(frame).kind, 'records')
   })

@@ -181,7 +181,10 @@ export const gone = (partition: number, entry = 2): DiskOperation[] => [
 
 export const storageKey = (key: string): Buffer => dataKey(bucketOf(Buffer.from(key)), Buffer.from(key))
 export const data = (key: string, revision: number, value: string): DiskOperation =>
-  put(storageKey(key), encodeValueRecord(storageKey(key), toRevision(revision), Buffer.from(value)))
+  put(
+    storageKey(key),
+    encodeValueRecord(storageKey(key), { value: Buffer.from(value), revision: toRevision(revision) })
+  )
 export const dataGone = (key: string): DiskOperation => ({ kind: 'delete', key: storageKey(key) })
 /**
  * The same data record on the back side of its bucket. A bucket has two storage areas, so that a snapshot can go to the

@@ -89,6 +89,5 @@ export {
   decodeValueRecord,
   dividedValueRecord,
   encodeValueRecord,
-  valueRecordParts,
-  type ValueRecord
+  valueRecordParts
 } from './value-record.js'

@@ -1,18 +1,16 @@
 import { DecodeError, type Revision } from '../../base/index.js'
+import { STRING_TAG, storedValue, VALUE_TYPES, type StoredValue } from '../../../protocols/kv/index.js'
 import { describeKey } from './key-parser.js'
 import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.js'
 
-/** A stored value, and the revision (the partition's change counter) at which it was written. */
-export interface ValueRecord {
-  readonly revision: Revision
-  readonly value: Uint8Array
-  /** When the key ends, in ms since 1970. Absent if it does not. */
-  readonly expiresAtMs?: number
-}
-
-/** A record with another format byte was written by a newer version, and is refused because it would be misread. */
-const FORMAT_PLAIN = 0
-const FORMAT_EXPIRING = 1
+/**
+ * The format byte is type tag(4 bits) ‖ layout(4 bits). A record with another layout or an unknown type was written by
+ * a newer version, and is refused because it would be misread.
+ */
+const TYPE_SHIFT = 4
+const LAYOUT_MASK = 0x0f
+const LAYOUT_PLAIN = 0
+const LAYOUT_EXPIRING = 1
 const EXPIRY_BYTES = 6
 
 /**
@@ -21,16 +19,14 @@ const EXPIRY_BYTES = 6
  */
 export function encodeValueRecord(
   key: Uint8Array,
-  revision: Revision,
-  value: Uint8Array,
-  expiresAtMs?: number
+  { value, revision, expiresAtMs, typeTag = STRING_TAG }: StoredValue
 ): Buffer {
   let revisionSize = 1
   for (let rest: number = revision; rest >= 0x80; rest = Math.floor(rest / 0x80)) revisionSize++
   const record = Buffer.allocUnsafe(
     CHECKSUM_BYTES + 1 + revisionSize + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) + value.length
   )
-  record[CHECKSUM_BYTES] = expiresAtMs === undefined ? FORMAT_PLAIN : FORMAT_EXPIRING
+  record[CHECKSUM_BYTES] = (typeTag << TYPE_SHIFT) | (expiresAtMs === undefined ? LAYOUT_PLAIN : LAYOUT_EXPIRING)
   let at = CHECKSUM_BYTES + 1
   let rest: number = revision
   for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) record[at++] = (rest % 0x80) | 0x80
@@ -40,14 +36,12 @@ export function encodeValueRecord(
   return fillInChecksum(key, record)
 }
 
-/** The same record in two parts, of which the second is `value` itself. */
-export function valueRecordParts(
-  key: Uint8Array,
-  revision: Revision,
-  value: Uint8Array,
-  expiresAtMs?: number
-): Uint8Array[] {
-  return extendChecksum(encodeValueRecord(key, revision, value.subarray(0, 0), expiresAtMs), [value])
+/** The same record in two parts, of which the second is the value itself. */
+export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Array[] {
+  const { value, revision, expiresAtMs, typeTag } = stored
+  return extendChecksum(encodeValueRecord(key, storedValue(value.subarray(0, 0), revision, expiresAtMs, typeTag)), [
+    value
+  ])
 }
 
 /** Divides an encoded record as `valueRecordParts` does, if its value has at least `bytesMin`. @throws {DecodeError} */
@@ -57,7 +51,7 @@ export function dividedValueRecord(key: Uint8Array, record: Uint8Array, bytesMin
 }
 
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
-export function decodeValueRecord(key: Uint8Array, record: Uint8Array): ValueRecord {
+export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredValue {
   verifyChecksum(key, record)
   return decodeValueHead(key, record)
 }
@@ -66,10 +60,14 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): ValueRec
  * Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty.
  * @throws {DecodeError}
  */
-export function decodeValueHead(key: Uint8Array, record: Uint8Array): ValueRecord {
+export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValue {
   const format = record[CHECKSUM_BYTES]
-  if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING)
+  if (format === undefined || (format & LAYOUT_MASK) > LAYOUT_EXPIRING)
     throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
+  const layout = format & LAYOUT_MASK
+  const typeTag = format >> TYPE_SHIFT
+  if (typeTag >= VALUE_TYPES.length)
+    throw new DecodeError(`${describeKey(key)}: unknown value type ${typeTag}, which needs a newer version`)
   let revision = 0
   let scale = 1
   let at = CHECKSUM_BYTES + 1
@@ -82,9 +80,9 @@ export function decodeValueHead(key: Uint8Array, record: Uint8Array): ValueRecor
     if (byte < 0x80) break
     scale *= 0x80
   }
-  if (format === FORMAT_PLAIN) return { revision: revision as Revision, value: record.subarray(at) }
+  if (layout === LAYOUT_PLAIN) return storedValue(record.subarray(at), revision as Revision, undefined, typeTag)
   if (at + EXPIRY_BYTES > record.length) throw new DecodeError(`${describeKey(key)}: truncated expiry`)
   let expiresAtMs = 0
   for (const end = at + EXPIRY_BYTES; at < end; at++) expiresAtMs = expiresAtMs * 0x100 + (record[at] as number)
-  return { revision: revision as Revision, value: record.subarray(at), expiresAtMs }
+  return storedValue(record.subarray(at), revision as Revision, expiresAtMs, typeTag)
 }

@@ -1,6 +1,6 @@
 import { toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { definitionOf, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../../protocols/kv/index.js'
+import { definitionOf, storedValue, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type {
   Check,
   Expiry,
@@ -77,8 +77,8 @@ class TouchedKey implements KeyEditor {
     return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
   }
 
-  put(value: Uint8Array, expiresAtMs: number | undefined): void {
-    this.now = withExpiry({ value, revision: nextRevision(this.#situation) }, expiresAtMs)
+  put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void {
+    this.now = storedValue(value, nextRevision(this.#situation), expiresAtMs, typeTag)
     this.written = 'value'
   }
 
@@ -88,7 +88,7 @@ class TouchedKey implements KeyEditor {
   }
 
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void {
-    this.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
+    this.now = storedValue(found.value, found.revision, expiresAtMs, found.typeTag)
     this.written ??= 'expiry'
   }
 

@@ -32,16 +32,18 @@ export function placeOf(counts: Counts, bucket: Bucket, database: number, key: U
 export class UnloadedValue implements StoredValue {
   readonly revision: Revision
   declare readonly expiresAtMs?: number
+  declare readonly typeTag?: number
   readonly sizeBytes: number
   readonly #read: () => StoredValue | undefined
 
   constructor(
-    { revision, expiresAtMs }: Omit<StoredValue, 'value'>,
+    { revision, expiresAtMs, typeTag }: Omit<StoredValue, 'value'>,
     sizeBytes: number,
     read: () => StoredValue | undefined
   ) {
     this.revision = revision
     if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
+    if (typeTag !== undefined) this.typeTag = typeTag
     this.sizeBytes = sizeBytes
     this.#read = read
   }

@@ -1,4 +1,5 @@
 import { toRevision, viewOf, type BatchNumber, type Bucket, type Revision } from '../../base/index.js'
+import { storedValue } from '../../../protocols/kv/index.js'
 import type { KvWrite, StoredValue } from './types.js'
 
 /**
@@ -20,6 +21,7 @@ export class UnflushedWrite implements KvWrite {
   #valueBytes = 0
   #revision: Revision = toRevision(0)
   #expiresAtMs: number | undefined
+  #typeTag: number | undefined
 
   constructor({ bucket, key, text, value }: KvWrite) {
     this.bucket = bucket
@@ -42,9 +44,7 @@ export class UnflushedWrite implements KvWrite {
   get value(): StoredValue | undefined {
     if (this.#valueMemory === undefined) return undefined
     const value = viewOf(this.#valueMemory, this.#valueOffset, this.#valueBytes)
-    return this.#expiresAtMs === undefined
-      ? { value, revision: this.#revision }
-      : { value, revision: this.#revision, expiresAtMs: this.#expiresAtMs }
+    return storedValue(value, this.#revision, this.#expiresAtMs, this.#typeTag)
   }
 
   set value(stored: StoredValue | undefined) {
@@ -59,5 +59,6 @@ export class UnflushedWrite implements KvWrite {
     this.#valueBytes = length
     this.#revision = stored.revision
     this.#expiresAtMs = stored.expiresAtMs
+    this.#typeTag = stored.typeTag
   }
 }

@@ -1,4 +1,5 @@
 import { textHash, viewOf, type Revision } from '../../base/index.js'
+import { storedValue, STRING_TAG } from '../../../protocols/kv/index.js'
 import type { StoredValue } from './types.js'
 
 /** Longer values are not cached: copying them costs more time than reading them from the database. */
@@ -10,13 +11,15 @@ const SLAB_BYTES_MAX = 64 * 1024
 const SLAB_COUNT_MIN = 4
 
 /**
- * An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ is replaced(1) ‖ key ‖ value. These are the
+ * An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ type tag(1) ‖ key ‖ value. These are the
  * offsets.
  */
-const [VALUE_LENGTH, REVISION, EXPIRY, IS_REPLACED, KEY] = [2, 4, 12, 20, 21]
+const [VALUE_LENGTH, REVISION, EXPIRY, TYPE_TAG, KEY] = [2, 4, 12, 20, 21]
 /** The value length of a key that does not exist, and the expiry of one that does not end. */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
+/** In place of the type tag: the key has a newer entry, and this one is never decoded again. */
+const REPLACED = 0xff
 
 /**
  * A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's
@@ -146,7 +149,7 @@ export class ValueCache {
     const slab = this.#slabs[Math.floor(offset / this.#slabBytes)] as Slab
     const start = offset % this.#slabBytes
     const bytes = entryBytesAt(slab, start)
-    slab.bytes[start + IS_REPLACED] = 1
+    slab.bytes[start + TYPE_TAG] = REPLACED
     slab.replacedBytes += bytes
     this.#replacedBytes += bytes
   }
@@ -157,7 +160,7 @@ export class ValueCache {
     const address = this.#start
     this.#dropOldest()
     for (let start = 0; start < slab.usedBytes; start += entryBytesAt(slab, start)) {
-      if (slab.bytes[start + IS_REPLACED] === 1) continue
+      if (slab.bytes[start + TYPE_TAG] === REPLACED) continue
       const text = slab.bytes.toString('latin1', start + KEY, start + KEY + slab.view.getUint16(start, true))
       for (let slot = this.#setOf(textHash(text)), end = slot + SET_LENGTH; slot < end; slot += 2) {
         if (this.#index[slot + 1] === address + start) this.#index[slot + 1] = this.#append(text, decode(slab, start))
@@ -256,7 +259,7 @@ function hasKey({ view }: Slab, start: number, text: string): boolean {
 
 function encode({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
   view.setUint16(start, text.length, true)
-  bytes[start + IS_REPLACED] = 0
+  bytes[start + TYPE_TAG] = stored?.typeTag ?? STRING_TAG
   view.setUint16(start + VALUE_LENGTH, stored?.value.length ?? MISSING, true)
   for (let at = 0; at < text.length; at++) bytes[start + KEY + at] = text.charCodeAt(at)
   if (stored === undefined) return
@@ -277,5 +280,10 @@ function decode({ memory, view }: Slab, start: number): StoredValue | undefined 
   // V8 would otherwise keep the revision as a float, and then box the field in every object of this shape.
   const revision = ((stored | 0) === stored ? stored | 0 : stored) as Revision
   const expiresAtMs = view.getFloat64(start + EXPIRY, true)
-  return expiresAtMs === NO_EXPIRY ? { value, revision } : { value, revision, expiresAtMs }
+  return storedValue(
+    value,
+    revision,
+    expiresAtMs === NO_EXPIRY ? undefined : expiresAtMs,
+    view.getUint8(start + TYPE_TAG)
+  )
 }

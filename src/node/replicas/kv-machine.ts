@@ -539,9 +539,8 @@ export class KvMachine implements Machine {
     for (const { bucket, key, value } of this.#unstored) {
       const storageKey = sides.dataKey(bucket, key)
       if (value === undefined) commit.delete(storageKey)
-      else if (value.value.length >= LARGE_VALUE_BYTES)
-        commit.putParts(storageKey, valueRecordParts(storageKey, value.revision, value.value, value.expiresAtMs))
-      else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value, value.expiresAtMs))
+      else if (value.value.length >= LARGE_VALUE_BYTES) commit.putParts(storageKey, valueRecordParts(storageKey, value))
+      else commit.put(storageKey, encodeValueRecord(storageKey, value))
     }
     if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)
     this.#unstored = []

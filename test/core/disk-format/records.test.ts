@@ -213,13 +213,16 @@ suite('records with a checksum', ({ test }) => {
 
 suite('value records', ({ test }) => {
   test('have golden bytes', () => {
-    expect.is(encodeValueRecord(KEY, toRevision(300), Buffer.from('v')).toString('hex'), GOLDEN_VALUE)
+    expect.is(
+      encodeValueRecord(KEY, { value: Buffer.from('v'), revision: toRevision(300) }).toString('hex'),
+      GOLDEN_VALUE
+    )
   })
 
   test('return value and revision, without copying the value', () => {
     fc.assert(
       fc.property(anyBytes, fc.oneof(fc.nat(300), fc.maxSafeNat()), (value, revision) => {
-        const record = encodeValueRecord(KEY, toRevision(revision), value)
+        const record = encodeValueRecord(KEY, { value, revision: toRevision(revision) })
         const decoded = decodeValueRecord(KEY, record)
         expect.is(decoded.revision, revision)
         expect.equal([...decoded.value], [...value])
@@ -227,13 +230,16 @@ suite('value records', ({ test }) => {
       })
     )
     expect.is(
-      decodeValueRecord(KEY, encodeValueRecord(KEY, toRevision(Number.MAX_SAFE_INTEGER), Buffer.alloc(0))).revision,
+      decodeValueRecord(
+        KEY,
+        encodeValueRecord(KEY, { value: Buffer.alloc(0), revision: toRevision(Number.MAX_SAFE_INTEGER) })
+      ).revision,
       Number.MAX_SAFE_INTEGER
     )
   })
 
   test('reveal any single flipped bit and any wrong key', () => {
-    const record = encodeValueRecord(KEY, toRevision(70000), Buffer.from('the value'))
+    const record = encodeValueRecord(KEY, { value: Buffer.from('the value'), revision: toRevision(70000) })
     for (let bit = 0; bit < record.length * 8; bit++) {
       const flipped = Buffer.from(record)
       flipped[bit >>> 3]! ^= 1 << (bit & 7)
@@ -253,6 +259,8 @@ suite('value records', ({ test }) => {
     for (const [hex, pattern] of [
       ['', /unknown value format/],
       ['0201', /unknown value format 2/],
+      ['1001', /unknown value type 1, which needs a newer version/],
+      ['f101000000000000', /unknown value type 15/],
       ['01010000', /truncated expiry/],
       ['00', /truncated revision/],
       ['0080', /truncated revision/],

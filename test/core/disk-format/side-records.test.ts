@@ -40,7 +40,7 @@ suite('the sides of buckets', ({ test }) => {
 
   test('have the same value records, so a record can be copied from one side to the other', () => {
     const key = dataKey(toBucket(7), Buffer.from('k'))
-    const record = encodeValueRecord(key, toRevision(5), Buffer.from('v'))
+    const record = encodeValueRecord(key, { value: Buffer.from('v'), revision: toRevision(5) })
     const back = dataKeyOn(true, key)
     expect.equal([...back], [...dataKey(toBucket(7), Buffer.from('k'), true)])
     expect.equal([...dataKeyOn(false, back)], [...key])
