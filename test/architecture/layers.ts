@@ -103,7 +103,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   'server/http': {
     ...adapter,
     rooms: [...adapter.rooms, 'net/sockets', 'server/access', 'server/metrics', 'overview', 'client/lab'],
-    packages: ['node:', '@remix-run/multipart-parser']
+    packages: ['node:', '@remix-run/multipart-parser', 'valibot', '@valibot/to-json-schema']
   },
   'server/redis': {
     ...adapter,

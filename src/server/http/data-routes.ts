@@ -1,24 +1,109 @@
+/**
+ * `/set`, `/get` and `/delete` as node:http delivers them. They are too frequent for schemas, and have their own
+ * parsers.
+ */
+import { optional } from 'valibot'
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from './body.js'
 import { checkSet, parseSet, parseSetQuery, setFields } from './data-requests.js'
+import { type Route, jsonAnswer } from './declaration/route.js'
+import { described, object, text, timeout } from './declaration/schemas.js'
 import type { Exchange } from './exchange.js'
 import { checkKey, checkTimeout } from './fields.js'
-import { type FormFields, formFields, parseForm } from './form.js'
+import { formFields, parseForm, parseQuery, queryBytes } from './form.js'
 import { deleteValue, getValue, setValue } from './hot-routes.js'
 import { parseJsonDelete } from './json-body.js'
-import { type BodyFormat, bodyFormat, charsetProblem, refuseMultipart } from './media.js'
+import { FORM, bodyFormat, charsetProblem, formatOf } from './media.js'
 import { readMultipart } from './multipart.js'
 import { Refusal } from './refusal.js'
-
-/** Handles a request. The query is as the client sent it, without its `?`. */
-export type Route = (exchange: Exchange, query: string) => void
+import {
+  conflict,
+  consistency,
+  deleteAnswers,
+  keyInJson,
+  keyInQuery,
+  readAnswers,
+  timingHeader,
+  ttl,
+  valueInJson,
+  writeHeaders,
+  writtenSchema
+} from './store/schemas.js'
 
 const deleteFields = formFields('key')
 const deleteQueryFields = formFields('timeout')
 const deleteKeyQueryFields = formFields('key', 'timeout')
 
-/** `POST /set` */
-export function set(exchange: Exchange, query: string): void {
-  const inQuery = parseSetQuery(queryBytes(query), exchange.shared.options.timeoutMsDefault)
+const setExample = { key: 'greeting', value: 'hello' }
+const setForm = object({ key: text(), value: text(), ttl: optional(ttl) }, undefined, setExample)
+const keyExample = { key: 'greeting' }
+
+export const dataRoutes: Route[] = [
+  {
+    id: 'set',
+    method: 'POST',
+    path: '/set',
+    need: 'write',
+    summary: 'Set a key of database 0',
+    fields: {
+      ttl: optional(described(ttl, 'Seconds until the key ends, or `keep`. Here or in the body, not in both.', 60)),
+      timeout
+    },
+    headers: writeHeaders,
+    body: {
+      content: {
+        [FORM]: setForm,
+        'multipart/form-data': setForm,
+        'application/json': object({ ...keyInJson, ...valueInJson, ttl: optional(ttl) }, undefined, setExample)
+      }
+    },
+    answers: { 200: jsonAnswer('The key is set.', writtenSchema), 412: conflict },
+    serve: set
+  },
+  {
+    id: 'get',
+    method: 'GET',
+    path: '/get',
+    need: 'read',
+    summary: 'Get a key of database 0',
+    fields: { key: keyInQuery, consistency, timeout },
+    headers: timingHeader,
+    answers: readAnswers,
+    serve(exchange) {
+      getValue(exchange, queryBytes(exchange.query))
+    }
+  },
+  {
+    id: 'deleteByBody',
+    method: 'POST',
+    path: '/delete',
+    need: 'write',
+    summary: 'Delete a key of database 0',
+    fields: { timeout },
+    headers: writeHeaders,
+    body: {
+      content: {
+        [FORM]: object({ key: text() }, undefined, keyExample),
+        'application/json': object(keyInJson, undefined, keyExample)
+      }
+    },
+    answers: deleteAnswers,
+    serve: deleteByBody
+  },
+  {
+    id: 'deleteByQuery',
+    method: 'DELETE',
+    path: '/delete',
+    need: 'write',
+    summary: 'Delete a key of database 0',
+    fields: { key: keyInQuery, timeout },
+    headers: writeHeaders,
+    answers: deleteAnswers,
+    serve: deleteByQuery
+  }
+]
+
+function set(exchange: Exchange): void {
+  const inQuery = parseSetQuery(queryBytes(exchange.query), exchange.shared.options.timeoutMsDefault)
   if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
   const { headers } = exchange.request
   const format = bodyFormat(headers['content-type'], headers['content-encoding'])
@@ -32,14 +117,8 @@ export function set(exchange: Exchange, query: string): void {
   })
 }
 
-/** `GET` and `HEAD /get` */
-export function get(exchange: Exchange, query: string): void {
-  getValue(exchange, queryBytes(query))
-}
-
-/** `POST /delete` */
-export function deleteByBody(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, deleteQueryFields)
+function deleteByBody(exchange: Exchange): void {
+  const fields = parseQuery(exchange.query, deleteQueryFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
@@ -59,31 +138,12 @@ function parseFormDelete(body: Buffer): Buffer | Refusal {
   return fields instanceof Refusal ? fields : checkKey(fields[0])
 }
 
-/** `DELETE /delete` */
-export function deleteByQuery(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, deleteKeyQueryFields)
+function deleteByQuery(exchange: Exchange): void {
+  const fields = parseQuery(exchange.query, deleteKeyQueryFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const key = checkKey(fields[0])
   if (key instanceof Refusal) return exchange.fail(key.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
   deleteValue(exchange, key, timeoutMs)
-}
-
-/**
- * Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte.
- */
-export function parseQuery(query: string, known: FormFields): Array<Buffer | undefined> | Refusal {
-  return parseForm(queryBytes(query), known)
-}
-
-export function queryBytes(query: string): Buffer {
-  return Buffer.from(query, 'latin1')
-}
-
-/** Returns the format of the body, for routes whose body has no value to store. Multipart is refused. */
-export function formatOf(exchange: Exchange): Exclude<BodyFormat, 'multipart'> | Refusal {
-  const { headers } = exchange.request
-  const format = bodyFormat(headers['content-type'], headers['content-encoding'])
-  return format === 'multipart' ? refuseMultipart() : format
 }

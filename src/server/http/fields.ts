@@ -1,7 +1,14 @@
-import { partitionCountProblem } from '../../base/index.js'
-import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../../ports/index.js'
 import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../../protocols/kv/index.js'
+import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../../ports/index.js'
 import { Refusal, badRequest, quote } from './refusal.js'
+
+/** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */
+
+export const DECIMAL_NUMBER = /^(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)$/
+export const EXPECTED_TIMEOUT = `a whole number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`
+export const expectedSeconds = (secondsMax: number): string =>
+  `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`
+export const secondsToMs = (seconds: number): number => Math.max(1, Math.round(seconds * 1000))
 
 /** Refuses a key that is absent or not valid (`keyProblem`). */
 export function checkKey(key: Buffer | undefined): Buffer | Refusal {
@@ -23,24 +30,9 @@ export function checkTimeout(text: Buffer | undefined, timeoutMsDefault: number)
   const digits = text.toString('latin1', 0, 16)
   const timeoutMs = Number(digits)
   if (!/^[0-9]{1,5}$/.test(digits) || timeoutMs < 1 || timeoutMs > TIMEOUT_MS_MAX) {
-    return badValue('timeout', `a whole number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`, text)
+    return badValue('timeout', EXPECTED_TIMEOUT, text)
   }
   return timeoutMs
-}
-
-/** Parses `?after=`, an epoch (version) of the cluster map. The value 0 is allowed, and is lower than every epoch. */
-export function checkEpoch(text: Buffer): number | Refusal {
-  const epoch = /^[0-9]{1,16}$/.test(text.toString('latin1', 0, 17)) ? Number(text.toString('latin1')) : NaN
-  return Number.isSafeInteger(epoch) ? epoch : badRequest('after', 'must be the epoch of a cluster map, a whole number')
-}
-
-/** Parses a number of partitions, and refuses one that no cluster can have. */
-export function checkPartitions(text: Buffer | undefined): number | Refusal {
-  if (text === undefined) return badRequest('partitions', 'is absent; say how many there shall be: partitions=8')
-  const digits = text.toString('latin1', 0, 16)
-  const count = /^[0-9]+$/.test(digits) ? Number(digits) : NaN
-  const problem = partitionCountProblem(count)
-  return problem === undefined ? count : badRequest('partitions', `${problem}, found ${quote(text.toString())}`)
 }
 
 export function checkConsistency(text: Buffer | undefined): Consistency | Refusal {
@@ -56,12 +48,16 @@ function textOf(given: unknown): string {
   return typeof given !== 'object' || given === null ? String(given) : Array.isArray(given) ? '[…]' : '{…}'
 }
 
-/** Refuses a field, and names its value. */
-export function badValue(field: string, expected: string, given: unknown): Refusal {
-  if (given === undefined) return badRequest(field, `is absent; it must be ${expected}`)
+/** The reason to refuse a field, with its value. */
+export function mustBe(expected: string, given: unknown): string {
+  if (given === undefined) return `is absent; it must be ${expected}`
   const text = quote(textOf(given))
-  return badRequest(field, `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`)
+  return `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`
 }
+
+/** Refuses a field, and names its value. */
+export const badValue = (field: string, expected: string, given: unknown): Refusal =>
+  badRequest(field, mustBe(expected, given))
 
 /** Parses a whole number from `least` to `most`, given as a number or as digits. */
 export function checkWhole(field: string, given: unknown, least: number, most: number): number | Refusal {
@@ -79,15 +75,10 @@ export const checkDatabase = (given: unknown): number | Refusal =>
  * Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`.
  */
 export function checkSeconds(field: string, given: unknown, msMax: number): number | Refusal {
-  const seconds =
-    typeof given === 'number'
-      ? given
-      : /^(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)$/.test(textOf(given))
-        ? Number(textOf(given))
-        : NaN
+  const seconds = typeof given === 'number' ? given : DECIMAL_NUMBER.test(textOf(given)) ? Number(textOf(given)) : NaN
   const secondsMax = Math.floor(msMax / 1000)
-  if (seconds > 0 && seconds <= secondsMax) return Math.max(1, Math.round(seconds * 1000))
-  return badValue(field, `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`, given)
+  if (seconds > 0 && seconds <= secondsMax) return secondsToMs(seconds)
+  return badValue(field, expectedSeconds(secondsMax), given)
 }
 
 /** Parses the `ttl` of a set: seconds, or `keep` for the key's present expiry. Returns undefined if it is absent. */
@@ -96,12 +87,4 @@ export function checkTtl(given: unknown, field = 'ttl'): Expiry | 'keep' | undef
   if (textOf(given) === 'keep') return 'keep'
   const ms = checkSeconds(field, given, TIME_MS_MAX)
   return ms instanceof Refusal ? ms : { kind: 'after', ms }
-}
-
-/** Parses a switch in a query. */
-export function checkSwitch(field: string, given: Buffer | undefined, fallback: boolean): boolean | Refusal {
-  if (given === undefined) return fallback
-  const text = textOf(given)
-  if (text === '1' || text === 'true') return true
-  return text === '0' || text === 'false' ? false : badValue(field, 'true, false, 1 or 0', given)
 }

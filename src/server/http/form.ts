@@ -152,3 +152,18 @@ function indexOf(bytes: Buffer, byte: number, start: number): number {
   for (let at = start; at < end; at++) if (bytes[at] === byte) return at
   return end === bytes.length ? -1 : bytes.indexOf(byte, end)
 }
+
+/**
+ * Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte.
+ */
+export function parseQuery(query: string, known: FormFields): Array<Buffer | undefined> | Refusal {
+  return parseForm(queryBytes(query), known)
+}
+
+export function queryBytes(query: string): Buffer {
+  return Buffer.from(query, 'latin1')
+}
+
+/** Whether a query has a field such as `?verbose`, which needs no value. The rest of the query may be anything. */
+export const mentions = (query: string, name: string): boolean =>
+  query.split('&').some((pair) => pair === name || pair.startsWith(`${name}=`))

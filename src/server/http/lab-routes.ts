@@ -1,19 +1,26 @@
 /** The routes of the fault lab, which a node relays to `gokeydb local` (`src/client/lab/DESIGN.md`). */
-import { FAULT_KINDS } from '../../client/lab/index.js'
-import type { LabAnswer, LabCall, LabStatus } from '../../client/lab/index.js'
-import { readFields } from './cluster-routes.js'
-import type { Route } from './data-routes.js'
+import * as v from 'valibot'
+import { nullable, optional } from 'valibot'
+import { FAULT_KINDS, type LabAnswer, type LabCall, type LabStatus } from '../../client/lab/index.js'
+import { type Route, changeRoute, errorAnswer, jsonAnswer, route } from './declaration/route.js'
+import {
+  anyOf,
+  described,
+  list,
+  named,
+  number,
+  object,
+  oneOfWords,
+  requiredText,
+  seconds,
+  text,
+  whole
+} from './declaration/schemas.js'
 import type { Exchange } from './exchange.js'
-import { checkSeconds } from './fields.js'
-import { formFields } from './form.js'
-import { Refusal, badRequest } from './refusal.js'
 import { CommonHeaders, readJsonHeaders } from './reply.js'
 
 /** An hour. */
 const FAULT_MS_MAX = 3_600_000
-const faultFields = formFields('kind', 'node', 'seconds')
-const repairFields = formFields('node')
-const noFields = formFields()
 const scenarioHeaders = new CommonHeaders(
   'Content-Type',
   'application/yaml',
@@ -23,59 +30,145 @@ const scenarioHeaders = new CommonHeaders(
   'no-store'
 )
 
-/**
- * `GET /v1/lab`: the nodes, the faults and the check. Other clients than administrators only learn whether there is a
- * lab.
- */
-export function labReport(exchange: Exchange): void {
-  const reason =
-    exchange.shared.options.lab?.isAvailable !== true
-      ? 'not_local'
-      : exchange.principal.isAdmin
-        ? undefined
-        : 'needs_admin'
-  if (reason === undefined) relay(exchange, { do: 'report' })
-  else exchange.succeed(JSON.stringify({ available: false, reason } satisfies LabStatus), readJsonHeaders)
-}
+const kind = oneOfWords(...FAULT_KINDS)
 
-/** `POST /v1/lab/faults?kind=kill|freeze|cut&node=NAME`, optionally with `seconds`. */
-export function causeFault(exchange: Exchange, query: string): void {
-  readFields(exchange, query, faultFields, ([given, node, seconds]) => {
-    const kind = FAULT_KINDS.find((each) => each === String(given))
-    if (kind === undefined) return exchange.fail(badRequest('kind', `must be one of ${FAULT_KINDS.join(', ')}`).detail)
-    if (node === undefined) return exchange.fail(badRequest('node', 'is absent; it must be the name of a node').detail)
-    const forMs = seconds === undefined ? undefined : checkSeconds('seconds', seconds, FAULT_MS_MAX)
-    if (forMs instanceof Refusal) return exchange.fail(forMs.detail)
-    relay(exchange, { do: 'fault', kind, node: String(node), forMs })
+const labSchema = named(
+  'Lab',
+  object({
+    available: v.literal(true),
+    node: text('The node that answers.'),
+    nowMs: whole('Like all times here, since "gokeydb local" started.'),
+    ownFaultSeconds: number('How long a kill or a freeze of this node lasts by default.'),
+    nodes: list(
+      object({ name: text(), state: oneOfWords('running', 'starting', 'killed', 'frozen', 'cut', 'stopped') })
+    ),
+    faults: list(
+      object({
+        kind,
+        node: text(),
+        atMs: whole(),
+        endedAtMs: nullable(whole()),
+        dueAtMs: nullable(whole('When it ends by itself.')),
+        pauseMs: nullable(whole('The longest that a write through the other nodes took, with its retries.'))
+      })
+    ),
+    check: nullable(
+      object({
+        state: oneOfWords('running', 'finishing', 'stopped'),
+        prefix: text('Of all its keys.'),
+        acknowledged: whole(),
+        refused: whole(),
+        unknown: whole(),
+        reads: whole('Of a write that was acknowledged just before.'),
+        foundAgain: whole('Acknowledged writes that were found some seconds later.'),
+        stayedAbsent: whole('Refused writes that were not.'),
+        unverified: whole('Writes that could not be read again in time.'),
+        violations: object({ lost: whole(), stale: whole(), phantom: whole() }),
+        examples: list(text(), 'The first violations.')
+      })
+    ),
+    scenarioProblem: nullable(text('Why there is no scenario.'))
   })
-}
+)
 
-/** `POST /v1/lab/repair?node=NAME`: restarts, thaws or reconnects that node. Without a name, it ends all faults. */
-export function repair(exchange: Exchange, query: string): void {
-  readFields(exchange, query, repairFields, ([node]) => {
-    relay(exchange, { do: 'repair', node: node?.toString() })
-  })
-}
+const refused = errorAnswer('The request is refused, or "gokeydb local" has not started this node.')
+const labAnswers = { 200: jsonAnswer('The lab afterwards.', labSchema), 409: refused }
 
-const withoutFields =
-  (call: LabCall): Route =>
-  (exchange, query) => {
-    readFields(exchange, query, noFields, () => {
+const withoutFields = (id: string, method: Route['method'], path: string, summary: string, call: LabCall): Route =>
+  changeRoute({
+    id,
+    method,
+    path,
+    summary,
+    answers: labAnswers,
+    handle(exchange) {
       relay(exchange, call)
-    })
-  }
+    }
+  })
 
-/** `DELETE /v1/lab/faults`: forgets the faults that have ended. */
-export const clearFaults = withoutFields({ do: 'clear' })
-/** `POST /v1/lab/check` */
-export const startCheck = withoutFields({ do: 'start-check' })
-/** `DELETE /v1/lab/check` */
-export const stopCheck = withoutFields({ do: 'stop-check' })
-
-/** `GET /v1/lab/scenario`: the faults as a file for `gokeydb sim --scenario`. */
-export function scenario(exchange: Exchange): void {
-  relay(exchange, { do: 'scenario', partitions: exchange.api.map()?.partitions.length })
-}
+export const labRoutes = [
+  // Other clients than administrators only learn whether there is a lab.
+  route({
+    id: 'lab',
+    method: 'GET',
+    path: '/v1/lab',
+    need: 'read',
+    summary: 'The fault lab of "gokeydb local"',
+    answers: {
+      200: jsonAnswer(
+        'The lab, or why this client has none.',
+        anyOf(labSchema, object({ available: v.literal(false), reason: oneOfWords('not_local', 'needs_admin') }))
+      )
+    },
+    handle(exchange) {
+      const reason =
+        exchange.shared.options.lab?.isAvailable !== true
+          ? 'not_local'
+          : exchange.principal.isAdmin
+            ? undefined
+            : 'needs_admin'
+      if (reason === undefined) relay(exchange, { do: 'report' })
+      else exchange.succeed(JSON.stringify({ available: false, reason } satisfies LabStatus), readJsonHeaders)
+    }
+  }),
+  changeRoute({
+    id: 'causeFault',
+    method: 'POST',
+    path: '/v1/lab/faults',
+    summary: 'Kill, freeze or cut off a node',
+    fields: {
+      kind: described(kind, 'SIGKILL, SIGSTOP, or the loss of all traffic with other nodes.', 'cut'),
+      node: requiredText('the name of a node', "The node's name.", 'node1'),
+      seconds: optional(
+        seconds(
+          FAULT_MS_MAX,
+          'How long the fault lasts. By default until it is repaired, but 5 s if it kills or freezes the node that is asked.',
+          10
+        )
+      )
+    },
+    answers: labAnswers,
+    handle(exchange, { kind, node, seconds: forMs }) {
+      relay(exchange, { do: 'fault', kind, node, forMs })
+    }
+  }),
+  withoutFields('clearFaults', 'DELETE', '/v1/lab/faults', 'Forget the faults that have ended', { do: 'clear' }),
+  changeRoute({
+    id: 'repair',
+    method: 'POST',
+    path: '/v1/lab/repair',
+    summary: 'Restart, thaw or reconnect a node',
+    fields: { node: optional(text('By default all faults end.', 'node1')) },
+    answers: labAnswers,
+    handle(exchange, { node }) {
+      relay(exchange, { do: 'repair', node })
+    }
+  }),
+  withoutFields(
+    'startCheck',
+    'POST',
+    '/v1/lab/check',
+    'Start the workload that checks the promises; it stops when the lab has had no request for 30 s',
+    { do: 'start-check' }
+  ),
+  withoutFields('stopCheck', 'DELETE', '/v1/lab/check', 'Stop that workload, and delete its keys', {
+    do: 'stop-check'
+  }),
+  route({
+    id: 'labScenario',
+    method: 'GET',
+    path: '/v1/lab/scenario',
+    need: 'admin',
+    summary: 'The faults as a scenario of the simulator',
+    answers: {
+      200: { description: 'For "gokeydb sim --scenario FILE".', content: { 'application/yaml': text() } },
+      409: refused
+    },
+    handle(exchange) {
+      relay(exchange, { do: 'scenario', partitions: exchange.api.map()?.partitions.length })
+    }
+  })
+]
 
 function relay(exchange: Exchange, call: LabCall): void {
   const { lab } = exchange.shared.options

@@ -1,11 +1,23 @@
+import * as v from 'valibot'
+import { nullable, optional } from 'valibot'
 import { memoized } from '../../base/index.js'
 import type { MapAnswer } from '../../ports/index.js'
-import { parseQuery } from './data-routes.js'
+import { route } from './declaration/route.js'
+import {
+  anyOf,
+  described,
+  flag,
+  list,
+  named,
+  object,
+  text,
+  timeout,
+  whole,
+  wholeBetween
+} from './declaration/schemas.js'
 import type { Exchange } from './exchange.js'
-import { checkEpoch, checkTimeout } from './fields.js'
-import { formFields } from './form.js'
-import { Refusal } from './refusal.js'
-import { readJsonHeaders } from './reply.js'
+import { readJsonHeaders, withoutCluster } from './reply.js'
+import { planState } from './routes/plans.js'
 import { jsonBytes } from './to-json.js'
 
 /**
@@ -14,7 +26,67 @@ import { jsonBytes } from './to-json.js'
  */
 const HALF_CLOSED_MS_MAX = 1000
 
-const mapFields = formFields('after', 'timeout')
+const clusterMapSchema = named(
+  'ClusterMap',
+  object({
+    epoch: whole(),
+    clusterId: text(),
+    clusterName: text(),
+    systemVoters: list(text()),
+    replicas: nullable(whole()),
+    members: list(object({ name: text(), memberId: whole(), peer: nullable(text()), leaving: flag() })),
+    partitions: list(
+      object({
+        partition: whole(),
+        id: whole(),
+        buckets: object({ first: whole(), last: whole() }),
+        replicas: list(text()),
+        merging: flag(),
+        recovery: nullable(object({ member: text(), term: whole(), empty: flag() }))
+      })
+    ),
+    plan: nullable(
+      object({ epoch: whole(), state: planState, partitions: object({ from: whole(), to: whole() }), reason: text() })
+    )
+  })
+)
+
+const mapChangesSchema = named(
+  'MapChanges',
+  object(
+    {
+      epoch: whole("The next request's `after`."),
+      changes: nullable(
+        list(
+          v.pipe(
+            object({ epoch: whole(), kind: text() }, 'The other fields depend on `kind`.'),
+            v.metadata({ additionalProperties: true })
+          )
+        )
+      ),
+      map: nullable(clusterMapSchema)
+    },
+    'If the node no longer has the changes, it sends the whole map instead.'
+  )
+)
+
+const epoch = wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, a whole number')
+
+export const mapRoutes = [
+  route({
+    id: 'map',
+    method: 'GET',
+    path: '/v1/cluster/map',
+    need: 'read',
+    summary: 'The cluster map, or its changes',
+    fields: { after: optional(described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
+    answers: { 200: anyOf(clusterMapSchema, mapChangesSchema) },
+    handle(exchange, { after, timeout: timeoutMs }) {
+      if (after === undefined) wholeMap(exchange)
+      else awaitChanges(exchange, after, timeoutMs)
+    }
+  })
+]
 
 const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed' }>) =>
   jsonBytes(
@@ -25,19 +97,10 @@ const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed
 )
 
 /**
- * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch
- * (version of the map), and then answers with all of them: `{"epoch","changes","map"}`. The client should send `epoch`
- * as the next `after`. `changes` is empty after a timeout. If the node no longer has the changes, `changes` is null and
- * `map` is the whole map; otherwise `map` is null.
+ * Answers with all changes after an epoch, as soon as there are any. `changes` is empty after a timeout. If the node no
+ * longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
-export function map(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, mapFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  if (fields[0] === undefined) return wholeMap(exchange)
-  const after = checkEpoch(fields[0])
-  if (after instanceof Refusal) return exchange.fail(after.detail)
+function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): void {
   const sendAnswer = exchange.awaitAnswer((answer: MapAnswer) => {
     if (answer.kind === 'failed') exchange.fail(answer.detail)
     else exchange.succeed(answerJson(answer), readJsonHeaders)
@@ -60,6 +123,6 @@ export function map(exchange: Exchange, query: string): void {
 function wholeMap(exchange: Exchange): void {
   exchange.report('map', () => {
     const found = exchange.api.map()
-    return found === undefined ? { code: 'not_ready', reason: 'it belongs to no cluster yet' } : jsonBytes(found)
+    return found === undefined ? withoutCluster : jsonBytes(found)
   })
 }

@@ -4,7 +4,7 @@ import { Refusal } from './refusal.js'
 /** The format of a request's body. */
 export type BodyFormat = 'form' | 'json' | 'multipart'
 
-const FORM = 'application/x-www-form-urlencoded'
+export const FORM = 'application/x-www-form-urlencoded'
 const JSON_TYPE = 'application/json'
 const MULTIPART = 'multipart/form-data'
 const EXPECTED = `the header "Content-Type: ${FORM}", or ${JSON_TYPE}, in UTF-8`
@@ -85,8 +85,13 @@ export function hasOtherCharset(parameters: readonly string[]): boolean {
   })
 }
 
-/** For routes that only accept a form or JSON. */
-export const refuseMultipart = (): Refusal => unsupported(MULTIPART, EXPECTED)
+/** Like `bodyFormat`, for routes whose body has no value to store. Multipart is refused. */
+export function formatOf(request: {
+  header: (name: 'content-type' | 'content-encoding') => string | undefined
+}): Exclude<BodyFormat, 'multipart'> | Refusal {
+  const format = bodyFormat(request.header('content-type'), request.header('content-encoding'))
+  return format === 'multipart' ? unsupported(MULTIPART, EXPECTED) : format
+}
 
 function unsupported(mediaType: string, expected: string): Refusal {
   return new Refusal({ code: 'unsupported_media_type', mediaType: mediaType.slice(0, 128), expected })

@@ -1,9 +1,13 @@
+import { nullable } from 'valibot'
 import type { KvErrorDetail } from '../../base/index.js'
 import { ELECTION_MS_MAX } from '../../overview/index.js'
+import { jsonAnswer, route } from './declaration/route.js'
+import { flag, list, named, object, oneOfWords, text, whole } from './declaration/schemas.js'
 import { errorObject } from './error-status.js'
 import type { Exchange } from './exchange.js'
 import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from './reply.js'
+import { planState } from './routes/plans.js'
 import { AnswerStream, Piece, type StreamOwner } from './store/answer-stream.js'
 import { eventHeaders } from './store/watch-route.js'
 import { toJson } from './to-json.js'
@@ -22,20 +26,94 @@ const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
 const KEEP_ALIVE = ': alive\n\n'
 
-/**
- * `GET /v1/health`: 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of
- * another.
- */
-export function health(exchange: Exchange): void {
-  answerOnce(exchange, ({ overview }) => toJson(overview.health))
-}
+const healthSchema = named(
+  'Health',
+  object({
+    status: oneOfWords('ok', 'warning', 'critical'),
+    summary: text('One line for people.'),
+    findings: list(
+      object({
+        code: text('Stable; docs/how-to/is-it-well.md lists them.'),
+        severity: oneOfWords('warning', 'critical'),
+        what: text('What is wrong.'),
+        next: text('What happens next, or what to do.')
+      }),
+      'The worst first.'
+    )
+  })
+)
 
-/** `GET /v1/overview`: as JSON, or as server-sent events. */
-export function overview(exchange: Exchange): void {
-  if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
-    new OverviewStream(exchange).start()
-  else answerOnce(exchange, ({ json }) => json)
-}
+/** `src/overview/overview.ts` explains each field. */
+const overviewSchema = named(
+  'Overview',
+  object({
+    node: text('The node that answers.'),
+    version: text(),
+    clusterName: text(),
+    epoch: whole(),
+    failureTolerance: nullable(whole('How many more nodes can fail.')),
+    health: healthSchema,
+    members: list(
+      object({
+        name: text(),
+        health: oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
+        http: text(),
+        self: flag(),
+        leaving: flag(),
+        revoked: flag(),
+        replicas: whole(),
+        masters: whole()
+      })
+    ),
+    partitions: list(
+      object({
+        partition: whole(),
+        id: whole(),
+        buckets: object({ first: whole(), last: whole() }),
+        master: nullable(text()),
+        slaves: list(text()),
+        arriving: list(text(), 'Members that are to get a replica, and do not have all of it yet.'),
+        term: nullable(whole())
+      })
+    ),
+    plan: nullable(object({ state: planState, from: whole(), to: whole() }))
+  })
+)
+
+export const overviewRoutes = [
+  // 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of another.
+  route({
+    id: 'health',
+    method: 'GET',
+    path: '/v1/health',
+    need: 'read',
+    summary: 'Whether all is well with the cluster',
+    answers: { 200: jsonAnswer('The judgement, also if it is bad.', healthSchema) },
+    handle(exchange) {
+      answerOnce(exchange, ({ overview }) => toJson(overview.health))
+    }
+  }),
+  route({
+    id: 'overview',
+    method: 'GET',
+    path: '/v1/overview',
+    need: 'read',
+    summary: 'The cluster at a glance',
+    answers: {
+      200: {
+        description:
+          'For `Accept: text/event-stream`, one event at once and another after each change, with a comment every second in between.',
+        content: { 'application/json': overviewSchema },
+        items: { 'text/event-stream': overviewSchema }
+      }
+    },
+    handle(exchange) {
+      if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
+        new OverviewStream(exchange).start()
+      else answerOnce(exchange, ({ json }) => json)
+    }
+  })
+]
 
 function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): void {
   const dueMs = performance.now() + SETTLE_MS_MAX

@@ -3,9 +3,12 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import type { Route } from './data-routes.js'
+import { type Route, route } from './declaration/route.js'
+import { flag, list, object, text } from './declaration/schemas.js'
 import type { Exchange } from './exchange.js'
+import { wantsPage } from './media.js'
 import { CommonHeaders } from './reply.js'
+import { answerReadiness } from './routes/readiness.js'
 
 const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.css': 'text/css' } as const
 type FileName = keyof typeof TYPES
@@ -67,7 +70,7 @@ function read(name: FileName): PageFile {
  * Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade
  * shows with the next reload.
  */
-export function servePage(exchange: Exchange, name: FileName): void {
+function servePage(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }
   } catch (error) {
@@ -86,9 +89,36 @@ export function servePage(exchange: Exchange, name: FileName): void {
   else exchange.succeedForAnyone(plain, headers, caching)
 }
 
-/** `GET /page.js` and `GET /page.css` */
-export const pageFile =
-  (name: FileName): Route =>
-  (exchange) => {
-    servePage(exchange, name)
-  }
+const fileRoute = (id: string, name: FileName, summary: string): Route =>
+  route({
+    id,
+    method: 'GET',
+    path: `/${name}`,
+    need: 'nothing',
+    summary,
+    answers: { 200: { description: `${summary}.`, content: { [TYPES[name]]: text() } } },
+    handle(exchange) {
+      servePage(exchange, name)
+    }
+  })
+
+export const pageRoutes = (allPaths: () => readonly string[]): Route[] => [
+  // Cloud load balancers send their health checks here by default.
+  route({
+    id: 'home',
+    method: 'GET',
+    path: '/',
+    need: 'nothing',
+    summary: 'The paths of a node that is ready; with `Accept: text/html`, the web page',
+    answers: { 200: object({ name: text(), ready: flag(), paths: list(text()) }) },
+    handle(exchange) {
+      exchange.addHeaders('Vary', 'Accept')
+      if (wantsPage(exchange)) servePage(exchange, 'index.html')
+      else if (exchange.api.readiness().ready)
+        exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: allPaths() }))
+      else answerReadiness(exchange, '')
+    }
+  }),
+  fileRoute('pageScript', 'page.js', 'The script of the web page'),
+  fileRoute('pageStyles', 'page.css', 'The styles of the web page')
+]

@@ -1,5 +1,5 @@
-import { withoutSecrets } from '../access/index.js'
 import type { KvErrorDetail, Logger } from '../../base/index.js'
+import { withoutSecrets } from '../access/index.js'
 import { retryAfterSeconds } from './error-status.js'
 import { quote } from './refusal.js'
 
@@ -83,6 +83,9 @@ export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly
 
 /** The error that a client gets if this program has a bug. */
 export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
+
+/** The error of a node that cannot answer questions about its cluster yet. */
+export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet' }
 
 /** The error for when too many requests on keys have no answer yet. */
 export const requestsOverloaded: KvErrorDetail = {

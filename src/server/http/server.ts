@@ -11,7 +11,8 @@ import { FastFront } from './fast/front.js'
 import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { OverviewFeed } from './overview-feed.js'
-import { needOf, paths, route } from './router.js'
+import { dispatch, needOf } from './router.js'
+import { paths } from './routes/index.js'
 import type { HttpShared } from './shared.js'
 import { answerSocketError, endWithError, EVICTED, plainRefusal } from './socket-errors.js'
 import { AccessControl } from './middleware/access-control.js'
@@ -100,7 +101,7 @@ export class HttpServer {
       const exchange = new Exchange(request, response, connection, shared)
       exchange.begin(() => {
         exchange.inTurn(() => {
-          route(exchange)
+          dispatch(exchange)
         })
       })
     }

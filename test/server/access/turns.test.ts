@@ -5,7 +5,8 @@
  * turn.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { needOf, paths } from '../../../src/server/http/router.js'
+import { needOf } from '../../../src/server/http/router.js'
+import { paths } from '../../../src/server/http/routes/index.js'
 import { splitPath } from '../../../src/server/http/paths.js'
 import { SCAN_LIMIT_MAX, WATCH_TARGET_COUNT_MAX } from '../../../src/ports/index.js'
 import { COMMANDS } from '../../../src/server/redis/commands/table.js'

@@ -1,14 +1,20 @@
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import type { Operation, Parameter, Paths, Schema } from '../../../src/server/http/openapi/schema.js'
-import { openApiDocument } from '../../../src/server/http/openapi/document.js'
+import {
+  type JsonSchema as Schema,
+  type Operation,
+  type Parameter,
+  type Paths,
+  openApiDocument
+} from '../../../src/server/http/declaration/openapi.js'
+import { routes } from '../../../src/server/http/routes/index.js'
 import type { RunningNode } from '../../../src/index.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from './real-node.js'
 import { EventReader } from './server-events.js'
 
 /** The document, with each object closed, so that a field that it does not describe is an error. */
-const { paths, components } = JSON.parse(JSON.stringify(openApiDocument()), (_name, value: unknown) =>
+const { paths, components } = JSON.parse(JSON.stringify(openApiDocument(routes)), (_name, value: unknown) =>
   typeof value === 'object' && value !== null && 'properties' in value
     ? { additionalProperties: false, ...value }
     : value
@@ -60,7 +66,7 @@ async function send(base: string, method: string, path: string, call: Call): Pro
   const query = new URLSearchParams()
   const headers = new Headers(call.accept === undefined ? {} : { accept: call.accept })
   let target = path
-  for (const { name, in: place, required, example, schema } of operation.parameters ?? []) {
+  for (const { name, in: place, required, example, schema } of operation.parameters) {
     const value = call.given?.[name] ?? (required === true ? example : undefined)
     if (value === undefined) continue
     expectValid(schema, value, name)
@@ -118,7 +124,7 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
  * The plain request, and one more for each example of an optional parameter, each kind of body, and each kind of
  * answer.
  */
-function documentedCalls({ operationId, parameters = [], requestBody, responses }: Operation): Call[] {
+function documentedCalls({ operationId, parameters, requestBody, responses }: Operation): Call[] {
   const optional = parameters.filter(({ required, example }) => required !== true && example !== undefined)
   const withParameter = ({ name, example }: Parameter): Call => ({ given: { [name]: example } })
   // This operation refuses a request that does not say what to delete.
@@ -143,7 +149,7 @@ suite('/openapi.json', ({ test, before, after }) => {
 
   test('is served, and is valid OpenAPI 3.1', async () => {
     const served = (await (await fetch(`${node.http}/openapi.json`)).json()) as Record<string, unknown>
-    expect.equal(served, JSON.parse(JSON.stringify(openApiDocument())))
+    expect.equal(served, JSON.parse(JSON.stringify(openApiDocument(routes))))
     const validator = new Validator()
     const { valid, errors } = await validator.validate(served)
     expect.ok(valid, JSON.stringify(errors))
@@ -187,8 +193,8 @@ suite('/openapi.json', ({ test, before, after }) => {
         const statuses: number[] = []
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
         // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
-        // other answers. Nor has it a fault lab; `test/client/lab/process/local.test.ts` holds the answers of one against the
-        // document. A snapshot's id comes from an earlier answer; `test/client/backup` reads real ones.
+        // other answers. Nor has it a fault lab; `test/client/lab/process/local.test.ts` holds the answers of one
+        // against the document. A snapshot's id comes from an earlier answer; `test/client/backup` reads real ones.
         if (
           !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/snapshots') &&
           !path.startsWith('/v1/lab/')

@@ -1,6 +1,3 @@
-import { transactionProblem } from '../../access/index.js'
-import type { KvErrorDetail, Revision } from '../../../base/index.js'
-import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
 import {
   isWriting,
   type Operation,
@@ -8,20 +5,54 @@ import {
   type Transaction,
   TRANSACTION_SIZE_BYTES_MAX
 } from '../../../../protocols/kv/index.js'
+import type { KvErrorDetail, Revision } from '../../../base/index.js'
+import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
+import { transactionProblem } from '../../access/index.js'
 import type { BaseExchange } from '../base-exchange.js'
+import { type Route, jsonAnswer } from '../declaration/route.js'
+import { timeout } from '../declaration/schemas.js'
 import { errorObject } from '../error-status.js'
 import { checkConsistency, checkTimeout } from '../fields.js'
-import { formFields, parseForm } from '../form.js'
+import { formFields, parseForm, queryBytes } from '../form.js'
 import { JsonWriter } from '../json-writer.js'
 import { charsetProblem, onlyFormatProblem } from '../media.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { type Header, jsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { BATCH_BODY_BYTES_MAX, type Batch, parseBatch } from './batch-request.js'
+import { batchAnswerSchema, batchSchema, invalidSchema } from './batch-schemas.js'
 import { idempotencyKeyOf, refuseConditions } from './conditions.js'
 import { ANSWER_LOST, errorOf, invalidOperation } from './outcomes.js'
+import { conflict, consistency, idempotencyHeader, timingHeader } from './schemas.js'
 
 const queryFields = formFields('timeout', 'consistency')
+
+export const batchRoutes: Route[] = [
+  {
+    id: 'batch',
+    method: 'POST',
+    path: '/v1/batch',
+    need: 'read',
+    summary: 'Run a transaction, or several operations at once',
+    description:
+      'Up to 128 checks and 128 operations, with 4 MiB of keys and values in all. Each operation sees those before it.',
+    fields: { timeout, consistency },
+    headers: { ...idempotencyHeader, ...timingHeader },
+    body: { content: { 'application/json': batchSchema } },
+    answers: {
+      200: jsonAnswer('Committed.', batchAnswerSchema),
+      207: jsonAnswer(
+        'The batch is not atomic, and some of its operations have an error in place of their result.',
+        batchAnswerSchema
+      ),
+      409: jsonAnswer('An operation is impossible. Nothing was changed.', invalidSchema),
+      412: conflict
+    },
+    serve(exchange) {
+      batch(exchange, queryBytes(exchange.query))
+    }
+  }
+]
 
 /**
  * `POST /v1/batch`. The body is JSON, also if it is labelled as a form or as text, which is what `curl -d` and `fetch`

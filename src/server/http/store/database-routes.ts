@@ -1,31 +1,113 @@
+import * as v from 'valibot'
+import { optional } from 'valibot'
+import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import type { ClearRequest } from '../../../ports/index.js'
-import { parseQuery } from '../data-routes.js'
+import type { Input } from '../declaration/input.js'
+import { jsonAnswer, route } from '../declaration/route.js'
+import {
+  anyOf,
+  bytes,
+  database,
+  described,
+  expecting,
+  flag,
+  object,
+  oneOfWords,
+  timeout,
+  whole
+} from '../declaration/schemas.js'
 import type { Exchange } from '../exchange.js'
-import { checkConsistency, checkDatabase, checkSwitch, checkTimeout } from '../fields.js'
-import { formFields } from '../form.js'
+import { badValue } from '../fields.js'
+import { DATABASE_PATH } from '../paths.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { MANY_KEYS } from '../request-order.js'
 import { refuseConditions } from './conditions.js'
+import { serveKey, unlessOneKey } from './key-routes.js'
+import { consistency, deletedSchema } from './schemas.js'
 
-const clearFields = formFields('prefix', 'db', 'all', 'timeout')
-const countFields = formFields('timeout', 'consistency')
+const EXPECTED_DATABASE = `a whole number from 0 to ${DATABASE_MAX}`
 
-/** `DELETE /v1/kv?prefix=…`, `DELETE /v1/kv?db=N&all=true` and `DELETE /v1/kv?db=all&all=true` */
-export function clear(exchange: Exchange, query: string): void {
-  const fields = refuseConditions(exchange, 'it needs one key') ?? parseQuery(query, clearFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+const clearFields = {
+  prefix: optional(
+    described(
+      // `clearRequestOf` refuses an empty one, and says what to do instead.
+      v.pipe(bytes(), v.metadata({ minLength: 1 })),
+      'Delete the keys that begin with these bytes, page by page: this is not atomic.',
+      'gr'
+    )
+  ),
+  db: optional(
+    described(
+      expecting(v.union([database, oneOfWords('all')]), EXPECTED_DATABASE),
+      'The database. `all` means every database, and needs `all=true`.',
+      7
+    )
+  ),
+  all: optional(flag('Delete all keys of `db`, which must be given.', true), false),
+  key: optional(bytes('Delete this key instead.', 'greeting')),
+  timeout
+}
+
+export const databaseRoutes = [
+  unlessOneKey(
+    route({
+      id: 'deleteKeys',
+      method: 'DELETE',
+      path: '/v1/kv',
+      need: 'read',
+      summary: 'Delete the keys with a prefix, or clear a database',
+      description:
+        'Needs one of `prefix`, `all` and `key`. With `key`, this is the same as `DELETE /v1/kv/{key}`, and takes its parameters.',
+      fields: clearFields,
+      answers: {
+        200: jsonAnswer(
+          'The keys are gone.',
+          anyOf(object({ deleted: whole('How many keys were deleted.') }), deletedSchema)
+        )
+      },
+      handle: clear
+    })
+  ),
+  route({
+    id: 'countKeys',
+    method: 'GET',
+    path: DATABASE_PATH,
+    need: 'read',
+    summary: 'The size of a database',
+    fields: { db: described(database, 'The database.', 0), timeout, consistency },
+    answers: {
+      200: jsonAnswer(
+        'Keys that have ended count until they are removed from the disk.',
+        object({ db: database, keys: whole(), bytes: whole('Of keys and values.') })
+      )
+    },
+    handle(exchange, { db: database, timeout: timeoutMs, consistency }) {
+      exchange.runInOrder(MANY_KEYS, () => {
+        exchange.api.store.count(
+          database,
+          { timeoutMs, consistency },
+          exchange.awaitAnswer((answer) => {
+            if (answer.kind === 'failed') exchange.fail(answer.detail)
+            else exchange.succeedJson(`{"db":${database},"keys":${answer.keyCount},"bytes":${answer.sizeBytes}}`)
+          })
+        )
+      })
+    }
+  })
+]
+
+function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
+  if (input.key !== undefined) return serveKey(exchange) // the field's name was percent-encoded
+  const request = refuseConditions(exchange, 'it needs one key') ?? clearRequestOf(input)
+  if (request instanceof Refusal) return exchange.fail(request.detail)
   if (exchange.header('idempotency-key') !== undefined)
     return exchange.fail(badRequest('Idempotency-Key', 'needs one key or an atomic batch').detail)
-  const request = parseClear(fields)
-  if (request instanceof Refusal) return exchange.fail(request.detail)
-  const timeoutMs = checkTimeout(fields[3], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
   if (request.database === 'all' || request.prefix === undefined)
     exchange.act = `clear ${request.database === 'all' ? 'all databases' : `database ${request.database}`}`
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.api.store.clear(
       request,
-      { timeoutMs },
+      { timeoutMs: input.timeout },
       exchange.awaitAnswer((answer) => {
         if (answer.kind === 'failed') exchange.fail(answer.detail)
         else exchange.succeedJson(`{"deleted":${answer.keyCount}}`)
@@ -38,9 +120,7 @@ export function clear(exchange: Exchange, query: string): void {
  * No field that is forgotten or empty, such as an unset variable of a script, makes the request delete a whole
  * database.
  */
-function parseClear([prefix, db, all]: ReadonlyArray<Buffer | undefined>): ClearRequest | Refusal {
-  const isAll = checkSwitch('all', all, false)
-  if (isAll instanceof Refusal) return isAll
+function clearRequestOf({ prefix, db, all: isAll }: Input<typeof clearFields>): ClearRequest | Refusal {
   if (!isAll && (prefix === undefined || prefix.length === 0)) {
     return badRequest(
       'prefix',
@@ -50,29 +130,6 @@ function parseClear([prefix, db, all]: ReadonlyArray<Buffer | undefined>): Clear
   if (isAll && prefix !== undefined) return badRequest('prefix', 'must be absent with all=true')
   if (isAll && db === undefined)
     return badRequest('db', 'is absent; all=true needs the number of a database, or db=all for every database')
-  if (isAll && db?.toString() === 'all') return { database: 'all' }
-  const database = checkDatabase(db)
-  return database instanceof Refusal ? database : { database, prefix }
-}
-
-/** `GET /v1/databases/{db}`: how many keys a database has, and the bytes of its keys and values. */
-export function count(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, countFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const database = checkDatabase(exchange.pathParameter)
-  if (database instanceof Refusal) return exchange.fail(database.detail)
-  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  const consistency = checkConsistency(fields[1])
-  if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
-  exchange.runInOrder(MANY_KEYS, () => {
-    exchange.api.store.count(
-      database,
-      { timeoutMs, consistency },
-      exchange.awaitAnswer((answer) => {
-        if (answer.kind === 'failed') exchange.fail(answer.detail)
-        else exchange.succeedJson(`{"db":${database},"keys":${answer.keyCount},"bytes":${answer.sizeBytes}}`)
-      })
-    )
-  })
+  if (db !== 'all') return { database: db ?? 0, prefix }
+  return isAll ? { database: 'all' } : badValue('db', EXPECTED_DATABASE, db)
 }

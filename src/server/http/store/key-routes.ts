@@ -1,13 +1,31 @@
+import { optional } from 'valibot'
 import { type KvAnswer, VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { type ReadForm, answerGet, valueHeaders } from '../answers.js'
 import type { BaseExchange } from '../base-exchange.js'
+import { type AnswerShape, type Route, type Serve, jsonAnswer, withoutBody } from '../declaration/route.js'
+import { type Schema, binary, described, seconds, text, timeout } from '../declaration/schemas.js'
 import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, checkTtl } from '../fields.js'
-import { formFields, parseForm, unescapePath } from '../form.js'
+import { formFields, parseForm, queryBytes, unescapePath } from '../form.js'
 import { encodingProblem, wantsJson } from '../media.js'
+import { KEY_PATH } from '../paths.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { type Revisions, matches, revisionsIn } from './conditions.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 import { failedCondition } from './outcomes.js'
+import {
+  conflict,
+  consistency,
+  db,
+  deleteAnswers,
+  keyInQuery,
+  readAnswers,
+  readHeaders,
+  timingHeader,
+  ttl,
+  writeHeaders,
+  writtenHeaders,
+  writtenSchema
+} from './schemas.js'
 import { WAIT_MS_MAX, WaitingRead } from './waiting-read.js'
 
 const deleteFields = formFields('key', 'db', 'timeout')
@@ -21,8 +39,97 @@ interface KeyRequest {
   readonly timeoutMs: number
 }
 
-/** Whether a query has the field `key`. */
-export const namesKey = (query: string): boolean => /(?:^|&)key=/.test(query)
+export const serveKey: Serve = (exchange) => {
+  keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(exchange.query))
+}
+
+/** Lets a route for many keys leave `/v1/kv?key=…` to the routes here, because that is the same as `/v1/kv/{key}`. */
+export function unlessOneKey(manyKeys: Route): Route {
+  const oneKey = manyKeys.method === 'DELETE' ? withoutBody(serveKey) : serveKey
+  return {
+    ...manyKeys,
+    serve(exchange) {
+      if (/(?:^|&)key=/.test(exchange.query)) oneKey(exchange)
+      else manyKeys.serve(exchange)
+    }
+  }
+}
+
+const keyInPath = text('1 to 1024 bytes, percent-encoded. It may contain slashes.', 'greeting')
+const written = (description: string): AnswerShape => ({
+  ...jsonAnswer(description, writtenSchema),
+  headers: writtenHeaders
+})
+
+const putRoute = (id: string, path: string, key: Schema): Route => ({
+  id,
+  method: 'PUT',
+  path,
+  need: 'write',
+  summary: 'Set a key',
+  fields: {
+    key,
+    db,
+    ttl: optional(described(ttl, 'Seconds until the key ends, or `keep`. Without it, the key does not end.', 60)),
+    timeout
+  },
+  headers: writeHeaders,
+  body: {
+    description:
+      'The value, byte for byte, whatever its `Content-Type`. A client that sends all bodies as JSON would store a text with quotes.',
+    content: { 'application/octet-stream': binary(undefined, 'hello') }
+  },
+  answers: { 200: written('The value was replaced.'), 201: written('The key is new.'), 412: conflict },
+  serve: serveKey
+})
+
+/** These are too frequent for schemas. `keyRequest` parses them, also for `fast/`. */
+export const keyRoutes: Route[] = [
+  {
+    id: 'getKey',
+    method: 'GET',
+    path: KEY_PATH,
+    need: 'read',
+    summary: 'Get a key, or wait for it to change',
+    fields: {
+      key: keyInPath,
+      db,
+      consistency,
+      timeout,
+      wait: optional(
+        seconds(
+          WAIT_MS_MAX,
+          'Wait for up to this many seconds (at most 600) while `If-None-Match` matches; without that header, while the key is missing.',
+          0.05
+        )
+      )
+    },
+    headers: {
+      'If-None-Match': optional(text('Answer 304 if the key is at this revision. `*`: at any.', '"1"')),
+      'If-Match': optional(text('Answer 412 if the key is at another revision.', '"1"')),
+      ...timingHeader
+    },
+    answers: {
+      ...readAnswers,
+      304: { description: 'The key is still at that revision.', headers: readHeaders },
+      412: conflict
+    },
+    serve: serveKey
+  },
+  putRoute('putKey', KEY_PATH, keyInPath),
+  putRoute('putKeyInQuery', '/v1/kv', keyInQuery),
+  {
+    id: 'deleteKey',
+    method: 'DELETE',
+    path: KEY_PATH,
+    need: 'write',
+    summary: 'Delete a key',
+    fields: { key: keyInPath, db, timeout },
+    headers: writeHeaders,
+    answers: deleteAnswers,
+    serve: withoutBody(serveKey)
+  }
+]
 
 /**
  * `GET`, `HEAD`, `PUT` and `DELETE` of `/v1/kv/{key}` and `/v1/kv?key=…`

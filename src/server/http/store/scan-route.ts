@@ -1,3 +1,4 @@
+import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
   KEY_BYTES_MAX,
@@ -7,36 +8,37 @@ import {
   type ScanRequest,
   type StoreOptions
 } from '../../../ports/index.js'
-import { parseQuery } from '../data-routes.js'
+import type { Input } from '../declaration/input.js'
+import { route } from '../declaration/route.js'
+import {
+  anyOf,
+  bytes,
+  described,
+  errorDetailSchema,
+  flag,
+  list,
+  named,
+  object,
+  oneOfWords,
+  text,
+  timeout,
+  wholeBetween
+} from '../declaration/schemas.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
-import { badValue, checkConsistency, checkDatabase, checkSwitch, checkTimeout, checkWhole } from '../fields.js'
-import { formFields } from '../form.js'
+import { badValue } from '../fields.js'
 import { Refusal, badRequest, quote } from '../refusal.js'
 import { CommonHeaders, answersOverloaded, readJsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { AnswerStream, Piece, type StreamOwner } from './answer-stream.js'
 import { keyLines } from './key-list.js'
+import { unlessOneKey } from './key-routes.js'
+import { consistency, db, entrySchema } from './schemas.js'
 
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
 const NDJSON = 'application/x-ndjson'
 const streamHeaders = new CommonHeaders('Content-Type', NDJSON, 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
-const scanFields = formFields(
-  'timeout',
-  'consistency',
-  'db',
-  'prefix',
-  'from',
-  'after',
-  'to',
-  'through',
-  'reverse',
-  'order',
-  'values',
-  'limit',
-  'cursor'
-)
 /**
  * HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to
  * upstreams by default.
@@ -47,19 +49,83 @@ const streamNeedsChunks = badRequest(
     'ask for pages instead, or give nginx "proxy_http_version 1.1;"'
 )
 
-/** `GET /v1/kv`: one page of keys, or with `Accept: application/x-ndjson` all of them. */
-export function scan(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, scanFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  const consistency = checkConsistency(fields[1])
-  if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
+const EXPECTED_LIMIT = `a whole number from 1 to ${SCAN_LIMIT_MAX}`
+
+/**
+ * `key` is only in the route's description: as a field, it would make generated clients check each page for being a
+ * value instead.
+ */
+const scanFields = {
+  timeout,
+  consistency,
+  db,
+  prefix: optional(bytes('Only keys that begin with these bytes.', 'gr')),
+  from: optional(bytes('The lower end of the range, included.', 'a')),
+  after: optional(bytes('The lower end of the range, excluded.', 'a')),
+  to: optional(bytes('The upper end of the range, excluded.', 'z')),
+  through: optional(bytes('The upper end of the range, included.', 'z')),
+  reverse: optional(flag('From the upper end to the lower one.', true), false),
+  order: optional(
+    described(oneOfWords('bytes', 'any'), 'Default `bytes`. `any` is faster in database 0.', 'any'),
+    'bytes'
+  ),
+  values: optional(flag('Whether keys come with their values. Default true.', false), true),
+  limit: optional(
+    described(
+      wholeBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
+      `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all).`,
+      1
+    )
+  ),
+  cursor: optional(text('From the page before, through any node. The other parameters must stay the same.'))
+}
+
+const pageSchema = named(
+  'Page',
+  object({ keys: list(entrySchema), cursor: optional(text('Asks for the next page. Absent on the last one.')) })
+)
+
+const scanLineSchema = named(
+  'ScanLine',
+  anyOf(
+    entrySchema,
+    object({ cursor: text() }, 'The last line, if `limit` was reached before the end.'),
+    object(
+      { error: errorDetailSchema, cursor: optional(text()) },
+      'The last line of a scan that failed. The connection is then closed in mid-answer.'
+    )
+  )
+)
+
+export const scanRoutes = [
+  unlessOneKey(
+    route({
+      id: 'listKeys',
+      method: 'GET',
+      path: '/v1/kv',
+      need: 'read',
+      summary: 'List keys',
+      description:
+        'A key that exists throughout a scan comes exactly once. With `?key=`, this is `GET /v1/kv/{key}` instead, with its parameters and answers.',
+      fields: scanFields,
+      answers: {
+        200: {
+          description: 'One page; for `Accept: application/x-ndjson` the whole scan, with a line for each key.',
+          content: { 'application/json': pageSchema },
+          items: { [NDJSON]: scanLineSchema }
+        }
+      },
+      handle: scan
+    })
+  )
+]
+
+function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
   const isStream = exchange.method === 'GET' && exchange.header('accept')?.toLowerCase().includes(NDJSON) === true
   if (isStream && exchange.request.httpVersion === '1.0') return exchange.fail(streamNeedsChunks.detail)
-  const request = parseScan(fields.slice(2), isStream)
+  const request = scanRequestOf(input, isStream)
   if (request instanceof Refusal) return exchange.fail(request.detail)
-  const options = { timeoutMs, consistency }
+  const options = { timeoutMs: input.timeout, consistency: input.consistency }
   exchange.runInOrder(MANY_KEYS, () => {
     if (isStream) new ScanStream(exchange, request, options).start()
     else
@@ -74,10 +140,8 @@ export function scan(exchange: Exchange, query: string): void {
 }
 
 /** The `limit` of a stream counts the keys of all its pages. */
-function parseScan(fields: ReadonlyArray<Buffer | undefined>, isStream: boolean): ScanRequest | Refusal {
-  const [db, prefix, from, after, to, through, reverseText, orderText, values, limitText, cursor] = fields
-  const database = checkDatabase(db)
-  if (database instanceof Refusal) return database
+function scanRequestOf(input: Input<typeof scanFields>, isStream: boolean): ScanRequest | Refusal {
+  const { db: database, prefix, from, after, to, through, reverse, order, values: withValues, cursor } = input
   if (from !== undefined && after !== undefined) return badValue('after', 'absent if there is from', after)
   if (to !== undefined && through !== undefined) return badValue('through', 'absent if there is to', through)
   for (const [field, key] of Object.entries({ after, through })) {
@@ -91,16 +155,8 @@ function parseScan(fields: ReadonlyArray<Buffer | undefined>, isStream: boolean)
     const expected = `at least "${quote(String(from ?? after))}", the lower end of the range (also with reverse=true)`
     return badValue(to === undefined ? 'through' : 'to', expected, upper.key)
   }
-  const reverse = checkSwitch('reverse', reverseText, false)
-  if (reverse instanceof Refusal) return reverse
-  const order = orderText?.toString() ?? 'bytes'
-  if (order !== 'bytes' && order !== 'any') return badValue('order', '"bytes" or "any"', order)
-  const withValues = checkSwitch('values', values, true)
-  if (withValues instanceof Refusal) return withValues
-  const limitMax = isStream ? Number.MAX_SAFE_INTEGER : SCAN_LIMIT_MAX
-  const limit =
-    limitText === undefined ? (isStream ? limitMax : LIMIT_DEFAULT) : checkWhole('limit', limitText, 1, limitMax)
-  if (limit instanceof Refusal) return limit
+  const limit = input.limit ?? (isStream ? Number.MAX_SAFE_INTEGER : LIMIT_DEFAULT)
+  if (!isStream && limit > SCAN_LIMIT_MAX) return badValue('limit', EXPECTED_LIMIT, limit)
   return {
     database,
     prefix,
@@ -110,7 +166,7 @@ function parseScan(fields: ReadonlyArray<Buffer | undefined>, isStream: boolean)
     order,
     withValues,
     limit,
-    cursor: cursor?.length === 0 ? undefined : cursor?.toString()
+    cursor: cursor === '' ? undefined : cursor
   }
 }
 

@@ -1,55 +1,112 @@
 /** `/v1/snapshots`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
+import { optional } from 'valibot'
 import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../../ports/index.js'
-import { parseQuery } from '../data-routes.js'
+import { errorAnswer, jsonAnswer, route } from '../declaration/route.js'
+import {
+  binary,
+  described,
+  list,
+  object,
+  requiredText,
+  text,
+  timeout,
+  whole,
+  wholeBetween
+} from '../declaration/schemas.js'
 import type { Exchange } from '../exchange.js'
-import { checkTimeout, checkWhole } from '../fields.js'
-import { formFields } from '../form.js'
-import { Refusal, badRequest } from '../refusal.js'
 import { CommonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 
-const holdFields = formFields('timeout', 'bucket')
-const readFields = formFields('timeout', 'id', 'cursor')
-const releaseFields = formFields('timeout', 'id')
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
-const noId = badRequest('id', 'is absent; POST /v1/snapshots gives one')
 
-/** `POST /v1/snapshots?bucket=` */
-export function holdSnapshot(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, holdFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const bucket = fields[1] === undefined ? 0 : checkWhole('bucket', fields[1], 0, BUCKET_COUNT - 1)
-  if (bucket instanceof Refusal) return exchange.fail(bucket.detail)
-  if (bucket === 0) exchange.act = 'take a snapshot for a backup or a restore'
-  ask(exchange, { step: 'hold', bucket: toBucket(bucket) }, fields[0])
-}
+const id = requiredText(
+  'the id that POST /v1/snapshots has given',
+  'From `POST /v1/snapshots`, through any node.',
+  'another-cluster.1.1'
+)
+const gone = errorAnswer('The snapshot is no longer there. Take a new one, and begin at its first page.')
 
-/** `GET /v1/snapshots?id=&cursor=` */
-export function readSnapshot(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, readFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const [timeout, id, cursor] = fields
-  if (id === undefined) return exchange.fail(noId.detail)
-  ask(
-    exchange,
-    { step: 'read', id: id.toString(), cursor: cursor && Buffer.from(cursor.toString(), 'base64url') },
-    timeout
-  )
-}
+export const snapshotRoutes = [
+  route({
+    id: 'readSnapshot',
+    method: 'GET',
+    path: '/v1/snapshots',
+    need: 'admin',
+    summary: 'Read a page of a snapshot',
+    fields: { timeout, id, cursor: optional(text('`X-Cursor` of the page before.')) },
+    answers: {
+      200: {
+        description: 'Keys of all databases, encoded as in a backup file (docs/how-to/backup.md). A page may be empty.',
+        headers: { 'X-Cursor': text('For the next page, or `end`.'), 'X-Checksum': whole('The CRC-32 of the body.') },
+        content: { 'application/octet-stream': binary() }
+      },
+      410: gone
+    },
+    handle(exchange, { id, cursor, timeout: timeoutMs }) {
+      ask(
+        exchange,
+        { step: 'read', id, cursor: cursor === undefined ? undefined : Buffer.from(cursor, 'base64url') },
+        timeoutMs
+      )
+    }
+  }),
+  route({
+    id: 'holdSnapshot',
+    method: 'POST',
+    path: '/v1/snapshots',
+    need: 'admin',
+    summary: 'Keep a partition as it is now, for a backup',
+    description:
+      'The snapshot has every write that was acknowledged before. It is released after 60 s without a read, or 15 s if it is never read.',
+    fields: {
+      timeout,
+      bucket: optional(
+        described(
+          wholeBetween(0, BUCKET_COUNT - 1),
+          'The snapshot has this bucket (default 0), and the later ones of its partition.',
+          0
+        ),
+        0
+      )
+    },
+    answers: {
+      200: jsonAnswer(
+        'The snapshot is held.',
+        object({
+          id: text(),
+          clusterId: text(),
+          partition: whole('The id of the partition.'),
+          buckets: object({ first: whole(), last: whole() }),
+          index: whole('The last log entry that the snapshot contains.'),
+          revision: whole(),
+          timeMs: whole('The time of the partition, in ms since 1970.'),
+          aheadMs: whole('By how much that is ahead of the clocks, after they were set back.'),
+          keys: whole('Keys that have ended are counted until they are removed.'),
+          databases: list(whole(), 'The databases that have keys in these buckets.')
+        })
+      )
+    },
+    handle(exchange, { bucket, timeout: timeoutMs }) {
+      if (bucket === 0) exchange.act = 'take a snapshot for a backup or a restore'
+      ask(exchange, { step: 'hold', bucket: toBucket(bucket) }, timeoutMs)
+    }
+  }),
+  route({
+    id: 'releaseSnapshot',
+    method: 'DELETE',
+    path: '/v1/snapshots',
+    need: 'admin',
+    summary: 'Release a snapshot',
+    fields: { timeout, id },
+    answers: { 204: { description: 'It is released.' }, 410: gone },
+    handle(exchange, { id, timeout: timeoutMs }) {
+      ask(exchange, { step: 'release', id }, timeoutMs)
+    }
+  })
+]
 
-/** `DELETE /v1/snapshots?id=` */
-export function releaseSnapshot(exchange: Exchange, query: string): void {
-  const fields = parseQuery(query, releaseFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const [timeout, id] = fields
-  if (id === undefined) return exchange.fail(noId.detail)
-  ask(exchange, { step: 'release', id: id.toString() }, timeout)
-}
-
-function ask(exchange: Exchange, request: SnapshotRequest, timeout: Buffer | undefined): void {
-  const timeoutMs = checkTimeout(timeout, exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+function ask(exchange: Exchange, request: SnapshotRequest, timeoutMs: number): void {
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.api.store.snapshot(
       request,

@@ -1,3 +1,5 @@
+import * as v from 'valibot'
+import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
   KEY_BYTES_MAX,
@@ -8,17 +10,34 @@ import {
   type WatchRequest,
   type WatchTarget
 } from '../../../ports/index.js'
-import { queryBytes } from '../data-routes.js'
+import { FieldReader, type Input } from '../declaration/input.js'
+import { type Route, route } from '../declaration/route.js'
+import {
+  anyOf,
+  bytes,
+  database,
+  described,
+  errorDetailSchema,
+  flag,
+  list,
+  named,
+  object,
+  oneOfWords,
+  text,
+  whole
+} from '../declaration/schemas.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
-import { badValue, checkDatabase, checkKey, checkSwitch } from '../fields.js'
-import { formFields, parseForm } from '../form.js'
-import { onlyFormatProblem } from '../media.js'
+import { badValue, checkKey } from '../fields.js'
+import { queryBytes } from '../form.js'
+import { FORM, onlyFormatProblem } from '../media.js'
+import { WATCH_PATH } from '../paths.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { CommonHeaders, answersOverloaded } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { AnswerStream, type StreamOwner } from './answer-stream.js'
 import { changesData } from './event-data.js'
+import { base64, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
 /** `X-Accel-Buffering` keeps nginx from collecting events. */
 export const eventHeaders = new CommonHeaders(
@@ -29,7 +48,6 @@ export const eventHeaders = new CommonHeaders(
   'X-Accel-Buffering',
   'no'
 )
-const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
 /**
  * About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and
  * the other fields.
@@ -43,23 +61,108 @@ const START = 'start'
  */
 const SIGN_OF_LIFE = ': resetting\n'
 
-/** `GET /v1/watch`: changes as server-sent events (WHATWG HTML, section 9.2). */
-export function watch(exchange: Exchange, query: string): void {
-  begin(exchange, queryBytes(query))
-}
+const tooManyTargets = (found: number | 'more'): string =>
+  `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`
 
-/** `POST /v1/watch`: the same, for more keys than a URL has room for. */
-export function watchByForm(exchange: Exchange, query: string): void {
-  const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
-  if (problem !== undefined) return exchange.fail(problem.detail)
-  exchange.withBody(FORM_BYTES_MAX, (body) => {
-    begin(exchange, Buffer.concat([queryBytes(`${query}&`), body]))
+const targets = <Item>(items: v.GenericSchema<Item>): v.GenericSchema<Item[]> =>
+  v.pipe(list(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
+
+const watchFields = {
+  since: optional(
+    text(
+      'Continue after this position. `start`: begin with `reset` and the present state. Default: from now on.',
+      START
+    )
+  ),
+  previous: optional(flag('Whether changes have the value before them.', true)),
+  latest: optional(
+    flag('A reader that falls behind gets only the newest change of each key, instead of being cut off.', true)
+  ),
+  key: optional(described(targets(bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
+  prefix: optional(
+    described(targets(bytes()), 'Prefixes to watch. Without keys and prefixes, the whole database is watched.', ['gr'])
+  ),
+  db: optional(described(targets(database), 'The databases in which they are watched. The default is 0.', [7]))
+}
+const formReader = new FieldReader(watchFields)
+
+const position = text('Where a new watch can continue.')
+
+const changeSchema = named(
+  'Change',
+  object({
+    ...keyInJson,
+    key: text('Empty for `cleared`.'),
+    kind: oneOfWords('set', 'delete', 'expired', 'cleared'),
+    ...optionalValue,
+    revision,
+    expiresAt,
+    previous: optional(text('The value before, with `previous=1`.')),
+    previousEncoding: base64('previous'),
+    previousOmitted: optional(flag('There was a value before, but the event has no room for it.')),
+    buckets: optional(
+      object(
+        { first: whole(), last: whole() },
+        'For `cleared` in database 0: the hash buckets whose keys are gone. Each partition reports its own.'
+      )
+    ),
+    db: optional(described(database, 'Absent for database 0.'))
   })
+)
+
+const eventDataSchema = named(
+  'EventData',
+  anyOf(
+    object({ changes: list(changeSchema) }, 'Of an event without a name: one transaction.'),
+    object({ position }, 'Of `mark`, `reset` and `current`.'),
+    object({ error: errorDetailSchema, position: optional(position) }, 'Of `ended`.')
+  )
+)
+
+const watchAnswers = {
+  200: { description: 'Events, until one side ends the watch.', items: { 'text/event-stream': eventDataSchema } }
 }
 
-function begin(exchange: Exchange, form: Buffer): void {
+/** Changes as server-sent events (WHATWG HTML, section 9.2). */
+export const watchRoutes: Route[] = [
+  route({
+    id: 'watch',
+    method: 'GET',
+    hasHead: false,
+    path: WATCH_PATH,
+    need: 'read',
+    summary: 'Follow changes',
+    description:
+      'Server-sent events. One without a name has the changes of a transaction. `mark`: everything up to this position was sent. ' +
+      '`reset`: forget everything; the present state follows, and then `current`. `ended`: the last event, with the reason. `id` is the position.',
+    fields: watchFields,
+    headers: { 'Last-Event-ID': optional(text('Like `since`, and wins over it.', START)) },
+    answers: watchAnswers,
+    handle: begin
+  }),
+  {
+    id: 'watchByForm',
+    method: 'POST',
+    path: WATCH_PATH,
+    need: 'read',
+    summary: 'Follow changes of more keys than a URL has room for',
+    body: { content: { [FORM]: object(watchFields, undefined, { key: ['greeting'] }) } },
+    answers: watchAnswers,
+    serve(exchange) {
+      const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
+      if (problem !== undefined) return exchange.fail(problem.detail)
+      exchange.withBody(FORM_BYTES_MAX, (body) => {
+        formReader.fromForm(exchange, Buffer.concat([queryBytes(`${exchange.query}&`), body]), (input) => {
+          begin(exchange, input)
+        })
+      })
+    }
+  }
+]
+
+function begin(exchange: Exchange, input: Input<typeof watchFields>): void {
   const lastEventId = exchange.request.headers['last-event-id']
-  const request = parseWatch(form, typeof lastEventId === 'string' ? lastEventId : '')
+  const request = watchRequestOf(input, typeof lastEventId === 'string' ? lastEventId : '')
   if (request instanceof Refusal) return exchange.fail(request.detail)
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.releaseBody() // the node copies the keys, and counts them against a limit of its own
@@ -67,28 +170,12 @@ function begin(exchange: Exchange, form: Buffer): void {
   })
 }
 
-const tooManyTargets = (found: number | 'more'): Refusal =>
-  badRequest('key', `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`)
-
 /** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
-function parseWatch(query: Buffer, lastEventId: string): WatchRequest | Refusal {
-  const repeated: Record<string, Buffer[]> = { key: [], prefix: [], db: [] }
-  // Beyond the limit a field is no longer repeatable, which stops the parser. A form has room for half a million short
-  // ones.
-  const fields = parseForm(
-    query,
-    watchFields,
-    (name, value) => (repeated[name]?.push(value) ?? Infinity) <= WATCH_TARGET_COUNT_MAX
-  )
-  if (Object.values(repeated).some(({ length }) => length > WATCH_TARGET_COUNT_MAX)) return tooManyTargets('more')
-  if (fields instanceof Refusal) return fields
-  const withPrevious = checkSwitch('previous', fields[1], false)
-  if (withPrevious instanceof Refusal) return withPrevious
-  const latestOnly = checkSwitch('latest', fields[2], false)
-  if (latestOnly instanceof Refusal) return latestOnly
-  const targets = targetsOf(repeated)
+function watchRequestOf(input: Input<typeof watchFields>, lastEventId: string): WatchRequest | Refusal {
+  const { previous: withPrevious = false, latest: latestOnly = false } = input
+  const targets = targetsOf(input)
   if (targets instanceof Refusal) return targets
-  const since = lastEventId === '' ? fields[0]?.toString() : lastEventId
+  const since = lastEventId === '' ? input.since : lastEventId
   if (since !== undefined && !/^[!-~]*$/.test(since))
     return badValue('since', 'the position of an earlier event', since)
   return { targets, since: since === '' ? undefined : since, withPrevious, latestOnly }
@@ -101,15 +188,13 @@ function parseWatch(query: Buffer, lastEventId: string): WatchRequest | Refusal 
 function targetsOf({
   key: keys = [],
   prefix: prefixes = [],
-  db: dbs = []
-}: Record<string, Buffer[]>): WatchTarget[] | Refusal {
+  db: databases = [0]
+}: Input<typeof watchFields>): WatchTarget[] | Refusal {
   if (keys.length + prefixes.length === 0) prefixes = [Buffer.alloc(0)]
-  const count = (keys.length + prefixes.length) * Math.max(1, dbs.length)
-  if (count > WATCH_TARGET_COUNT_MAX) return tooManyTargets(count)
+  const count = (keys.length + prefixes.length) * databases.length
+  if (count > WATCH_TARGET_COUNT_MAX) return badRequest('key', tooManyTargets(count))
   const targets: WatchTarget[] = []
-  for (const db of dbs.length === 0 ? [undefined] : dbs) {
-    const database = checkDatabase(db)
-    if (database instanceof Refusal) return database
+  for (const database of databases) {
     for (const given of keys) {
       const key = checkKey(given)
       if (key instanceof Refusal) return key

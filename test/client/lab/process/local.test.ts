@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import { labSchemas } from '../../../../src/server/http/openapi/lab-paths.js'
+import { openApiDocument } from '../../../../src/server/http/declaration/openapi.js'
+import { labRoutes } from '../../../../src/server/http/lab-routes.js'
 import { keyProofs } from '../../../../src/program/key-proof.js'
 import type { CheckReport, LabReport } from '../../../../src/client/lab/index.js'
 import { expect, suite } from '../../../harness.js'
@@ -16,8 +17,9 @@ import {
   temporaryDirectory
 } from '../../../process/processes.js'
 
+const { components } = openApiDocument(labRoutes) as { components: { schemas: Record<string, object> } }
 const isDocumented = new Ajv2020().compile(
-  JSON.parse(JSON.stringify(labSchemas['Lab']), (_name, value: unknown) =>
+  JSON.parse(JSON.stringify(components.schemas['Lab']), (_name, value: unknown) =>
     typeof value === 'object' && value !== null && 'properties' in value
       ? { additionalProperties: false, ...value }
       : value

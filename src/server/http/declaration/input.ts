@@ -1,0 +1,158 @@
+/** Reads the fields of a request, and checks them against their schemas. */
+import { isUtf8 } from 'node:buffer'
+import * as v from 'valibot'
+import { keyBodyBytesMax } from '../body.js'
+import type { Exchange } from '../exchange.js'
+import { DECIMAL_NUMBER } from '../fields.js'
+import { type FormFields, formFields, parseForm, parseQuery } from '../form.js'
+import { checkObject, parseJson, parseJsonFields } from '../json-body.js'
+import { charsetProblem, formatOf, onlyFormatProblem } from '../media.js'
+import { Refusal, badRequest, quote } from '../refusal.js'
+import { type Fields, type Schema, timeout } from './schemas.js'
+
+/** What a handler gets for these fields. */
+export type Input<Given extends Fields> = { readonly [Name in keyof Given]: v.InferOutput<Given[Name]> }
+
+/** Fields as the client has sent them: bytes from a query or a form, or anything from JSON. */
+type Unchecked = Record<string, unknown>
+
+/** The limit for a JSON body that has a schema. */
+const JSON_BYTES_MAX = 16 * 1024
+const WHOLE_NUMBER = /^[0-9]{1,16}$/
+const FLAGS: ReadonlyMap<string, boolean> = new Map([
+  ['true', true],
+  ['1', true],
+  ['false', false],
+  ['0', false]
+])
+
+/** Reads the fields of one route. */
+export class FieldReader<Given extends Fields> {
+  readonly #fields: Given
+  readonly #inPath: string | undefined
+  readonly #inForm: FormFields
+  /** The fields that are lists may come many times in a form. This is how often. */
+  readonly #countsMax = new Map<string, number>()
+
+  /** @param inPath the name of the field that the route has in its path */
+  constructor(fields: Given, inPath?: string) {
+    this.#fields = fields
+    this.#inPath = inPath
+    this.#inForm = formFields(...Object.keys(fields).filter((name) => name !== inPath))
+    for (const [name, schema] of Object.entries(fields)) {
+      const inner = unwrapped(schema)
+      if (inner.type === 'array') this.#countsMax.set(name, actionOf(inner, 'max_length')?.requirement ?? Infinity)
+    }
+  }
+
+  /** Reads a query or a form. Calls `use` unless it refuses the request. */
+  fromForm(exchange: Exchange, form: Buffer, use: (input: Input<Given>) => void): void {
+    const given = this.#parseForm(form)
+    if (given instanceof Refusal) return exchange.fail(given.detail)
+    if (this.#inPath !== undefined) given[this.#inPath] = exchange.pathParameter
+    this.#check(exchange, given, use)
+  }
+
+  /** Reads a JSON body, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
+  fromJson(exchange: Exchange, use: (input: Input<Given>) => void): void {
+    const contentType = exchange.header('content-type')
+    const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
+    if (problem !== undefined) return exchange.fail(problem.detail)
+    exchange.withBody(JSON_BYTES_MAX, (body) => {
+      const parsed = charsetProblem(contentType, 'json', body) ?? parseJson(body)
+      const given = parsed instanceof Refusal ? parsed : checkObject('body', parsed, this.#inForm.names)
+      if (given instanceof Refusal) exchange.fail(given.detail)
+      else this.#check(exchange, given, use)
+    })
+  }
+
+  /**
+   * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body
+   * would be dangerous: `member` defaults to this node, so a leave request that names another member in its body would
+   * make this node leave instead. The audit log gets the fields, even if they are refused.
+   */
+  fromQueryAndBody(exchange: Exchange, use: (input: Input<Given>) => void): void {
+    const inQuery = parseQuery(exchange.query, this.#inForm)
+    if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
+    exchange.withBody(keyBodyBytesMax('json'), (body) => {
+      const inBody = body.length === 0 ? [] : parseBody(exchange, body, this.#inForm)
+      if (inBody instanceof Refusal) return exchange.fail(inBody.detail)
+      const { names } = this.#inForm
+      const twice = names.find((_name, index) => inQuery[index] !== undefined && inBody[index] !== undefined)
+      if (twice !== undefined)
+        return exchange.fail(badRequest(twice, 'comes twice, in the query and in the body').detail)
+      const given = Object.fromEntries(names.map((name, index) => [name, inQuery[index] ?? inBody[index]]))
+      const audited = names.filter((name) => given[name] !== undefined && name !== 'timeout')
+      exchange.act = [exchange.act, ...audited.map((name) => `${name}=${quote(String(given[name]))}`)].join(' ')
+      this.#check(exchange, given, use)
+    })
+  }
+
+  #parseForm(form: Buffer): Unchecked | Refusal {
+    const lists: Record<string, Buffer[]> = {}
+    let isTooLong = false
+    // Beyond its limit a field is no longer repeatable, which stops the parser. A form can hold half a million short
+    // ones. The list's schema then gives the error.
+    const values = parseForm(form, this.#inForm, (name, value) => {
+      const countMax = this.#countsMax.get(name)
+      if (countMax === undefined) return false
+      isTooLong ||= (lists[name] ??= []).push(value) > countMax
+      return !isTooLong
+    })
+    if (values instanceof Refusal) return isTooLong ? lists : values
+    return Object.fromEntries(this.#inForm.names.map((name, index) => [name, lists[name] ?? values[index]]))
+  }
+
+  #check(exchange: Exchange, given: Readonly<Unchecked>, use: (input: Input<Given>) => void): void {
+    const input: Unchecked = {}
+    for (const [name, schema] of Object.entries(this.#fields)) {
+      const fallback = schema === timeout ? exchange.shared.options.timeoutMsDefault : undefined
+      const value = given[name] === undefined ? fallback : typed(given[name], unwrapped(schema))
+      const result = v.safeParse(schema, value, { abortEarly: true })
+      if (!result.success) {
+        const [{ input: found, message }] = result.issues
+        return exchange.fail(
+          badRequest(name, Buffer.isBuffer(found) && !isUtf8(found) ? 'must be UTF-8' : message).detail
+        )
+      }
+      input[name] = result.output
+    }
+    use(input as Input<Given>)
+  }
+}
+
+const unwrapped = (schema: Schema): Schema => ('wrapped' in schema ? (schema.wrapped as Schema) : schema)
+
+/** The first action of this type in a schema's pipe, which may begin with another pipe. */
+function actionOf(schema: object, type: string): { readonly requirement?: number } | undefined {
+  if (!('pipe' in schema)) return undefined
+  const [first, ...actions] = schema.pipe as [Schema, ...Array<{ type: string; requirement?: number }>]
+  return actionOf(first, type) ?? actions.find((action) => action.type === type)
+}
+
+/**
+ * A form has only bytes. This gives a field the type that its schema asks for, if it is written as one. Anything else
+ * is left for the schema to refuse. In JSON, a number may also be a string of digits.
+ */
+function typed(given: unknown, schema: Schema): unknown {
+  if (Array.isArray(given)) return 'item' in schema ? given.map((each) => typed(each, schema.item as Schema)) : given
+  if (Buffer.isBuffer(given)) {
+    if (schema.type === 'custom' || !isUtf8(given)) return given
+    const text = given.toString()
+    return schema.type === 'boolean' ? (FLAGS.get(text) ?? text) : typed(text, schema)
+  }
+  if (typeof given !== 'string') return given
+  // A number or a word, such as `db=all`, has the number as its first option.
+  if (schema.type === 'union') return typed(given, (schema as v.UnionSchema<[Schema], undefined>).options[0])
+  if (schema.type !== 'number') return given
+  return (actionOf(schema, 'integer') === undefined ? DECIMAL_NUMBER : WHOLE_NUMBER).test(given) ? Number(given) : given
+}
+
+function parseBody(exchange: Exchange, body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+  const format = formatOf(exchange)
+  if (format instanceof Refusal) return format
+  return (
+    charsetProblem(exchange.request.headers['content-type'], format, body) ??
+    (format === 'form' ? parseForm(body, known) : parseJsonFields(body, known))
+  )
+}

@@ -1,0 +1,160 @@
+/** Writes the OpenAPI 3.1 document of a list of routes. */
+import { toJsonSchema } from '@valibot/to-json-schema'
+import { type AnswerShape, type Route, errorAnswer, jsonAnswer, methodsOf } from './route.js'
+import { type Fields, type Schema, whole } from './schemas.js'
+
+export type JsonSchema = Readonly<Record<string, unknown>>
+
+export interface Parameter {
+  readonly name: string
+  readonly in: 'path' | 'query' | 'header'
+  readonly required?: true
+  readonly description: unknown
+  readonly schema: JsonSchema
+  readonly example: unknown
+}
+
+type Content = Readonly<
+  Record<string, { readonly schema: JsonSchema; readonly example?: unknown; readonly 'x-itemSchema'?: JsonSchema }>
+>
+
+interface Response {
+  readonly description: string
+  readonly headers?: Readonly<Record<string, { readonly schema: JsonSchema }>>
+  readonly content?: Content
+}
+
+export interface Operation {
+  readonly operationId: string
+  readonly summary: string
+  readonly description: string | undefined
+  readonly parameters: readonly Parameter[]
+  readonly requestBody?: { readonly description?: string; readonly required: true; readonly content: Content }
+  readonly responses: Readonly<Record<string, Response>>
+}
+
+/** Operations by path and by method in lower case. */
+export type Paths = Record<string, Record<string, Operation>>
+
+/** The version of the HTTP interface, which is also in its paths. */
+const VERSION = '1'
+
+const anyError: AnswerShape = {
+  ...errorAnswer('An error. docs/reference/errors.md has a table of all codes.'),
+  headers: { 'Retry-After': whole('With 429 and 503: after how many seconds to try again.') }
+}
+
+const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> =>
+  Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]))
+
+const headOf = (get: Operation): Operation => ({
+  ...get,
+  operationId: `${get.operationId}Head`,
+  summary: `${get.summary}: only the headers`,
+  responses: mapValues(get.responses, ({ content: _content, ...rest }) => rest)
+})
+
+/** A schema as JSON Schema. OpenAPI has the example beside it. */
+function converted(given: Schema): { schema: JsonSchema; example: unknown } {
+  const { $schema, examples, ...schema } = toJsonSchema(given, {
+    target: 'draft-2020-12',
+    ignoreActions: ['check', 'transform'],
+    overrideSchema: ({ valibotSchema }) => (valibotSchema.type === 'custom' ? { type: 'string' } : undefined)
+  })
+  return { schema, example: Array.isArray(examples) ? examples[0] : undefined }
+}
+
+/** A parameter or a header has its description beside the schema, too. */
+function fieldOf(given: Schema): Pick<Parameter, 'description' | 'schema' | 'example'> {
+  const {
+    schema: { description, ...schema },
+    example
+  } = converted(given)
+  return { description, schema, example }
+}
+
+const parametersOf = (fields: Fields, placeOf: (name: string) => Parameter['in']): Parameter[] =>
+  Object.entries(fields).map(([name, schema]) => ({
+    name,
+    in: placeOf(name),
+    ...(schema.type !== 'optional' && { required: true }),
+    ...fieldOf(schema)
+  }))
+
+function responseOf({ description, headers, content = {}, items = {} }: AnswerShape): Response {
+  const forms = {
+    ...mapValues(content, converted),
+    ...mapValues(items, (item) => ({ schema: { type: 'string' }, 'x-itemSchema': converted(item).schema }))
+  }
+  return {
+    description,
+    ...(headers && { headers: mapValues(headers, fieldOf) }),
+    ...(Object.keys(forms).length > 0 && { content: forms })
+  }
+}
+
+const operationOf = ({
+  id,
+  path,
+  summary,
+  description,
+  fields = {},
+  headers = {},
+  body,
+  answers
+}: Route): Operation => ({
+  operationId: id,
+  summary,
+  description,
+  parameters: [
+    ...parametersOf(fields, (name) => (path.includes(`{${name}}`) ? 'path' : 'query')),
+    ...parametersOf(headers, () => 'header')
+  ],
+  ...(body && { requestBody: { ...body, required: true, content: mapValues(body.content, converted) } }),
+  responses: mapValues<AnswerShape | Schema, Response>({ ...answers, default: anyError }, (answer) =>
+    responseOf('kind' in answer ? jsonAnswer(`${summary}.`, answer) : answer)
+  )
+})
+
+/** Moves each schema that has a name (`named`) into `schemas`, and leaves a reference in its place. */
+const withReferences = (paths: Paths, schemas: Record<string, JsonSchema>): Paths =>
+  JSON.parse(JSON.stringify(paths), (_name, value: JsonSchema | null) => {
+    if (typeof value?.title !== 'string') return value
+    schemas[value.title] = value
+    return { $ref: `#/components/schemas/${value.title}` }
+  }) as Paths
+
+/** `test/server/http/openapi.test.ts` holds the document against the answers of a real node. */
+export function openApiDocument(routes: readonly Route[]): object {
+  const paths: Paths = {}
+  for (const each of routes) {
+    const operation = operationOf(each)
+    const byMethod = (paths[each.path] ??= {})
+    for (const method of methodsOf(each))
+      byMethod[method.toLowerCase()] = method === 'HEAD' ? headOf(operation) : operation
+  }
+  const schemas = {}
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'GoKeyDB',
+      version: VERSION,
+      description:
+        'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
+      license: { name: 'MIT', identifier: 'MIT' }
+    },
+    paths: withReferences(paths, schemas),
+    security: [{ token: [] }, {}],
+    components: {
+      schemas,
+      securitySchemes: {
+        token: {
+          type: 'http',
+          scheme: 'bearer',
+          description:
+            'From "gokeydb token create". Health checks need none, and by default nor do clients on the node\'s machine.'
+        }
+      }
+    }
+  }
+}

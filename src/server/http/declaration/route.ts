@@ -1,0 +1,151 @@
+/** A route is declared once. The router, the checks of its fields and the OpenAPI document all come from that. */
+import type * as v from 'valibot'
+import type { KvErrorDetail } from '../../../base/index.js'
+import { keyBodyBytesMax } from '../body.js'
+import type { Exchange } from '../exchange.js'
+import { queryBytes } from '../form.js'
+import type { Need } from '../middleware/access-control.js'
+import { badRequest } from '../refusal.js'
+import { FieldReader, type Input } from './input.js'
+import { type Fields, type Schema, errorSchema, object } from './schemas.js'
+
+/** One of a route's answers, for the document. */
+export interface AnswerShape {
+  readonly description: string
+  readonly headers?: Fields
+  /** The forms of the body, by media type. */
+  readonly content?: Fields
+  /** The same for streams. The schema is that of each line or event. */
+  readonly items?: Fields
+}
+
+/** What a route says about itself. */
+interface Declaration<Given extends Fields> {
+  /** The name of the operation in generated clients. */
+  readonly id: string
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  readonly path: string
+  readonly need: Need
+  readonly summary: string
+  readonly description?: string
+  /** Those of the query, and the one that `path` has in braces. Without any, the query is ignored. */
+  readonly fields?: Given
+  /** For the document. The handler reads them. */
+  readonly headers?: Fields
+  /** By status. A bare schema stands for JSON that the summary describes. Any route may also answer with an error. */
+  readonly answers: Readonly<Record<number, AnswerShape | Schema>>
+  /** A `GET` is also a `HEAD`, unless this is false. */
+  readonly hasHead?: false
+}
+
+export type Serve = (exchange: Exchange) => void
+
+/**
+ * What the router and the document get. Most routes are made by `route` or `changeRoute`. One that is written out reads
+ * its request itself, as the frequent ones do, and its `fields` and `body` serve only the document.
+ */
+export interface Route extends Declaration<Fields> {
+  readonly body?: { readonly description?: string; readonly content: Fields }
+  readonly serve: Serve
+}
+
+/**
+ * A route whose handler gets its `fields`, and its `json` body if it has one, once they have passed their schemas.
+ * Unknown fields are refused, and so is a body in a `DELETE`.
+ */
+export function route<Given extends Fields, Json extends Fields>({
+  json,
+  handle,
+  ...declaration
+}: Declaration<Given> & {
+  readonly json?: v.ObjectSchema<Json, undefined>
+  readonly handle: (exchange: Exchange, input: Input<Given>, json: Input<Json>) => void
+}): Route {
+  const { method, path, fields } = declaration
+  const reader = new FieldReader(fields ?? ({} as Given), /\{(\w+)\}/.exec(path)?.[1])
+  const jsonReader = json && new FieldReader(json.entries)
+  const serve: Serve = (exchange) => {
+    reader.fromForm(exchange, queryBytes(fields === undefined ? '' : exchange.query), (input) => {
+      if (jsonReader === undefined) return handle(exchange, input, {} as Input<Json>)
+      jsonReader.fromJson(exchange, (body) => {
+        handle(exchange, input, body)
+      })
+    })
+  }
+  return {
+    ...declaration,
+    ...(json && { body: { content: { 'application/json': json } } }),
+    serve: method === 'DELETE' ? withoutBody(serve) : serve
+  }
+}
+
+/**
+ * A change by an administrator. Its fields may also be in the body, and go into the audit log. The handler runs after
+ * the earlier requests of its connection.
+ */
+export function changeRoute<Given extends Fields>({
+  handle,
+  ...declaration
+}: Omit<Declaration<Given>, 'need' | 'description'> & {
+  readonly handle: (exchange: Exchange, input: Input<Given>) => void
+}): Route {
+  const reader = new FieldReader(declaration.fields ?? ({} as Given))
+  return {
+    ...declaration,
+    ...(declaration.fields && { description: 'The parameters may also be in the body, as a form or as JSON.' }),
+    need: 'admin',
+    serve(exchange) {
+      reader.fromQueryAndBody(exchange, (input) => {
+        exchange.runInOrder(undefined, () => {
+          handle(exchange, input)
+        })
+      })
+    }
+  }
+}
+
+/** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
+export const withoutBody =
+  (deleting: Serve): Serve =>
+  (exchange) => {
+    const { headers } = exchange.request
+    const proceed = (sizeBytes: number): void => {
+      if (sizeBytes === 0) deleting(exchange)
+      else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
+    }
+    // Only reading tells whether a chunked body is empty.
+    if (headers['transfer-encoding'] === undefined) proceed(Number(headers['content-length'] ?? 0))
+    else
+      exchange.withBody(keyBodyBytesMax('form'), (body) => {
+        proceed(body.length)
+      })
+  }
+
+export const jsonAnswer = (description: string, schema: Schema): AnswerShape => ({
+  description,
+  content: { 'application/json': schema }
+})
+
+export const errorAnswer = (description: string): AnswerShape => jsonAnswer(description, errorSchema)
+
+/** The answers to a change that the coordinator decides. */
+export const changeAnswers = (done: Fields): Route['answers'] => ({
+  200: jsonAnswer('The change is decided.', object(done)),
+  404: errorAnswer('There is no such member.'),
+  409: errorAnswer('The change is refused.')
+})
+
+/**
+ * Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and
+ * otherwise the error.
+ */
+export function answerChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
+  return exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+    if (failure !== undefined) exchange.fail(failure)
+    else exchange.succeedJson(JSON.stringify(done))
+  })
+}
+
+/** The methods that a route answers. */
+export const methodsOf = ({ method, hasHead }: Route): string[] =>
+  method === 'GET' && hasHead !== false ? [method, 'HEAD'] : [method]

@@ -1,0 +1,96 @@
+/**
+ * Short ways to write valibot schemas, for the fields of requests and for answers. Each takes a description and an
+ * example for the OpenAPI document. The message of a schema is the reason that follows the field's name in an error.
+ */
+import * as v from 'valibot'
+import { optional } from 'valibot'
+import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
+import { TIMEOUT_MS_MAX } from '../../../ports/index.js'
+import { statusByCode } from '../error-status.js'
+import { EXPECTED_TIMEOUT, expectedSeconds, mustBe, secondsToMs } from '../fields.js'
+
+export type Schema = v.GenericSchema
+/** Schemas by the name of their field. */
+export type Fields = Readonly<Record<string, Schema>>
+
+/** @param example left out if only an earlier answer can give a valid value */
+export function described<Given extends Schema>(schema: Given, description?: string, example?: unknown): Given {
+  if (description === undefined && example === undefined) return schema
+  const examples = example === undefined ? undefined : [example]
+  return v.pipe(schema as Schema, v.metadata({ description, examples })) as Schema as Given
+}
+
+/** Lets a schema refuse with "must be `expected`, found …" or "is absent; it must be `expected`". */
+export const expecting = <Given extends Schema>(schema: Given, expected: string): Given =>
+  v.message(schema, ({ input }) => mustBe(expected, input))
+
+/** Makes a schema a component of the OpenAPI document, for which generated clients have a type of this name. */
+export const named = (name: string, schema: Schema): Schema => v.pipe(schema, v.title(name))
+
+const describable =
+  <Given extends Schema>(schema: Given) =>
+  (description?: string, example?: unknown): Given =>
+    described(schema, description, example)
+
+export const text = describable(expecting(v.string(), 'a string'))
+export const number = describable(expecting(v.number(), 'a number'))
+export const whole = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'a whole number'))
+export const flag = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
+/** A field of a query or a form that need not be UTF-8. The document calls it a string. */
+export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a string'))
+/** A body that is not text. Without a schema, generated clients give the whole answer the type "unknown". */
+export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))
+
+/** A text whose error says what is missing, such as "the name of a node". */
+export const requiredText = (expected: string, description: string, example: string): v.GenericSchema<string> =>
+  described(expecting(v.string(), expected), description, example)
+
+export const wholeBetween = (
+  least: number,
+  most: number,
+  expected = `a whole number from ${least} to ${most}`
+): v.GenericSchema<number> => expecting(v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most)), expected)
+
+/** A positive number of seconds, which may have a fraction. The handler gets whole ms: at least 1, at most `msMax`. */
+export function seconds(msMax: number, description?: string, example?: number): v.GenericSchema<number> {
+  const secondsMax = Math.floor(msMax / 1000)
+  const schema = v.pipe(v.number(), v.gtValue(0), v.maxValue(secondsMax), v.transform(secondsToMs))
+  return described(expecting(schema, expectedSeconds(secondsMax)), description, example)
+}
+
+export const oneOfWords = <const Word extends string>(...words: Word[]): v.GenericSchema<Word> =>
+  expecting(v.picklist(words), words.map((word) => `"${word}"`).join(' or '))
+
+export const list = <Item extends Schema>(
+  items: Item,
+  description?: string,
+  example?: unknown[]
+): v.ArraySchema<Item, undefined> => described(expecting(v.array(items), 'a list'), description, example)
+
+export const object = <Given extends Fields>(
+  fields: Given,
+  description?: string,
+  example?: object
+): v.ObjectSchema<Given, undefined> => described(v.object(fields), description, example)
+
+export const mapOf = (values: Schema): Schema => v.record(v.string(), values)
+export const anyOf = (...schemas: Schema[]): Schema => v.union(schemas)
+
+/** A request without this field gets the node's `timeoutMsDefault`. */
+export const timeout = optional(
+  described(wholeBetween(1, TIMEOUT_MS_MAX, EXPECTED_TIMEOUT), 'The deadline in ms. The default is 5000.', 10_000),
+  5000
+)
+
+export const database = wholeBetween(0, DATABASE_MAX)
+
+export const errorDetailSchema = named(
+  'ErrorDetail',
+  object({
+    code: oneOfWords(...Object.keys(statusByCode)),
+    message: text(),
+    outcome: described(oneOfWords('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
+  })
+)
+
+export const errorSchema = named('Error', object({ error: errorDetailSchema }))

@@ -1,0 +1,50 @@
+import { activityRoutes } from '../activity-route.js'
+import { dataRoutes } from '../data-routes.js'
+import type { Route } from '../declaration/route.js'
+import { inviteRoutes } from '../invite-routes.js'
+import { labRoutes } from '../lab-routes.js'
+import { mapRoutes } from '../map-routes.js'
+import { overviewRoutes } from '../overview-routes.js'
+import { pageRoutes } from '../page-routes.js'
+import { batchRoutes } from '../store/batch-route.js'
+import { databaseRoutes } from '../store/database-routes.js'
+import { keyRoutes } from '../store/key-routes.js'
+import { scanRoutes } from '../store/scan-route.js'
+import { snapshotRoutes } from '../store/snapshot-routes.js'
+import { watchRoutes } from '../store/watch-route.js'
+import { tokenRoutes } from '../token-routes.js'
+import { memberRoutes } from './members.js'
+import { openApiRoutes } from './openapi.js'
+import { partitionRoutes } from './partitions.js'
+import { planRoutes } from './plans.js'
+import { readinessRoutes } from './readiness.js'
+import { settingsRoutes } from './settings.js'
+import { statusRoutes } from './status.js'
+
+/** All routes. Every token has `read` for something, so every token may see the reports. */
+export const routes: readonly Route[] = [
+  ...pageRoutes(() => paths()),
+  ...dataRoutes,
+  ...scanRoutes,
+  ...keyRoutes,
+  ...databaseRoutes,
+  ...batchRoutes,
+  ...watchRoutes,
+  ...snapshotRoutes,
+  ...statusRoutes,
+  ...overviewRoutes,
+  ...activityRoutes,
+  ...memberRoutes,
+  ...partitionRoutes,
+  ...planRoutes,
+  ...settingsRoutes,
+  ...mapRoutes,
+  ...tokenRoutes,
+  ...inviteRoutes,
+  ...labRoutes,
+  ...openApiRoutes(() => routes),
+  ...readinessRoutes
+]
+
+/** The paths of all routes. */
+export const paths = (): string[] => [...new Set(routes.map(({ path }) => path))]

@@ -1,0 +1,80 @@
+import { optional } from 'valibot'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { ReadinessReport } from '../../../ports/index.js'
+import { ANONYMOUS } from '../../access/index.js'
+import { type Route, jsonAnswer, route } from '../declaration/route.js'
+import { errorDetailSchema, flag, list, named, object, text } from '../declaration/schemas.js'
+import { errorObject } from '../error-status.js'
+import type { Exchange } from '../exchange.js'
+import { mentions } from '../form.js'
+import { toJson } from '../to-json.js'
+
+const readinessChecksSchema = named('ReadinessChecks', list(object({ name: text(), ok: flag(), detail: text() })))
+
+export const readinessRoutes: Route[] = [
+  route({
+    id: 'livez',
+    method: 'GET',
+    path: '/livez',
+    need: 'nothing',
+    summary: 'The process runs',
+    answers: { 200: object({ live: flag() }) },
+    handle(exchange) {
+      exchange.succeedJson('{"live":true}')
+    }
+  }),
+  {
+    id: 'readyz',
+    method: 'GET',
+    path: '/readyz',
+    need: 'nothing',
+    summary: 'Whether this node is ready for requests',
+    fields: {
+      verbose: optional(text('List all checks.', '')),
+      'caught-up': optional(
+        text('Also require that its replicas have caught up since its start, as a rolling restart should.', '')
+      )
+    },
+    answers: {
+      200: jsonAnswer('It is.', object({ ready: flag(), checks: optional(readinessChecksSchema) })),
+      503: jsonAnswer('It is not.', object({ error: errorDetailSchema, checks: optional(readinessChecksSchema) }))
+    },
+    serve(exchange) {
+      answerReadiness(exchange, exchange.query)
+    }
+  }
+]
+
+/**
+ * 200 if this node can serve requests, otherwise 503 with the reasons. Outsiders learn only which checks fail, because
+ * the details have names and addresses of members, and paths on the disk.
+ */
+export function answerReadiness(exchange: Exchange, query: string): void {
+  const report = exchange.api.readiness()
+  const { ready, checks: all } = mentions(query, 'caught-up') ? withCaughtUp(report) : report
+  const checks =
+    exchange.principal === ANONYMOUS
+      ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' }))
+      : all
+  const verbose = mentions(query, 'verbose')
+  if (ready) {
+    exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))
+    return
+  }
+  const reason = checks
+    .filter((check) => !check.ok)
+    .map((check) => `${check.name}: ${check.detail}`)
+    .join('; ')
+  const detail: KvErrorDetail = { code: 'not_ready', reason: reason === '' ? 'it says so without a reason' : reason }
+  exchange.fail(detail, {
+    text: toJson(verbose ? { error: errorObject(detail), checks } : { error: errorObject(detail) })
+  })
+}
+
+function withCaughtUp({ ready, checks, behindCount }: ReadinessReport): Omit<ReadinessReport, 'behindCount'> {
+  const ok = behindCount === 0
+  const detail = ok
+    ? 'no replica here is behind'
+    : `${behindCount} of the replicas that belong here ${behindCount === 1 ? 'has' : 'have'} not caught up with a master since this node started`
+  return { ready: ready && ok, checks: [...checks, { name: 'caught-up', ok, detail }] }
+}

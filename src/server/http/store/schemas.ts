@@ -1,0 +1,108 @@
+/** The fields, headers and answers that several routes for keys share. */
+import * as v from 'valibot'
+import { optional } from 'valibot'
+import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import { errorAnswer, jsonAnswer } from '../declaration/route.js'
+import {
+  type Schema,
+  anyOf,
+  binary,
+  database,
+  described,
+  errorDetailSchema,
+  flag,
+  named,
+  object,
+  oneOfWords,
+  seconds,
+  text,
+  whole
+} from '../declaration/schemas.js'
+
+export const base64 = (field: string): Schema =>
+  optional(
+    described(oneOfWords('base64'), `Says that \`${field}\` is in base64. Answers use it for bytes that are not UTF-8.`)
+  )
+export const keyInJson = { key: text('1 to 1024 bytes.'), keyEncoding: base64('key') }
+export const valueInJson = { value: text('Up to 1 MiB.'), encoding: base64('value') }
+export const optionalValue = { ...valueInJson, value: optional(valueInJson.value) }
+export const revision = whole("The counter of the key's partition at the change. It only grows.")
+export const expiresAt = optional(whole('When the key ends, in ms since 1970.'))
+export const answerLost = described(
+  v.literal(true),
+  'The write was applied, once. Its results were not kept: it was repeated, or the node had no room for them.'
+)
+export const ttlSeconds = seconds(TIME_MS_MAX, 'The key ends after this many seconds.')
+export const ttl = anyOf(ttlSeconds, described(oneOfWords('keep'), 'The key ends when it was going to.'))
+
+export const keyInQuery = text('1 to 1024 bytes, percent-encoded.', 'greeting')
+export const db = optional(described(database, 'The database. The default is 0.', 7), 0)
+export const consistency = optional(
+  described(
+    oneOfWords('linearizable', 'local'),
+    '`local` answers at once from the nearest replica, and may be stale.',
+    'local'
+  ),
+  'linearizable'
+)
+
+export const timingHeader = {
+  'X-Timing': optional(
+    text('Asks for the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
+  )
+}
+export const idempotencyHeader = {
+  'Idempotency-Key': optional(
+    described(
+      v.pipe(v.string(), v.nonEmpty(), v.maxLength(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)),
+      'For ten minutes, the same request with the same key changes nothing and gets the first answer, through any node.',
+      'order-4711'
+    )
+  )
+}
+export const writeHeaders = {
+  'If-Match': optional(
+    text('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
+  ),
+  'If-None-Match': optional(described(oneOfWords('*'), 'Write only if the key does not exist.', '*')),
+  ...idempotencyHeader,
+  ...timingHeader
+}
+
+export const entrySchema = named('Entry', object({ ...keyInJson, revision, ...optionalValue, expiresAt }))
+export const writtenSchema = named(
+  'Written',
+  object({ ...keyInJson, revision, expiresAt, answerLost: optional(answerLost) })
+)
+export const deletedSchema = named(
+  'Deleted',
+  anyOf(object({ deleted: flag('Whether the key existed.'), revision }), object({ revision, answerLost }))
+)
+const conflictSchema = named(
+  'Conflict',
+  object({
+    error: errorDetailSchema,
+    check: whole('The index of the check that failed.'),
+    revision: whole('The present revision of its key; 0 if the key is absent.')
+  })
+)
+
+export const writtenHeaders = {
+  ETag: text('The revision, in quotes.'),
+  'X-Expires-At': whole('When the key ends, in ms since 1970. Absent if it does not.')
+}
+export const readHeaders = {
+  ...writtenHeaders,
+  'X-Max-Age-Ms': whole('With `consistency=local`: how old the answer may be.')
+}
+
+export const conflict = jsonAnswer('A condition does not hold. Nothing was changed.', conflictSchema)
+export const deleteAnswers = { 200: jsonAnswer('The key is gone.', deletedSchema), 412: conflict }
+export const readAnswers = {
+  200: {
+    description: 'The value: as text if it is UTF-8, else as bytes. JSON only for `Accept: application/json`.',
+    headers: readHeaders,
+    content: { 'text/plain': text(), 'application/octet-stream': binary(), 'application/json': entrySchema }
+  },
+  404: errorAnswer('There is no such key.')
+}

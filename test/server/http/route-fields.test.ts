@@ -1,0 +1,40 @@
+import { expect, suite } from '../../harness.js'
+import { type Fixture, errorOf, startFixture } from './fixture.js'
+
+suite('the fields of a route', ({ test, before, after }) => {
+  let fixture: Fixture
+  before(async () => {
+    fixture = await startFixture()
+  })
+  after(() => fixture.server.stop(0))
+
+  async function refusalOf(request: string, json?: object): Promise<string> {
+    const [method = '', target = ''] = request.split(' ')
+    const body = json === undefined ? null : new Blob([JSON.stringify(json)], { type: 'application/json' })
+    const answer = await fetch(`${fixture.url}${target}`, { method, body })
+    const text = await answer.text()
+    expect.is(answer.status, 400, `${request}: ${text}`)
+    return errorOf(text).message
+  }
+
+  test('an error names the field, what it must be, and what was found', async () => {
+    const cases: Array<readonly [request: string, message: string, json?: object]> = [
+      ['POST /v1/cluster/revoke', 'member: is absent; it must be the name or the peer id of the node'],
+      ['POST /v1/cluster/revoke?member=%ff', 'member: must be UTF-8'],
+      ['POST /v1/cluster/revoke?member=a&force=yes', 'force: must be true, false, 1 or 0, found "yes"'],
+      ['POST /v1/cluster/leave?member=a', 'member: comes twice, in the query and in the body', { member: 'b' }],
+      ['POST /v1/lab/faults?kind=melt', 'kind: must be "kill" or "freeze" or "cut", found "melt"'],
+      ['POST /v1/snapshots?bucket=1.0', 'bucket: must be a whole number from 0 to 1023, found "1.0"'],
+      ['POST /v1/tokens', 'read: must be a list, found "*"', { name: 'web', read: '*' }],
+      ['POST /v1/tokens', 'write: must be a list of strings, found "7"', { name: 'web', write: [7] }],
+      ['POST /v1/tokens', 'admin: must be true or false, found "1"', { name: 'web', admin: '1' }],
+      ['POST /v1/tokens', 'x: is not a field of this request; known here: name, read, write, admin, db, ttl', { x: 1 }]
+    ]
+    for (const [request, message, json] of cases) expect.is(await refusalOf(request, json), message)
+  })
+
+  test('schemas refuse in the same words as the parsers of the frequent routes', async () => {
+    for (const field of ['timeout=0', 'timeout=60001', 'timeout=1.5', 'timeout=', 'consistency=x', 'db=-1', 'db=1e3'])
+      expect.is(await refusalOf(`GET /v1/kv?${field}`), await refusalOf(`GET /v1/kv/a?${field}`))
+  })
+})
