@@ -55,7 +55,7 @@ export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer |
   const values: Array<Buffer | undefined> = []
   for (const name of known.names) {
     const value = fields[name]
-    const bytes = textBytes(name, typeof value === 'number' ? String(value) : value)
+    const bytes = textBytes(name, typeof value === 'number' || typeof value === 'boolean' ? String(value) : value)
     if (bytes instanceof Refusal) return bytes
     values.push(bytes)
   }

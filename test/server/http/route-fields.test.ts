@@ -33,6 +33,11 @@ suite('the fields of a route', ({ test, before, after }) => {
     for (const [request, message, json] of cases) expect.is(await refusalOf(request, json), message)
   })
 
+  test('a flag in the JSON body of a change may be a boolean', async () => {
+    // The fields are checked in their order, so `force` has passed.
+    expect.match(await refusalOf('POST /v1/cluster/revoke', { member: 'a', force: true, timeout: 0 }), /^timeout:/)
+  })
+
   test('schemas refuse in the same words as the parsers of the frequent routes', async () => {
     for (const field of ['timeout=0', 'timeout=60001', 'timeout=1.5', 'timeout=', 'consistency=x', 'db=-1', 'db=1e3'])
       expect.is(await refusalOf(`GET /v1/kv?${field}`), await refusalOf(`GET /v1/kv/a?${field}`))
