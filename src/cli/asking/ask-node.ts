@@ -1,13 +1,13 @@
-import { request as httpRequest } from 'node:http'
 import type { IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { parseObject, tlsProblemOf } from '../../client/http/index.js'
-import type { ClientCertificate } from '../../client/http/index.js'
+import { ClientError, isObject, Nodes, parseObject } from '../../client/http/index.js'
+import type { ClientCertificate, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
 
 /** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000
+
+type Method = 'GET' | 'POST' | 'DELETE'
 
 /** What a node answered; `body` is undefined if the answer is not a JSON object. */
 export interface NodeAnswer {
@@ -26,7 +26,7 @@ export class AccessDenied extends Error {
   override readonly name = 'AccessDenied'
 }
 
-/** HTTP client for one running node. */
+/** Asks one particular node, once: `leave`, for example, would mean something else at another node. */
 export class NodeClient {
   readonly url: string
   readonly #command: string
@@ -50,58 +50,47 @@ export class NodeClient {
    * @param timeoutMs how long to wait for the answer
    * @throws {Error} if there is no answer, and {AccessDenied}; the message says what to do
    */
-  async ask(
-    path: string,
-    method: 'GET' | 'POST' | 'DELETE' = 'GET',
-    timeoutMs = TIMEOUT_MS,
-    json?: object
-  ): Promise<NodeAnswer> {
+  async ask(path: string, method: Method = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeAnswer> {
     const answer = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)
     const denial = answer.status === 401 || answer.status === 403 ? refusalOf(answer.body) : undefined
     if (denial !== undefined) throw new AccessDenied(`${this.url}: ${denial.message}`)
     return answer
   }
 
-  /** Like `ask`, with a body. */
-  post(path: string, json: object): Promise<NodeAnswer> {
-    return this.ask(path, 'POST', TIMEOUT_MS, json)
+  /**
+   * Like `ask`, for a request that has to succeed.
+   * @throws {Error} also with the node's reason if it refuses
+   */
+  async call(path: string, method: Method = 'GET', json?: object): Promise<JsonObject> {
+    const { status, body } = await this.ask(path, method, TIMEOUT_MS, json)
+    if (status < 300 && isObject(body)) return body
+    throw refusalOf(body) ?? this.unexpectedAnswer(status)
   }
 
-  /**
-   * Sends a request, and leaves the answer unread. Rejects with the system's error. Not with `fetch`, which cannot
-   * present a certificate.
-   */
-  open(
+  /** Sends a request, and leaves the answer unread. Rejects with the system's error, or with advice about TLS. */
+  async open(
     path: string,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-    method = 'GET',
-    body?: string
+    method: Method = 'GET',
+    body = ''
   ): Promise<IncomingMessage> {
-    const { token, certificate } = this.#presented
-    const all = { ...(token === undefined ? {} : { authorization: `Bearer ${token()}` }), ...headers }
-    const request = this.url.startsWith('https:') ? httpsRequest : httpRequest
-    return new Promise((resolve, reject) => {
-      request(`${this.url}${path}`, { method, headers: all, signal, agent: false, ...certificate }, resolve)
-        .on('error', reject)
-        .end(body)
-    })
+    const nodes = new Nodes([this.url], undefined, this.#presented.token, this.#presented.certificate)
+    // No connection is kept, because nothing is sent again if the node closes it at the wrong moment.
+    const request = { method, path, body, headers: { ...headers, connection: 'close' } }
+    try {
+      return await nodes.sendOnce({ ...request, effect: 'once', deadlineMs: 'none' }, signal)
+    } catch (error) {
+      throw error instanceof ClientError && error.code === 'unreachable' ? error.cause : error
+    }
   }
 
-  async #send(path: string, method: string, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
+  async #send(path: string, method: Method, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
+    const headers = json === undefined ? {} : { 'content-type': 'application/json' }
     try {
-      return await answerOf(
-        await this.open(
-          path,
-          json === undefined ? {} : { 'content-type': 'application/json' },
-          signal,
-          method,
-          JSON.stringify(json)
-        )
-      )
+      return await answerOf(await this.open(path, headers, signal, method, JSON.stringify(json)))
     } catch (error) {
-      const tlsProblem = tlsProblemOf(this.url, error)
-      if (tlsProblem !== undefined) throw new Error(tlsProblem, { cause: error })
+      if (error instanceof ClientError) throw error
       const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
       const cause = message === '' ? code : message // there is no message if each of a name's addresses has failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
@@ -142,9 +131,6 @@ export const isLoopback = (url: string): boolean =>
  * A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate.
  */
 export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.replace(/^https/, 'http') : url)
-
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null
 
 /**
  * Returns an error with the reason that a node gave for refusing a request, or undefined if the answer gives no reason.

@@ -2,21 +2,21 @@
  * `gokeydb backup`, `restore` and `verify`: their arguments, progress and output. The work is done in
  * `src/client/backup`.
  */
-import { BackupError, backUp, Files, restore, timeText, verify } from '../../client/backup/index.js'
+import { backUp, BackupError, Files, restore, timeText, verify } from '../../client/backup/index.js'
 import type { Backup, Observer } from '../../client/backup/index.js'
 import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import { localUrls } from '../asking/addresses.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { commandInfo } from './index.js'
-import type { Arguments } from '../parsing/arguments.js'
-import { harmlessText } from '../output/escapes.js'
 import { EXIT } from '../data/exit-codes.js'
-import { localUrls } from '../asking/addresses.js'
 import { TIMEOUT_MS_MIN, urlsOf, VARIABLES } from '../data/read-command.js'
+import { harmlessText } from '../output/escapes.js'
 import { Streams } from '../output/streams.js'
 import type { Stdio } from '../output/streams.js'
-import { BACKUP_TIMEOUT_MS_DEFAULT } from '../start/options.js'
 import { Terminal } from '../output/terminal.js'
 import { barText, countText, sizeText } from '../output/text.js'
+import { Arguments } from '../parsing/arguments.js'
+import { BACKUP_TIMEOUT_MS_DEFAULT } from '../start/options.js'
 
 /** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
 const REDRAW_EVERY_MS = 100

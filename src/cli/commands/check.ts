@@ -1,5 +1,6 @@
+import { isObject } from '../../client/http/index.js'
 import type { Health, Json, Severity } from '../../overview/index.js'
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
 import { harmlessText, jsonLine } from '../output/escapes.js'
 

@@ -1,4 +1,5 @@
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { isObject } from '../../client/http/index.js'
+import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
 
@@ -37,8 +38,8 @@ export async function configText(
   { json, ...presented }: WithToken & { readonly json: boolean }
 ): Promise<string> {
   const node = new NodeClient(url, 'config', json ? ['--json'] : [], presented)
-  const { status, body } = await node.ask('/v1/cluster/config?timeout=3000')
-  if (status !== 200 || !isSettings(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  const body: unknown = await node.call('/v1/cluster/config?timeout=3000')
+  if (!isSettings(body)) throw node.unexpectedAnswer(200)
   return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
 }
 

@@ -1,10 +1,10 @@
 /** `gokeydb invite` and `gokeydb revoke` (`docs/reference/security.md`, "Nodes"). */
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { COMMANDS } from './index.js'
-import type { Arguments } from '../parsing/arguments.js'
-import { alignedText, jsonText } from '../output/text.js'
 import { timeText } from './token.js'
+import { alignedText, jsonText } from '../output/text.js'
+import { Arguments } from '../parsing/arguments.js'
 
 export type InviteAction =
   | { readonly kind: 'create'; readonly ttlMs: number | undefined }
@@ -26,16 +26,6 @@ export function readInviteAction(args: Arguments, words: string[]): InviteAction
   return { kind }
 }
 
-async function ask(
-  node: NodeClient,
-  method: 'GET' | 'POST' | 'DELETE',
-  path: string
-): Promise<Readonly<Record<string, unknown>>> {
-  const { status, body } = await node.ask(path, method)
-  if (status >= 300 || !isObject(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
-  return body
-}
-
 /**
  * Returns what the command prints on stdout. For a new invite that is the invite alone, so that a script can capture
  * it.
@@ -49,14 +39,14 @@ export async function inviteOutput(
 ): Promise<string> {
   const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], presented)
   if (action.kind === 'cancel' || action.kind === 'off') {
-    const body = await ask(node, 'DELETE', `/v1/invites?required=${action.kind === 'cancel'}`)
+    const body = await node.call(`/v1/invites?required=${action.kind === 'cancel'}`, 'DELETE')
     return json
       ? jsonText(body)
       : `all unused invites are cancelled${action.kind === 'off' ? '; ANY node that knows cluster.secret may join now, or any node at all if there is no secret' : ''}\n`
   }
-  const listed = (await ask(node, 'GET', '/v1/invites')) as unknown as Listed
+  const listed = (await node.call('/v1/invites')) as unknown as Listed
   if (action.kind !== 'create') return json ? jsonText(listed) : listText(listed)
-  const body = await ask(node, 'POST', `/v1/invites${action.ttlMs === undefined ? '' : `?ttl=${action.ttlMs / 1000}`}`)
+  const body = await node.call(`/v1/invites${action.ttlMs === undefined ? '' : `?ttl=${action.ttlMs / 1000}`}`, 'POST')
   if (!listed.required)
     note(
       'From now on, the cluster admits only invited nodes, also if they are in its configuration file. "gokeydb invite off" ends that.'
@@ -81,11 +71,8 @@ export async function revokeOutput(
   member: string,
   { force, ...presented }: WithToken & { readonly force: boolean }
 ): Promise<string> {
-  await ask(
-    new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented),
-    'POST',
-    `/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`
-  )
+  const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented)
+  await node.call(`/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`, 'POST')
   return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
 "gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
 If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:

@@ -1,6 +1,7 @@
-import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { isObject } from '../../client/http/index.js'
+import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
+import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500

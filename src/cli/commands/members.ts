@@ -1,8 +1,9 @@
+import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr, SETTINGS } from '../../config/index.js'
+import { NodeClient } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from '../output/advice.js'
 import type { AdvisedStatus } from '../output/advice.js'
-import { NodeClient, isObject } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
 import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from '../output/text.js'
 
 /** One member in `GET /v1/members`; a field that the asked node does not know is null. */

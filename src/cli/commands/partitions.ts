@@ -1,4 +1,4 @@
-import { NodeClient, isObject } from '../asking/ask-node.js'
+import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
 
@@ -25,8 +25,8 @@ export async function partitionsText(
   { json, ...presented }: WithToken & { readonly json: boolean }
 ): Promise<string> {
   const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], presented)
-  const { status, body } = await node.ask('/v1/partitions')
-  if (status !== 200 || !isObject(body) || !Array.isArray(body['partitions'])) throw node.unexpectedAnswer(status)
+  const body = await node.call('/v1/partitions')
+  if (!Array.isArray(body['partitions'])) throw node.unexpectedAnswer(200)
   const partitions = body['partitions'] as readonly Partition[]
   return json ? jsonText({ partitions }) : renderPartitions(partitions, url.replace('http://', ''))
 }

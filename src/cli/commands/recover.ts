@@ -1,4 +1,5 @@
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { isObject } from '../../client/http/index.js'
+import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { LeaveIo } from './leave.js'
 
 /**

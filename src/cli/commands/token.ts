@@ -1,10 +1,10 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
-import { NodeClient, isObject, refusalOf } from '../asking/ask-node.js'
+import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { COMMANDS } from './index.js'
-import type { Arguments } from '../parsing/arguments.js'
 import { alignedText, jsonText } from '../output/text.js'
+import { Arguments } from '../parsing/arguments.js'
 
 /** As in the body of `POST /v1/tokens`. */
 interface TokenRequest {
@@ -75,18 +75,17 @@ export async function tokenText(
   { json, ...presented }: WithToken & { readonly json: boolean }
 ): Promise<string> {
   const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], presented)
-  const { status, body } =
+  const body =
     action.kind === 'list'
-      ? await node.ask('/v1/tokens')
+      ? await node.call('/v1/tokens')
       : action.kind === 'create'
-        ? await node.post('/v1/tokens', action.request)
-        : await node.ask(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
-  if (status >= 300 || !isObject(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+        ? await node.call('/v1/tokens', 'POST', action.request)
+        : await node.call(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
   if (json) return jsonText(body)
   if (action.kind === 'revoke') return `the token ${action.name} is revoked\n`
   const { token: secret, tokens } = body
   if (typeof secret === 'string') return `${secret}\n`
-  if (!Array.isArray(tokens)) throw node.unexpectedAnswer(status)
+  if (!Array.isArray(tokens)) throw node.unexpectedAnswer(200)
   return tokens.length === 0
     ? `there are no tokens; to make one: ${EXAMPLE}\n`
     : alignedText([['NAME', 'RIGHTS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])

@@ -4,8 +4,8 @@ import { show } from '../../config/index.js'
 import { commandInfo } from '../commands/index.js'
 import type { DataCommandName } from '../commands/index.js'
 import { nodeUrl } from '../commands/members.js'
-import type { Arguments } from '../parsing/arguments.js'
 import { escapedText } from '../output/escapes.js'
+import { Arguments } from '../parsing/arguments.js'
 
 /** A check, and the flag that asked for it. */
 export interface Condition {

@@ -1,6 +1,6 @@
 import type { Client, JsonObject } from '../../client/http/index.js'
 import { jsonLine } from '../output/escapes.js'
-import type { Streams } from '../output/streams.js'
+import { Streams } from '../output/streams.js'
 
 /** What a running command works with. */
 export interface Session {

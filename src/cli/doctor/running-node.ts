@@ -1,12 +1,14 @@
+import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../config/index.js'
 import type { Finding } from '../../overview/index.js'
-import { type NodeClient, isLoopback, isObject, refusalOf } from '../asking/ask-node.js'
+import { isLoopback, NodeClient, refusalOf } from '../asking/ask-node.js'
 import { healthIn, messageOf } from '../commands/check.js'
-import { countText, sizeText } from '../output/text.js'
-import { SET_THE_CLOCK, distanceText, isFar } from './clock.js'
-import { type Area, type Diagnosis, diagnosesOf } from './diagnosis.js'
+import { distanceText, isFar, SET_THE_CLOCK } from './clock.js'
+import { diagnosesOf } from './diagnosis.js'
+import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { DIALS_MAX, dial, endpointOf, endpointText, someOf } from './network.js'
+import { dial, DIALS_MAX, endpointOf, endpointText, someOf } from './network.js'
+import { countText, sizeText } from '../output/text.js'
 
 const ASK_MS_MAX = 6000
 

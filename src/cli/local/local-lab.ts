@@ -1,7 +1,7 @@
 import { HttpClusterClient, Lab } from '../../client/lab/index.js'
 import type { Clock, Door, Layout } from '../../client/lab/index.js'
 import type { LocalNode } from './resolve-local.js'
-import type { Supervisor } from './supervisor.js'
+import { Supervisor } from './supervisor.js'
 
 /**
  * Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an

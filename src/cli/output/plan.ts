@@ -1,4 +1,4 @@
-import { isObject } from '../asking/ask-node.js'
+import { isObject } from '../../client/http/index.js'
 import { alignedText, barText, countText, durationText, sizeText } from './text.js'
 
 /**

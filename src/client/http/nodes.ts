@@ -117,6 +117,15 @@ export class Nodes {
     })
   }
 
+  /**
+   * Sends a request once, to the current node, and returns as soon as an answer with any status begins. Only `signal`
+   * ends the wait.
+   * @throws {ClientError} `unreachable` or `tls_failed`, with the system's error as its cause
+   */
+  sendOnce(request: Request, signal: AbortSignal): Promise<IncomingMessage> {
+    return this.#send(this.#urls[this.#current] as string, request, TIMEOUT_MS_MAX, signal)
+  }
+
   /** Lets the next request begin at another node. */
   skip(): void {
     this.#current = (this.#current + 1) % this.#urls.length
