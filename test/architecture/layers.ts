@@ -131,7 +131,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
       'overview',
       'client/lab'
     ],
-    packages: ['node:'],
+    packages: ['node:', 'commander'],
     pure: false
   },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API

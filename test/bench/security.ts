@@ -72,7 +72,7 @@ async function measureCost(options: Options, say: Say, protection: Protection): 
   const method = options.flag('--reconnect') || !hasWrk() ? inRounds(options) : inSlices(options)
   options.end()
   const directory = temporaryDirectory()
-  if (name === 'tls') await writeSelfSigned({ kind: 'tls', hosts: ['127.0.0.1'], directory, days: 1 })
+  if (name === 'tls') await writeSelfSigned({ hosts: ['127.0.0.1'], directory, days: 1 })
   say(
     `3 nodes, ${layout.partitions} partitions, ${connections} connections, ${hasWrk() ? 'wrk' : 'autocannon'} on the same machine; ${method.description}`
   )

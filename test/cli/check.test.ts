@@ -1,11 +1,12 @@
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import { checkCluster, parseCommandLine } from '../../src/cli/index.js'
+import { checkCluster } from '../../src/cli/commands/check.js'
+import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 import { type Answer, answering } from './answering.js'
 
 const check = (url: string, json = false, timeoutMs = 30_000): ReturnType<typeof checkCluster> =>
-  checkCluster({ kind: 'check', url, json, timeoutMs }, () => Promise.resolve({}))
+  checkCluster({ url, json, timeoutMs }, () => Promise.resolve({}))
 const health = (status: string, summary = 'Words.'): Answer => [200, { status, summary, findings: [] }]
 const refusal = (status: number): Answer => [status, { error: { message: 'no' } }]
 
@@ -41,18 +42,6 @@ suite('gokeydb check', ({ test }) => {
       ))
   }
 
-  test('finds its node in the environment, as do the other commands that change nothing', () => {
-    const urlOf = (line: string, urls: string): unknown =>
-      (parseCommandLine(line.split(' '), { GOKEYDB_URL: urls, GOKEYDB_NETWORK_PORT: '9000' }) as { url?: string }).url
-    for (const name of ['check', 'top', 'members']) {
-      expect.equal(
-        [urlOf(`${name} c:3`, 'a:1'), urlOf(name, 'a:1,b:2'), urlOf(name, '')],
-        ['http://c:3', 'http://a:1', 'http://127.0.0.1:9000']
-      )
-    }
-    expect.is(urlOf('leave', 'a:1'), 'http://127.0.0.1:8080')
-  })
-
   test('gives up on an answer that never ends', async () => {
     const server = createServer((socket) => {
       socket
@@ -71,7 +60,7 @@ suite('gokeydb check', ({ test }) => {
   test('is unknown, not critical, if its key cannot be read or its command line is wrong', async () => {
     expect.is(
       (
-        await checkCluster({ kind: 'check', url: 'http://127.0.0.1:1', json: false, timeoutMs: 100 }, () =>
+        await checkCluster({ url: 'http://127.0.0.1:1', json: false, timeoutMs: 100 }, () =>
           Promise.reject(new Error('no key'))
         )
       ).code,

@@ -1,6 +1,7 @@
-import { COMMAND_NAMES } from '../../src/cli/commands/index.js'
-import { flagTable } from '../../src/cli/start/options.js'
-import { helpText, parseCommandLine } from '../../src/cli/index.js'
+import { COMMAND_NAMES, COMMANDS } from '../../src/cli/commands/index.js'
+import { allFlags, flagsOf } from '../../src/cli/parsing/command.js'
+import { helpText } from '../../src/cli/parsing/help.js'
+import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment, Options } from '../../src/cli/index.js'
 import { formatProblem, OVERRIDABLE_KEYS } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
@@ -73,7 +74,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
   {
     line: 'members --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "members"; usage: gokeydb members [HOST:PORT]']
+    problems: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to ask with --url']
   },
   {
     line: 'recover a:1',
@@ -107,9 +108,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
   {
     line: 'scale 8 --port 8081',
-    problems: [
-      '--port: belongs to "start", "join" and "local", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]'
-    ]
+    problems: ['--port: belongs to "start", "join" and "local", not to "scale"; name the node to ask with --url']
   },
   { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
   {
@@ -120,9 +119,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
   {
     line: 'leave --port 8081',
-    problems: [
-      '--port: belongs to "start", "join" and "local", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]'
-    ]
+    problems: ['--port: belongs to "start", "join" and "local", not to "leave"; name the node to ask with --url']
   },
   { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
@@ -153,15 +150,22 @@ suite('the command line', ({ test }) => {
 
   test('refuses every flag in every command that it does not belong to, and in no other', () => {
     for (const command of COMMAND_NAMES.filter((name) => name !== 'sim')) {
-      for (const [name, { commands, value }] of flagTable) {
+      for (const [name, { value }] of allFlags(COMMANDS)) {
         const problems = problemsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
         expect.is(
           problems.some((problem) => problem.startsWith(`--${name}: belongs to`)),
-          !commands.includes(command),
+          !flagsOf(COMMANDS[command]).some(([own]) => own === name),
           `${command} --${name}`
         )
       }
     }
+  })
+
+  test('has no flag that takes a value in one command and none in another, since it is split before the command is known', () => {
+    const all = allFlags(COMMANDS)
+    for (const command of COMMAND_NAMES)
+      for (const [name, { value }] of flagsOf(COMMANDS[command]))
+        expect.is(value === undefined, all.get(name)?.value === undefined, `${command} --${name}`)
   })
 
   test('asks for the help of the command that is named, or for a completion', () => {
@@ -196,7 +200,7 @@ suite('the command line', ({ test }) => {
       ['scale', here, { kind: 'show' }],
       ['scale 10.0.0.4:8080', 'http://10.0.0.4:8080', { kind: 'show' }]
     ] as const)
-      expect.equal(parseCommandLine(words(line), {}), { kind: 'scale', url, action }, line)
+      expect.equal(parseCommandLine(words(line), {}), { kind: 'scale', urls: [url], action, json: false }, line)
   })
 
   test('repeats --join, --listen and --announce', () => {
@@ -288,18 +292,19 @@ suite('the help', ({ test }) => {
       const shown = [...helpText(command).matchAll(/^ {2}--(\S+)/gm)].map(([, name]) => name)
       expect.equal(
         shown,
-        [...flagTable].filter(([, { commands }]) => commands.includes(command)).map(([name]) => name),
+        flagsOf(COMMANDS[command]).map(([name]) => name),
         command
       )
     }
-    expect.match(helpText('leave'), /--node NAME +the member that should leave[^[]*$/)
+    expect.match(helpText('leave'), /--node NAME +the member that should leave/)
+    expect.not.match(helpText('leave'), 'GOKEYDB_NODE')
   })
 
-  test('fits a wide terminal', () => {
+  test('fits 100 columns', () => {
     expect.equal(
       [undefined, ...COMMAND_NAMES]
         .flatMap((command) => helpText(command).split('\n'))
-        .filter((line) => line.length > 130),
+        .filter((line) => line.length > 100),
       []
     )
   })

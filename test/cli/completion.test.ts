@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { SHELLS } from '../../src/cli/commands/index.js'
-import type { Shell } from '../../src/cli/commands/index.js'
-import { completionScript } from '../../src/cli/index.js'
+import { SHELLS } from '../../src/cli/commands/completion.js'
+import type { Shell } from '../../src/cli/commands/completion.js'
+import { COMMANDS } from '../../src/cli/commands/index.js'
+import { completionScript } from '../../src/cli/commands/completion.js'
 import { expect, skipped, suite } from '../harness.js'
 
 /**
@@ -57,7 +58,7 @@ const ASK: Readonly<Record<Shell, (line: string) => string>> = {
 }
 
 function offers(shell: Shell, line: string): string[] {
-  const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell)}${ASK[shell](line)}`
+  const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell, COMMANDS)}${ASK[shell](line)}`
   const { stdout, stderr } = spawnSync(shell, ['-c', script], {
     cwd: fileURLToPath(new URL('../../..', import.meta.url)),
     encoding: 'utf8'

@@ -15,7 +15,7 @@ suite('gokeydb config', ({ test }) => {
   test('takes an address and --json', () => {
     expect.equal(parseCommandLine(['config', '10.0.0.1:8080', '--json'], {}), {
       kind: 'config',
-      url: 'http://10.0.0.1:8080',
+      urls: ['http://10.0.0.1:8080'],
       json: true
     })
   })

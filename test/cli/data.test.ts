@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { escapedText, harmlessText, jsonLine, unescapedBytes } from '../../src/cli/output/escapes.js'
 import { localUrls } from '../../src/cli/asking/addresses.js'
-import type { DataCommand } from '../../src/cli/data/read-command.js'
+import type { DataLine } from '../../src/cli/data/data-command.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
 import { formatProblem } from '../../src/config/index.js'
@@ -12,9 +12,9 @@ import { runInProcess } from './in-process.js'
 
 const IN_LOCK = { GOKEYDB_LOCK_KEY: 'l', GOKEYDB_LOCK_TOKEN: '7', GOKEYDB_LOCK_DB: '3' }
 
-function commandOf(line: string, env: Environment = {}): DataCommand {
+function commandOf(line: string, env: Environment = {}): DataLine<unknown> {
   const command = parseCommandLine(line.split(' '), env)
-  if (command.kind !== 'data') throw new Error(JSON.stringify(command))
+  if (!('database' in command)) throw new Error(JSON.stringify(command))
   return command
 }
 
@@ -35,7 +35,11 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['get --escaped a\\x4', 'KEY: with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\'],
   ['set k v --ttl soon', '--ttl: must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not "soon"'],
   ['set k v --ttl 0', '--ttl: must be at least 0.001 s, not "0"'],
-  ['set k v --ttl -5', '--ttl: needs a value: --ttl=TIME'],
+  ['set k v --ttl -5', '--ttl: must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not "-5"'],
+  [
+    'get k 10.0.0.1:8080',
+    '10.0.0.1:8080: is one argument too many; name the node to ask with --url; usage: gokeydb get KEY'
+  ],
   ['get k --timeout 11m', '--timeout: must be at most 300 s, not "11m"'],
   ['get k --db 65536', '--db: must be a whole number from 0 to 65535, not "65536"'],
   ['get k --url ftp://x', '--url: "ftp://x" is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'],
@@ -71,22 +75,15 @@ suite('the arguments of the data commands', ({ test }) => {
   }
 
   test('may be negative numbers, and after -- anything', () => {
-    expect.equal(commandOf('incr k -15').action, {
-      name: 'incr',
-      key: Buffer.from('k'),
-      by: -15n,
-      ttl: undefined,
-      conditions: []
-    })
+    expect.equal(commandOf('set k -5m').action, commandOf('set -- k -5m').action)
+    expect.equal(commandOf('incr k -15').action, { key: Buffer.from('k'), by: -15n, ttl: undefined, conditions: [] })
     expect.equal(commandOf('set --ttl 1.5m -- -key --help').action, {
-      name: 'set',
       key: Buffer.from('-key'),
       value: Buffer.from('--help'),
       ttl: 90,
       conditions: []
     })
     expect.equal(commandOf('lock k --wait 0 -- ls -la -- -5').action, {
-      name: 'lock',
       key: 'k',
       ttlMs: 15_000,
       waitMs: 0,
@@ -121,7 +118,6 @@ suite('the arguments of the data commands', ({ test }) => {
 
   test('let a set keep the expiry of its key, which --json prints', async () => {
     expect.equal(commandOf('set k v --ttl keep').action, {
-      name: 'set',
       key: Buffer.from('k'),
       value: Buffer.from('v'),
       ttl: 'keep',

@@ -2,7 +2,8 @@ import { execSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isOpenToOthers } from '../../src/base/index.js'
-import { type Machine, parseCommandLine, runDoctor, writeSelfSigned } from '../../src/cli/index.js'
+import { type Machine, parseCommandLine, writeSelfSigned } from '../../src/cli/index.js'
+import { runDoctor } from '../../src/cli/commands/doctor.js'
 import { thisMachine } from '../../src/program/examined-machine.js'
 import { openNodeDisk } from '../../src/disk/level/index.js'
 import { expect, suite } from '../harness.js'
@@ -190,7 +191,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   test('names the data and the secrets that other users may use, with commands that mend that', async () => {
     const root = join(temporaryDirectory(), "it's here")
     const at = (name: string): string => join(root, name)
-    await writeSelfSigned({ kind: 'tls', hosts: [], directory: root, days: 365 })
+    await writeSelfSigned({ hosts: [], directory: root, days: 365 })
     mkdirSync(at('node1/db'), { recursive: true })
     writeFileSync(at('old'), 'old')
     writeFileSync(
@@ -257,10 +258,7 @@ suite('gokeydb doctor, with an address', ({ test }) => {
     await answering(
       (request) => [200, bodies[request] ?? {}],
       async (url) => {
-        const { text } = await runDoctor(
-          { kind: 'doctor', patient: { address: url, directory: undefined }, json: false },
-          real
-        )
+        const { text } = await runDoctor({ patient: { urls: [url], directory: undefined }, json: false }, real)
         expect.match(text, /skipped +reachability +a is not a member of a cluster yet/)
       }
     )

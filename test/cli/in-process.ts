@@ -1,6 +1,6 @@
 import { Readable, Writable } from 'node:stream'
-import { parseCommandLine, runDataCommand } from '../../src/cli/index.js'
-import type { Environment } from '../../src/cli/index.js'
+import { runCommandLine } from '../../src/cli/index.js'
+import type { Environment, Host } from '../../src/cli/index.js'
 
 export interface Ran {
   readonly code: number
@@ -15,13 +15,28 @@ export interface Surroundings {
   readonly isTerminal?: boolean
 }
 
-/** Runs a data command other than `lock` without the cost of a process. */
+const unavailable = (): never => {
+  throw new Error('this command needs a process of its own')
+}
+
+/** A host without adapters, for the commands that only talk to nodes. */
+export const hostOf = (stdio: Host['stdio'], env: Environment = {}): Host => ({
+  version: '0.0.0',
+  main: '',
+  stdio,
+  env,
+  containerBytes: Infinity,
+  nowMs: () => performance.now(),
+  keyProofs: unavailable,
+  runNode: unavailable,
+  machine: unavailable
+})
+
+/** Runs a command without the cost of a process. Not for those that end the process, or handle its signals. */
 export async function runInProcess(
   argv: readonly string[],
   { stdin = '', env = {}, isTerminal = false }: Surroundings = {}
 ): Promise<Ran> {
-  const command = parseCommandLine(argv, env)
-  if (command.kind !== 'data') throw new Error(JSON.stringify(command))
   const written = { out: '', err: '' }
   const sink = (name: keyof typeof written): Writable =>
     new Writable({
@@ -30,10 +45,11 @@ export async function runInProcess(
         done()
       }
     })
-  const code = await runDataCommand(command, {
+  const stdio = {
     stdin: Readable.from([Buffer.from(stdin)]),
     stdout: Object.assign(sink('out'), { isTTY: isTerminal }),
     stderr: sink('err')
-  })
+  }
+  const code = await runCommandLine(argv, hostOf(stdio, env))
   return { code, ...written }
 }

@@ -72,7 +72,7 @@ suite('an invite', ({ test }) => {
     const start = async (args: readonly string[], environment: Environment = {}): Promise<unknown[]> => {
       const command = parseCommandLine([...args, '--data', directory], environment)
       const result =
-        command.kind === 'start'
+        'options' in command
           ? resolveStart(command.options, (path) => (path === 'secret' ? 'old' : readFileSync(path, 'utf8')))
           : undefined
       expect.ok(result?.ok === true, JSON.stringify(result ?? command))

@@ -1,4 +1,4 @@
-import { leaveCluster } from '../../src/cli/index.js'
+import { leaveCluster } from '../../src/cli/commands/leave.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 import type { Answer } from './answering.js'

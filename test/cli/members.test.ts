@@ -46,7 +46,7 @@ suite('gokeydb members', ({ test }) => {
       asked,
       ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({
         kind: 'members',
-        url,
+        urls: [url],
         json: false
       }))
     )

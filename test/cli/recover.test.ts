@@ -1,4 +1,4 @@
-import { recoverCluster } from '../../src/cli/index.js'
+import { recoverCluster } from '../../src/cli/commands/recover.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 import type { Answer } from './answering.js'

@@ -1,5 +1,6 @@
-import { scaleCluster, Terminal } from '../../src/cli/index.js'
-import type { ScaleAction } from '../../src/cli/index.js'
+import { scaleCluster } from '../../src/cli/commands/scale.js'
+import { Terminal } from '../../src/cli/output/terminal.js'
+import type { ScaleAction } from '../../src/cli/commands/scale.js'
 import { headlineOf, progressBar, progressOf, stepsTable, summaryOf } from '../../src/cli/output/plan.js'
 import type { Plan } from '../../src/cli/output/plan.js'
 import { expect, suite } from '../harness.js'

@@ -1,15 +1,125 @@
 import { readFileSync } from 'node:fs'
-import { parseConfig } from '../../config/index.js'
+import { parseConfig, SETTINGS, show } from '../../config/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
-import type { Environment } from '../start/options.js'
-import { nodeUrl } from '../commands/members.js'
+import { AccessDenied, NodeClient } from './ask-node.js'
+import type { Arguments, Environment } from '../parsing/arguments.js'
+import type { Flag, Flags } from '../parsing/flag.js'
 
 /** The file that `npm start` runs. */
 const CONFIG_FILE = 'config.yaml'
 const PORT_VARIABLE = 'GOKEYDB_NETWORK_PORT'
 
+export const URL_VARIABLE = 'GOKEYDB_URL'
+/** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
+const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
+/** Of several nodes, one that is silent for this many ms is passed over. */
+const PROBE_MS_MAX = 1000
+
+const DATA_FLAG: Flag = {
+  value: 'DIR',
+  help: "a member's data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN"
+}
+
+/** The flags of a command that talks to one node. `readNodes` reads them. */
+export const ONE_NODE_FLAGS = {
+  url: {
+    value: 'HOST:PORT',
+    repeatable: true,
+    variable: URL_VARIABLE,
+    help: `the HTTP address of the node to ask, instead of the argument; of several, the first that answers (${ADDRESS_DEFAULT})`
+  },
+  data: DATA_FLAG
+} as const satisfies Flags
+
+/** The flags of a command that goes on at another node if one fails. `urlsOf` reads them. */
+export const ANY_NODE_FLAGS = {
+  url: {
+    ...ONE_NODE_FLAGS.url,
+    help: `a node to ask; repeatable, or with commas: if one fails, the next is asked (the nodes that ./${CONFIG_FILE} has on the loopback address, or else ${ADDRESS_DEFAULT})`
+  },
+  data: DATA_FLAG
+} as const satisfies Flags
+
+/** What follows the message of a `ClientError`, if the address may be wrong. */
+export const ADDRESS_ADVICE = `; give the HTTP address of a running node with --url or ${URL_VARIABLE}`
+
+/** A URL, or HOST:PORT. A time of day in a file's name has too few digits. */
+export const looksLikeAddress = (word: string): boolean => /^https?:\/\/|^([\w.-]+|\[[\da-f:]+]):\d{4,5}$/i.test(word)
+
+/**
+ * Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is
+ * none of these.
+ */
+export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
+  const text = /^\d+$/.test(address)
+    ? `http://127.0.0.1:${address}`
+    : address.includes('://')
+      ? address
+      : `http://${address}`
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  return url === undefined || !['http:', 'https:'].includes(url.protocol) || url.hostname === '' || url.pathname !== '/'
+    ? undefined
+    : url.origin
+}
+
+/** The nodes that `--url` or `GOKEYDB_URL` names. */
+export function urlsOf(args: Arguments): string[] {
+  const [source, lists] = args.has('url')
+    ? ['--url', args.texts('url')]
+    : [URL_VARIABLE, [args.variable(URL_VARIABLE) ?? '']]
+  const addresses = lists
+    .flatMap((list) => list.split(','))
+    .map((address) => address.trim())
+    .filter((address) => address !== '')
+  if (args.has('url') && addresses.length === 0) args.refuse(source, 'names no node')
+  return addresses.flatMap(
+    (address) =>
+      nodeUrl(address) ??
+      args.refuse(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ??
+      []
+  )
+}
+
+/**
+ * The nodes of a command with `[HOST:PORT]`: that argument, or else `--url`, `GOKEYDB_URL`, or this machine. At least
+ * one.
+ * @param words the words from the address on
+ * @param tooMany the message for each further word
+ */
+export function readNodes(
+  args: Arguments,
+  words = args.words,
+  tooMany = `"${args.command}" takes one address`
+): string[] {
+  const [address, ...extra] = words
+  for (const word of extra) args.refuse(word, tooMany)
+  if (address === undefined) {
+    const urls = urlsOf(args)
+    return urls.length > 0 ? urls : [nodeUrl(localPort(args.env)) as string]
+  }
+  if (args.has('url')) args.refuse('--url', 'the node is also named by an argument; keep one')
+  return [
+    nodeUrl(address) ?? args.refuse(address, 'not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT') ?? ''
+  ]
+}
+
+/**
+ * The first of the nodes that answers at all, or else the first, whose failure the command will then explain. The
+ * choice is made before the command begins, so that no change is ever sent twice.
+ */
+export async function firstAnswering(urls: readonly string[]): Promise<string> {
+  const probe = (url: string): Promise<boolean> =>
+    new NodeClient(url, '', [], {}).ask('/livez', 'GET', PROBE_MS_MAX).then(
+      () => true,
+      (error: unknown) => error instanceof AccessDenied
+    )
+  const probes = urls.length > 1 ? urls.map(probe) : []
+  for (const [index, answers] of probes.entries()) if (await answers) return urls[index] as string
+  return urls[0] as string
+}
+
 /** The port that the environment gives to a node on this machine, unless it is 0, which stands for any. */
-export function localPort(env: Environment): string | undefined {
+function localPort(env: Environment): string | undefined {
   const port = Number(env[PORT_VARIABLE])
   return Number.isInteger(port) && port > 0 && port <= 65_535 ? String(port) : undefined
 }

@@ -1,26 +1,43 @@
 import { isUtf8 } from 'node:buffer'
 import { bytesIn, errorIn, isObject, parseObject, stepJson } from '../../client/http/index.js'
 import type { JsonObject } from '../../client/http/index.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import { defineDataCommand } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import type { DataAction } from '../data/read-command.js'
 import { printWritten, refusal } from '../data/session.js'
 import type { Session } from '../data/session.js'
-import { conflictText } from '../data/writes.js'
+import { conflictText, FENCED_FLAG, fenceOf } from '../data/writes.js'
+import type { Condition } from '../data/writes.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import type { Source } from '../output/streams.js'
 import { Table } from '../output/table.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /** A batch has up to 4 MiB of keys and values, which JSON's escapes can make six times as long. */
 const TEXT_BYTES_MAX = 32 * 1024 * 1024
 
-/**
- * `gokeydb batch`: sends the JSON of `POST /v1/batch`, which the node checks.
- * @param database the database that the command line names, if any
- */
-export async function batch(
-  session: Session,
-  { source, conditions }: Extract<DataAction, { name: 'batch' }>,
-  database: number | undefined
-): Promise<number> {
+interface BatchAction {
+  readonly source: Source
+  readonly conditions: readonly Condition[]
+}
+
+export const batchCommand = defineDataCommand({
+  usage: 'batch [FILE]',
+  summary: 'runs checks and operations as one transaction, from JSON',
+  details: `The JSON is that of POST /v1/batch, from FILE or stdin. Its keys need the same {tag}, or a database
+above 0:
+  {"checks": [{"key": "{a}:owner", "absent": true}],
+   "operations": [{"op": "set", "key": "{a}:owner", "value": "me", "ttl": 60},
+                  {"op": "add", "key": "{a}:claims", "by": 1}]}`,
+  completes: 'file',
+  flags: { fenced: FENCED_FLAG, json: JSON_FLAG },
+  wordCountMax: 1,
+  parse: (args) => ({ source: { file: args.words[0] ?? '-' }, conditions: fenceOf(args) }),
+  run: batch
+})
+
+/** Sends the JSON of `POST /v1/batch`, which the node checks. */
+async function batch({ source, conditions }: BatchAction, session: Session): Promise<number> {
+  const database = session.isDatabaseGiven ? session.database : undefined
   const given = parseBatch(await session.streams.read(source, 'the batch', TEXT_BYTES_MAX))
   const { db = database, checks = [], atomic } = given
   if (database !== undefined && db !== database)

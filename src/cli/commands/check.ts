@@ -1,8 +1,14 @@
 import { isObject } from '../../client/http/index.js'
 import type { Health, Json, Severity } from '../../overview/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
-import { harmlessText, jsonLine } from '../output/escapes.js'
+import { finish } from '../output/closed-output.js'
+import type { Outcome } from '../output/closed-output.js'
+import { jsonLine, oneLine } from '../output/escapes.js'
+import { messageOf } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /** The exit codes of monitoring plugins, as Nagios defined them. */
 export const PLUGIN_EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const satisfies Record<
@@ -11,34 +17,41 @@ export const PLUGIN_EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as con
 >
 
 /** Monitors kill a plugin after 10 s by default, and a node needs up to 3.5 s to tell an election from a fault. */
-export const CHECK_TIMEOUT_MS_DEFAULT = 8000
-
-export interface CheckCommand {
-  readonly kind: 'check'
-  readonly url: string
-  readonly json: boolean
-  readonly timeoutMs: number
-}
-
-/** What a command prints, and its exit code. */
-export interface Outcome {
-  readonly text: string
-  readonly code: number
-}
+const CHECK_TIMEOUT_MS_DEFAULT = 8000
 
 type Verdict = Omit<Json<Health>, 'status'> & { readonly status: keyof typeof PLUGIN_EXIT }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
-
-/** Text from another machine as one line that a terminal only shows. */
-export const oneLine = (text: string): string => harmlessText(text).replace(/[\n\t]+/g, ' ')
+export const checkCommand = defineCommand({
+  usage: 'check [HOST:PORT]',
+  summary: 'says in one line whether all is well, for monitors and people',
+  details: `Exit codes, as those of monitoring plugins: 0 ok, 1 warning, 2 critical (some keys cannot be used),
+3 unknown (no answer, or bad usage). With --json it prints every finding, with what happens next.
+See docs/how-to/is-it-well.md.`,
+  flags: {
+    ...ONE_NODE_FLAGS,
+    timeout: {
+      value: 'TIME',
+      help: `the result is "unknown" if the node has not answered by then (${CHECK_TIMEOUT_MS_DEFAULT / 1000}s)`
+    },
+    json: JSON_FLAG
+  },
+  // A monitor would take 2 for "critical".
+  usageExitCode: PLUGIN_EXIT.unknown,
+  parse: (args) => ({
+    urls: readNodes(args),
+    json: args.has('json'),
+    timeoutMs: args.ms('timeout', 100, 600_000) ?? CHECK_TIMEOUT_MS_DEFAULT
+  }),
+  run: async (line, { present }) =>
+    finish(await checkCluster({ ...line, url: await firstAnswering(line.urls) }, present))
+})
 
 /**
  * `gokeydb check`. It never rejects: whatever keeps it from getting the node's judgement is `unknown`.
  * @param present reads the token and the certificate
  */
 export async function checkCluster(
-  { url, json, timeoutMs }: CheckCommand,
+  { url, json, timeoutMs }: { readonly url: string; readonly json: boolean; readonly timeoutMs: number },
   present: () => Promise<WithToken>
 ): Promise<Outcome> {
   let verdict: Verdict

@@ -1,13 +1,29 @@
-import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo } from './index.js'
-import type { CommandInfo, CommandName, Shell } from './index.js'
-import { flagsOf, flagTable, helpOf } from '../start/options.js'
-import type { Flag } from '../start/options.js'
+import { allFlags, COMMAND_DEFAULT, defineCommand, flagsOf } from '../parsing/command.js'
+import type { CommandInfo, CommandTable } from '../parsing/command.js'
+import type { Flag } from '../parsing/flag.js'
 
-/**
- * What `gokeydb completion SHELL` prints: a script that completes the commands, the flags of the typed command, and
- * their values.
- */
-export const completionScript = (shell: Shell): string => ({ bash, zsh, fish })[shell]()
+export const SHELLS = ['bash', 'zsh', 'fish'] as const
+export type Shell = (typeof SHELLS)[number]
+
+export const completionCommand = defineCommand({
+  usage: 'completion bash|zsh|fish',
+  summary: 'prints the script with which that shell completes commands and flags',
+  details: `  source <(gokeydb completion bash)     in ~/.bashrc
+  source <(gokeydb completion zsh)      in ~/.zshrc
+  gokeydb completion fish | source      in ~/.config/fish/config.fish`,
+  words: SHELLS,
+  flags: {},
+  parse(args) {
+    const shell = args.words.length === 1 ? SHELLS.find((known) => known === args.words[0]) : undefined
+    if (shell === undefined)
+      args.refuse('completion', `takes the name of one shell: gokeydb completion ${SHELLS.join('|')}`)
+    return { shell: shell ?? 'bash' }
+  },
+  run: ({ shell }, { commands }) => completionScript(shell, commands)
+})
+
+/** A script that completes the commands, the flags of the typed command, and their values. */
+export const completionScript = (shell: Shell, commands: CommandTable): string => ({ bash, zsh, fish })[shell](commands)
 
 /** The code, in one shell's syntax, that offers each kind of completion. */
 interface Offers {
@@ -22,13 +38,10 @@ function offerFor({ value, choices }: Flag, offers: Offers): string {
   return value === 'FILE' ? offers.files : value === 'DIR' ? offers.directories : offers.nothing
 }
 
-const wordsOf = (command: CommandName): readonly string[] => [
-  ...(commandInfo(command).words ?? []),
+const wordsOf = (command: CommandInfo): readonly string[] => [
+  ...(command.words ?? []),
   ...flagsOf(command).map(([name]) => `--${name}`)
 ]
-
-const completing = (what: CommandInfo['completes']): readonly CommandName[] =>
-  COMMAND_NAMES.filter((name) => commandInfo(name).completes === what)
 
 /**
  * The part of the completion function that bash and zsh share. It expects the word at the cursor in `current`, and
@@ -36,8 +49,11 @@ const completing = (what: CommandInfo['completes']): readonly CommandName[] =>
  * Bash splits `--flag=value` into three arguments: `--flag`, `=` and `value`.
  * @param otherCommand completes the command line that begins after the first `count` words of `typed`
  */
-function decision(offers: Offers, otherCommand: string): string {
-  const valued = [...flagTable].filter(([, { value }]) => value !== undefined)
+function decision(commands: CommandTable, offers: Offers, otherCommand: string): string {
+  const names = Object.keys(commands)
+  const completing = (what: CommandInfo['completes']): string[] =>
+    names.filter((name) => commands[name]?.completes === what)
+  const valued = [...allFlags(commands)].filter(([, { value }]) => value !== undefined)
   return `  local word command= flag= count=0
   for word in "\${typed[@]}"; do
     count=$((count + 1))
@@ -45,7 +61,7 @@ function decision(offers: Offers, otherCommand: string): string {
     case $word in
       --) case $command in ${completing('command').join('|')}) ${otherCommand} ;; ${completing('file').join('|')}) ${offers.files} ;; esac; return ;;
       ${valued.map(([name]) => `-${name}|--${name}`).join('|')}) flag=\${word#-}; flag=\${flag#-} ;;
-      ${COMMAND_NAMES.join('|')}) command=\${command:-$word} ;;
+      ${names.join('|')}) command=\${command:-$word} ;;
     esac
   done
   case $flag in
@@ -55,12 +71,14 @@ ${valued.map(([name, flag]) => `    ${name}) ${offerFor(flag, offers)}; return ;
     ${completing('file').join('|')}) if [[ $current != -* ]]; then ${offers.files}; return; fi ;;
   esac
   case $command in
-${COMMAND_NAMES.map((name) => `    ${name}) ${offers.words(wordsOf(name))} ;;`).join('\n')}
-    *) ${offers.words([...COMMAND_NAMES, ...wordsOf(COMMAND_DEFAULT)])} ;;
+${Object.entries(commands)
+  .map(([name, command]) => `    ${name}) ${offers.words(wordsOf(command))} ;;`)
+  .join('\n')}
+    *) ${offers.words([...names, ...wordsOf(commands[COMMAND_DEFAULT] as CommandInfo)])} ;;
   esac`
 }
 
-function bash(): string {
+function bash(commands: CommandTable): string {
   const reply = (options: string): string =>
     `while IFS= read -r word; do COMPREPLY+=("$word"); done < <(compgen ${options} -- "$current")`
   const paths = (option: string): string => `compopt -o filenames 2>/dev/null; ${reply(option)}`
@@ -68,20 +86,20 @@ function bash(): string {
   return `_gokeydb () {
   local current=\${COMP_WORDS[COMP_CWORD]#=} typed=("\${COMP_WORDS[@]:1:COMP_CWORD-1}")
   COMPREPLY=()
-${decision({ files: paths('-f'), directories: paths('-d'), nothing: ':', words: (words) => reply(`-W '${words.join(' ')}'`) }, otherCommand)}
+${decision(commands, { files: paths('-f'), directories: paths('-d'), nothing: ':', words: (words) => reply(`-W '${words.join(' ')}'`) }, otherCommand)}
 }
 complete -F _gokeydb gokeydb
 `
 }
 
-function zsh(): string {
+function zsh(commands: CommandTable): string {
   const otherCommand = 'shift $((count + 1)) words; CURRENT=$((CURRENT - count - 1)); _normal'
   return `_gokeydb () {
   local current=$words[CURRENT]
   local -a typed
   typed=("\${(@)words[2,CURRENT-1]}")
   if (( ! $typed[(Ie)--] )) && compset -P 1 '-*='; then typed+=("\${IPREFIX%=}"); fi
-${decision({ files: '_files', directories: '_files -/', nothing: ':', words: (words) => `compadd -- ${words.join(' ')}` }, otherCommand)}
+${decision(commands, { files: '_files', directories: '_files -/', nothing: ':', words: (words) => `compadd -- ${words.join(' ')}` }, otherCommand)}
 }
 (( $+functions[compdef] )) || { autoload -Uz compinit && compinit }
 compdef _gokeydb gokeydb
@@ -92,9 +110,9 @@ compdef _gokeydb gokeydb
  * Fish's own `__fish_seen_subcommand_from` looks at all words, so it would take the key in `gokeydb get config` for a
  * command.
  */
-const FISH_FUNCTIONS = `function __gokeydb_is
+const fishFunctions = (names: readonly string[]): string => `function __gokeydb_is
   for word in (commandline -opc)
-    if contains -- $word ${COMMAND_NAMES.join(' ')}
+    if contains -- $word ${names.join(' ')}
       contains -- $word $argv
       return
     end
@@ -110,7 +128,7 @@ function __gokeydb_other_command
 end
 `
 
-function fish(): string {
+function fish(commands: CommandTable): string {
   const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
   const offers: Offers = {
     files: '-r -F',
@@ -118,19 +136,19 @@ function fish(): string {
     nothing: '-x',
     words: (words) => `-x -a ${quoted(words.join(' '))}`
   }
-  const rules = COMMAND_NAMES.flatMap((command) => {
-    const { summary, words, completes } = commandInfo(command)
+  const rules = Object.entries(commands).flatMap(([command, info]) => {
+    const { summary, words, completes } = info
     const when = `-n ${quoted(`__gokeydb_is ${command}${command === COMMAND_DEFAULT ? ' none' : ''}`)}`
     return [
       `-n '__gokeydb_is none' -a ${command} -d ${quoted(summary)}`,
       ...(completes === 'file' ? [`${when} -F`] : []),
       ...(completes === 'command' ? [`${when} -a '(__gokeydb_other_command)'`] : []),
       ...(words === undefined ? [] : [`${when} -a ${quoted(words.join(' '))}`]),
-      ...flagsOf(command).map(
+      ...flagsOf(info).map(
         ([name, flag]) =>
-          `${when} -l ${name}${flag.value === undefined ? '' : ` ${offerFor(flag, offers)}`} -d ${quoted(helpOf(flag, command))}`
+          `${when} -l ${name}${flag.value === undefined ? '' : ` ${offerFor(flag, offers)}`} -d ${quoted(flag.help)}`
       )
     ]
   })
-  return FISH_FUNCTIONS + ['-f', ...rules].map((rule) => `complete -c gokeydb ${rule}\n`).join('')
+  return fishFunctions(Object.keys(commands)) + ['-f', ...rules].map((rule) => `complete -c gokeydb ${rule}\n`).join('')
 }

@@ -1,7 +1,10 @@
 import { isObject } from '../../client/http/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /**
  * A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by
@@ -28,6 +31,16 @@ export interface Settings {
   }>
   readonly requests: readonly Request[]
 }
+
+export const configCommand = defineCommand({
+  usage: 'config [HOST:PORT]',
+  summary: 'shows the settings that the cluster follows, and where they came from',
+  details: `It also lists other requests (file edits and commands) with their outcomes, and says where the asked
+node's file differs.`,
+  flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
+  parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
+  run: async ({ urls, json }, { present }) => configText(await firstAnswering(urls), { json, ...(await present()) })
+})
 
 /**
  * Asks the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.

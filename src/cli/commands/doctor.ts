@@ -1,28 +1,76 @@
 import { dialableIp, parseConfig } from '../../config/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes, urlsOf } from '../asking/addresses.js'
 import { AccessDenied, NodeClient, plainIfLocal } from '../asking/ask-node.js'
-import { type Outcome, messageOf } from './check.js'
-import type { Command, Options } from '../parsing/command-line.js'
-import { type StartSettings, resolveStart } from '../start/resolve-start.js'
+import { PLUGIN_EXIT } from './check.js'
 import { clockDiagnosis } from '../doctor/clock.js'
 import { configurationDiagnoses, invalid, secretFileDiagnoses } from '../doctor/configuration.js'
-import { type Diagnosis, diagnosesOf, reportOf } from '../doctor/diagnosis.js'
+import { diagnosesOf, reportOf } from '../doctor/diagnosis.js'
+import type { Diagnosis } from '../doctor/diagnosis.js'
 import { diskDiagnoses, examineInTime } from '../doctor/disk.js'
 import type { Machine } from '../doctor/machine.js'
-import { DIALS_MAX, type Endpoint, endpointText, portDiagnoses, reachDiagnoses } from '../doctor/network.js'
-import { type Contact, contact, runningDiagnoses } from '../doctor/running-node.js'
+import { DIALS_MAX, endpointText, portDiagnoses, reachDiagnoses } from '../doctor/network.js'
+import type { Endpoint } from '../doctor/network.js'
+import { contact, runningDiagnoses } from '../doctor/running-node.js'
+import type { Contact } from '../doctor/running-node.js'
+import { finish } from '../output/closed-output.js'
+import type { Outcome } from '../output/closed-output.js'
+import { messageOf } from '../output/text.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
+import { readOptions, START_FLAGS } from '../start/options.js'
+import type { Options } from '../start/options.js'
+import { resolveStart } from '../start/resolve-start.js'
+import type { StartSettings } from '../start/resolve-start.js'
 
 /** As `engines` in package.json. */
 const NODE_JS_MIN = [20, 19] as const
 
+/** A running node, perhaps with its data directory, or the options with which a node is started. */
+type Patient =
+  | { readonly urls: readonly string[]; readonly directory: string | undefined }
+  | { readonly options: Options }
+
+export const doctorCommand = defineCommand({
+  usage: 'doctor [HOST:PORT | flags]',
+  summary: 'examines a node and its machine, and says what to do',
+  details: `  gokeydb doctor -config=config.yaml -node=node1
+      with the flags that start a node: before it starts, or while it runs
+  gokeydb doctor 10.0.0.1:8080
+      a running node; on its machine, add --data to have its disk examined
+
+It looks at configuration, ports, disk, clock, reachability and versions. It changes nothing, and
+never opens the database.
+Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`,
+  flags: {
+    url: { ...ONE_NODE_FLAGS.url, help: 'the HTTP address of a running node, instead of the argument' },
+    ...START_FLAGS,
+    json: JSON_FLAG
+  },
+  usageExitCode: PLUGIN_EXIT.unknown,
+  parse: (args) => ({ patient: readPatient(args), json: args.has('json') }),
+  run: async (line, { machine, present }) => finish(await runDoctor(line, await machine(present)))
+})
+
+/** Flags that describe a node count before `GOKEYDB_URL`. */
+function readPatient(args: Arguments): Patient {
+  const startFlags = args.flagNames.filter((name) => name in START_FLAGS && name !== 'data')
+  const isNamed = args.words.length > 0 || args.has('url')
+  if (!isNamed && (startFlags.length > 0 || urlsOf(args).length === 0)) return { options: readOptions(args) }
+  for (const name of startFlags)
+    args.refuse(`--${name}`, 'describes a node that is to start; give either such flags or an address')
+  return { urls: readNodes(args), directory: args.texts('data')[0] ?? args.variable('GOKEYDB_DATA') }
+}
+
 /** `gokeydb doctor`. It changes nothing, and every look has a time limit. */
 export async function runDoctor(
-  { patient, json }: Extract<Command, { readonly kind: 'doctor' }>,
+  { patient, json }: { readonly patient: Patient; readonly json: boolean },
   machine: Machine
 ): Promise<Outcome> {
   const found =
     'options' in patient
       ? await byOptions(patient.options, machine)
-      : await byAddress(patient.address, patient.directory, machine)
+      : await byAddress(await firstAnswering(patient.urls), patient.directory, machine)
   // The node and the doctor may both have noticed a certificate's end.
   return reportOf(
     [

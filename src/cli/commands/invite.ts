@@ -1,14 +1,19 @@
-/** `gokeydb invite` and `gokeydb revoke` (`docs/reference/security.md`, "Nodes"). */
+/** `gokeydb invite` (`docs/reference/security.md`, "Nodes"). */
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
-import { COMMANDS } from './index.js'
 import { timeText } from './token.js'
+import { Terminal } from '../output/terminal.js'
 import { alignedText, jsonText } from '../output/text.js'
-import { Arguments } from '../parsing/arguments.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
-export type InviteAction =
+const ACTIONS = ['list', 'cancel', 'off'] as const
+
+type InviteAction =
   | { readonly kind: 'create'; readonly ttlMs: number | undefined }
-  | { readonly kind: (typeof COMMANDS.invite.words)[number] }
+  | { readonly kind: (typeof ACTIONS)[number] }
 
 /** `GET /v1/invites` */
 interface Listed {
@@ -17,9 +22,40 @@ interface Listed {
   readonly revoked: readonly string[]
 }
 
+export const inviteCommand = defineCommand({
+  usage: 'invite [list|cancel|off] [HOST:PORT]',
+  summary: 'prints all that one new node needs to join',
+  details: `  gokeydb invite --ttl 1h
+      prints an invite for "gokeydb join". It admits one node, and contains the cluster's secret
+  gokeydb invite list
+      shows whether invites are needed, those that have not expired, and the revoked nodes
+  gokeydb invite cancel
+      cancels all unused invites
+  gokeydb invite off
+      does so too, and admits nodes without an invite again
+
+From the first invite on, only invited nodes are admitted. The secret alone is then not enough.
+See docs/reference/security.md.`,
+  words: ACTIONS,
+  flags: {
+    ttl: { value: 'TIME', help: 'the invite expires after this time, at most 30d (10m)' },
+    ...ONE_NODE_FLAGS,
+    json: JSON_FLAG
+  },
+  parse(args) {
+    const words = [...args.words]
+    const action = readInviteAction(args, words)
+    return { action, urls: readNodes(args, words), json: args.has('json') }
+  },
+  async run({ action, urls, json }, { stdio, present }) {
+    const note = new Terminal(stdio.stderr).say
+    return inviteOutput(await firstAnswering(urls), action, { json, note, ...(await present()) })
+  }
+})
+
 /** Takes the action's word, if there is one, from the front of `words`. */
-export function readInviteAction(args: Arguments, words: string[]): InviteAction {
-  const kind = COMMANDS.invite.words.find((word) => word === words[0])
+function readInviteAction(args: Arguments, words: string[]): InviteAction {
+  const kind = ACTIONS.find((word) => word === words[0])
   if (kind === undefined) return { kind: 'create', ttlMs: args.ms('ttl', 1) }
   if (args.has('ttl')) args.refuse('--ttl', `belongs to a new invite, not to "invite ${kind}"`)
   words.shift()
@@ -32,7 +68,7 @@ export function readInviteAction(args: Arguments, words: string[]): InviteAction
  * @param note gets what is meant for a person
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */
-export async function inviteOutput(
+async function inviteOutput(
   url: string,
   action: InviteAction,
   { json, note, ...presented }: WithToken & { readonly json: boolean; readonly note: (line: string) => void }
@@ -60,22 +96,4 @@ function listText({ required, invites, revoked }: Listed): string {
     `${required ? 'only invited nodes are admitted' : 'nodes need no invite'}\n${rows.length === 0 ? '' : alignedText([['INVITE', 'STATE', 'EXPIRES'], ...rows])}` +
     revoked.map((peer) => `revoked: ${peer}\n`).join('')
   )
-}
-
-/**
- * Shuts a node out, and returns what the command prints.
- * @throws {Error} if the node refuses or does not answer; the message says what to do
- */
-export async function revokeOutput(
-  url: string,
-  member: string,
-  { force, ...presented }: WithToken & { readonly force: boolean }
-): Promise<string> {
-  const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented)
-  await node.call(`/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`, 'POST')
-  return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
-"gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
-If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:
-look for strangers in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/reference/security.md).
-`
 }

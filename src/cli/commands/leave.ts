@@ -1,7 +1,11 @@
 import { isObject } from '../../client/http/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../asking/addresses.js'
 import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
+import { EXIT } from '../data/exit-codes.js'
 import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
+import { Terminal } from '../output/terminal.js'
+import { defineCommand } from '../parsing/command.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
@@ -40,6 +44,31 @@ export interface LeaveIo extends WithToken {
   say(line: string): void
   wait(ms: number): Promise<void>
 }
+
+export const leaveCommand = defineCommand({
+  usage: 'leave [HOST:PORT] [-node=NAME]',
+  summary: 'that node hands over its data and leaves the cluster',
+  details: 'With -node=NAME another member leaves, or is declared lost if it cannot be reached.',
+  flags: {
+    node: { value: 'NAME', help: 'the member that should leave (default: the node that this command connects to)' },
+    ...ONE_NODE_FLAGS
+  },
+  parse(args) {
+    const urls = readNodes(args)
+    const [member] = args.texts('node')
+    // Such a list is usually set for other commands. Which node leaves for good must not depend on which one answers.
+    if (member === undefined && urls.length > 1)
+      args.refuse(
+        args.has('url') ? '--url' : URL_VARIABLE,
+        `names several nodes; say which one leaves, by its address or with -node; ${args.usage}`
+      )
+    return { urls, member }
+  },
+  async run({ urls, member }, { stdio, present }) {
+    await leaveCluster(await firstAnswering(urls), member, Object.assign(new Terminal(stdio.stdout), await present()))
+    return EXIT.done
+  }
+})
 
 /**
  * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member

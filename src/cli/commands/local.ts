@@ -1,32 +1,23 @@
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { formatProblem, originOf } from '../../config/index.js'
 import { Freezer } from '../../client/lab/index.js'
 import type { Clock, Lab } from '../../client/lab/index.js'
-import { surviveClosedOutput } from '../output/closed-output.js'
-import type { Options } from '../parsing/command-line.js'
+import { formatProblem, originOf, SETTINGS } from '../../config/index.js'
 import { LineSplitter } from '../local/lines.js'
+import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.js'
 import { localLab } from '../local/local-lab.js'
-import type { KeyProofs } from '../local/local-lab.js'
+import type { LocalHost } from '../local/local-lab.js'
+import { RotatingLogFile } from '../local/log-file.js'
 import { resolveLocal } from '../local/resolve-local.js'
 import type { LocalNode, LocalResult } from '../local/resolve-local.js'
-import { RotatingLogFile } from '../local/log-file.js'
-import { STOP_SIGNALS } from '../start/stop-signals.js'
 import { Supervisor } from '../local/supervisor.js'
 import type { Child, ChildEvents } from '../local/supervisor.js'
-
-/** What `local` needs from the adapters. */
-export interface LocalHost {
-  /** The memory that the container allows for all nodes together, or Infinity. */
-  readonly containerBytes: number
-  /**
-   * Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired
-   * meanwhile.
-   */
-  readonly nowMs: () => number
-  readonly keyProofs: KeyProofs
-}
+import { surviveClosedOutput } from '../output/closed-output.js'
+import { defineCommand } from '../parsing/command.js'
+import { readOptions, START_EXIT_TEXT, START_FLAGS, startFlagsWithout } from '../start/options.js'
+import type { Options } from '../start/options.js'
+import { STOP_SIGNALS } from '../start/stop-signals.js'
 
 const after: Clock['after'] = (delayMs, body) => {
   const timer = setTimeout(body, delayMs)
@@ -36,6 +27,41 @@ const after: Clock['after'] = (delayMs, body) => {
     }
   }
 }
+
+export const localCommand = defineCommand({
+  usage: 'local [--nodes COUNT]',
+  summary: 'runs a whole cluster on this machine',
+  details: `  gokeydb local
+      three nodes, with their data in ./data
+  gokeydb local --nodes 5
+      five; a cluster that is already there grows and keeps its data
+  gokeydb local --config config.yaml
+      every node of the file
+
+--port, --redis-port and --listen give the ports of the first node; the others are counted up from
+them.`,
+  flags: {
+    nodes: {
+      value: 'COUNT',
+      help: `how many nodes to run without --config (as many as before, or ${LOCAL_NODE_COUNT_DEFAULT})`
+    },
+    ...startFlagsWithout('node', 'name', 'join', 'announce', 'origin', 'drain', 'leave'),
+    config: { ...START_FLAGS.config, help: 'runs the nodes of this configuration file' },
+    data: { ...START_FLAGS.data, help: `where data is stored, in DIR/<node> (${SETTINGS['storage.path'].default})` },
+    partitions: {
+      ...START_FLAGS.partitions,
+      help: `a power of two; a change scales the cluster (as before, or ${SETTINGS['cluster.nodes'].default})`
+    }
+  },
+  notes: START_EXIT_TEXT,
+  parse(args) {
+    for (const word of args.words) args.refuse(word, '"local" takes options only')
+    if (args.has('nodes') && args.has('config'))
+      args.refuse('--nodes', 'contradicts --config, whose file names the nodes; keep one of them')
+    return { options: readOptions(args) }
+  },
+  run: async ({ options }, host) => process.exit(await runLocal(options, host.main, host))
+})
 
 /**
  * `gokeydb local`: runs every node of a cluster, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.

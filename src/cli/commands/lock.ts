@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { doubling } from '../../base/index.js'
 import { acquireLock, STOP_SHARE } from '../../client/http/index.js'
 import type { Lock } from '../../client/http/index.js'
-import { LOCK_EXIT } from '../data/exit-codes.js'
+import { URL_VARIABLE } from '../asking/addresses.js'
+import { defineDataCommand, keyOf, LOCK_VARIABLES } from '../data/data-command.js'
+import { LOCK_EXIT, LOCK_EXIT_TEXT } from '../data/exit-codes.js'
 import { isGroupRunning } from '../data/process-group.js'
-import { VARIABLES } from '../data/read-command.js'
-import type { LockAction } from '../data/read-command.js'
 import type { Session } from '../data/session.js'
+import { messageOf } from '../output/text.js'
 
 /**
  * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would
@@ -39,10 +40,57 @@ const GONE_CHECK_MS_MIN = 16
 const GONE_CHECK_MS_MAX = 512
 
 const exitCodeOf = (signal: NodeJS.Signals): number => LOCK_EXIT.signalBase + constants.signals[signal]
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** `gokeydb lock KEY -- COMMAND`. @returns the exit code */
-export async function runLocked(session: Session, action: LockAction): Promise<number> {
+/** A lock must outlast an election of up to 2 s between two renewals. */
+const LOCK_TTL_MS_DEFAULT = 15_000
+const LOCK_TTL_MS_MIN = 500
+/** Well below the 24 days that a timer can wait. */
+const LOCK_TTL_MS_MAX = 86_400_000
+
+interface LockAction {
+  readonly key: string
+  readonly ttlMs: number
+  readonly waitMs: number
+  readonly command: readonly [string, ...string[]]
+}
+
+export const lockCommand = defineDataCommand({
+  usage: 'lock KEY -- COMMAND…',
+  summary: 'runs a command while it has a lock',
+  details: `It waits for the lock, renews it while COMMAND runs, and releases it. If the lock is lost or cannot
+be renewed in time, COMMAND and its children get SIGTERM, and a fifth of --ttl later SIGKILL.
+Signals are passed on. COMMAND cannot open /dev/tty.
+The lock is kept until the children of COMMAND have ended too, except for those that leave its
+process group, as daemons do.
+
+A process can be paused for longer than any ttl, so only writes that check the lock are safe: use
+--fenced in COMMAND, or pass on the fencing token. COMMAND gets GOKEYDB_LOCK_TOKEN,
+GOKEYDB_LOCK_KEY, GOKEYDB_LOCK_DB and GOKEYDB_URL.
+A write with --fenced is in the database of the lock; all other commands still need their own --db.
+  gokeydb lock '{report}:lock' -- sh -c 'make-report | gokeydb set "{report}:text" --fenced'`,
+  completes: 'command',
+  flags: {
+    ttl: {
+      value: 'TIME',
+      help: `the lock ends this long after its last renewal, if this process dies (${LOCK_TTL_MS_DEFAULT / 1000}s)`
+    },
+    wait: { value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' }
+  },
+  notes: LOCK_EXIT_TEXT,
+  wordCountMax: Infinity,
+  parse(args): LockAction {
+    const [program = '', ...rest] = args.afterDashes
+    const [key = ''] = args.words
+    if (program === '' || args.words.length !== rest.length + 2)
+      args.refuse('lock', `needs one key, then --, then a command; ${args.usage}`)
+    else keyOf(args, key)
+    const ttlMs = args.ms('ttl', LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX) ?? LOCK_TTL_MS_DEFAULT
+    return { key, ttlMs, waitMs: args.ms('wait', 0) ?? Infinity, command: [program, ...rest] }
+  },
+  run: runLocked
+})
+
+async function runLocked(action: LockAction, session: Session): Promise<number> {
   const { client, database, streams } = session
   const { key, ttlMs, waitMs } = action
   const interrupted = new AbortController()
@@ -74,7 +122,7 @@ export async function runLocked(session: Session, action: LockAction): Promise<n
     return LOCK_EXIT.busy
   }
   if (interrupted.signal.aborted) return release(session, lock, signalCode())
-  const command = startCommand(session, action, lock)
+  const command = spawnCommand(session, action, lock)
   onSignal = command.signal
   const lostFor = await Promise.race([lock.lost, command.ended.then(() => undefined)])
   if (lostFor !== undefined) {
@@ -111,7 +159,7 @@ interface RunningCommand {
  * The command gets a process group of its own, so that signals also reach the processes that it starts, and reach each
  * of them only once.
  */
-function startCommand(
+function spawnCommand(
   { urls, database, streams }: Session,
   { key, command: [program, ...args] }: LockAction,
   { token }: Lock
@@ -119,10 +167,10 @@ function startCommand(
   const hasGroups = process.platform !== 'win32'
   const env = {
     ...process.env,
-    [VARIABLES.urls]: urls.join(','),
-    [VARIABLES.database]: String(database),
-    [VARIABLES.key]: key,
-    [VARIABLES.token]: String(token)
+    [URL_VARIABLE]: urls.join(','),
+    [LOCK_VARIABLES.database]: String(database),
+    [LOCK_VARIABLES.key]: key,
+    [LOCK_VARIABLES.token]: String(token)
   }
   let pid: number | undefined
   // `spawn` throws some errors and emits the others. Both reject this promise.

@@ -1,10 +1,13 @@
 import { isObject } from '../../client/http/index.js'
-import { isLoopbackMultiaddr, SETTINGS } from '../../config/index.js'
+import { isLoopbackMultiaddr } from '../../config/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from '../output/advice.js'
 import type { AdvisedStatus } from '../output/advice.js'
 import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /** One member in `GET /v1/members`; a field that the asked node does not know is null. */
 interface Member {
@@ -30,8 +33,6 @@ interface Member {
   readonly freeBytes?: number | null
 }
 
-/** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
-const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
 const COLUMN_NAMES = [
   'NAME',
   'STATE',
@@ -47,21 +48,19 @@ const COLUMN_NAMES = [
   'PEER'
 ] as const
 
-/**
- * Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is
- * none of these.
- */
-export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
-  const text = /^\d+$/.test(address)
-    ? `http://127.0.0.1:${address}`
-    : address.includes('://')
-      ? address
-      : `http://${address}`
-  const url = URL.canParse(text) ? new URL(text) : undefined
-  return url === undefined || !['http:', 'https:'].includes(url.protocol) || url.hostname === '' || url.pathname !== '/'
-    ? undefined
-    : url.origin
-}
+export const membersCommand = defineCommand({
+  usage: 'members [HOST:PORT]',
+  summary: 'lists the members as that running node sees them',
+  details: `It also says how many members may be lost now, and what to do if some are.
+
+The asked node is marked with *. SINCE is how long it has seen the member in that state, not the
+uptime.
+GEN.INC counts the starts of a member, and how often it has refuted a suspicion since the last one.
+HEALTH is 0 if all is well; a higher number suggests that the member itself is slow.`,
+  flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
+  parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
+  run: async ({ urls, json }, { present }) => membersText(await firstAnswering(urls), { json, ...(await present()) })
+})
 
 /**
  * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.

@@ -1,6 +1,9 @@
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /** One partition in `GET /v1/partitions`. A field is null if the queried node does not know its value. */
 interface Partition {
@@ -15,6 +18,14 @@ interface Partition {
 }
 
 const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED', 'TERM', 'REVISION', 'KEYS'] as const
+
+export const partitionsCommand = defineCommand({
+  usage: 'partitions [HOST:PORT]',
+  summary: 'lists all partitions with their masters and slaves',
+  flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
+  parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
+  run: async ({ urls, json }, { present }) => partitionsText(await firstAnswering(urls), { json, ...(await present()) })
+})
 
 /**
  * Asks the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.

@@ -1,6 +1,10 @@
 import { isObject } from '../../client/http/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { LeaveIo } from './leave.js'
+import { EXIT } from '../data/exit-codes.js'
+import { Terminal } from '../output/terminal.js'
+import { defineCommand } from '../parsing/command.js'
 
 /**
  * How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps
@@ -24,6 +28,34 @@ interface Recovery {
   readonly term: number
   readonly empty: boolean
 }
+
+export const recoverCommand = defineCommand({
+  usage: 'recover [HOST:PORT] --lost NAMES',
+  summary: 'the last resort when too many nodes are lost for good',
+  details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
+The cluster continues with the remaining copies; the newest writes may be missing.`,
+  flags: {
+    lost: { value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
+    ...ONE_NODE_FLAGS
+  },
+  parse(args) {
+    const urls = readNodes(args, args.words, '"recover" takes one address; names go after --lost, separated by commas')
+    const lost = (args.texts('lost')[0] ?? '')
+      .split(',')
+      .map((name) => name.trim())
+      .filter((name) => name !== '')
+    if (lost.length === 0)
+      args.refuse(
+        '--lost',
+        'must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
+      )
+    return { urls, lost }
+  },
+  async run({ urls, lost }, { stdio, present }) {
+    await recoverCluster(await firstAnswering(urls), lost, Object.assign(new Terminal(stdio.stdout), await present()))
+    return EXIT.done
+  }
+})
 
 /**
  * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes

@@ -1,6 +1,9 @@
+import { closest, partitionCountProblem } from '../../base/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { ClusterClient, PATIENCE_MS } from '../asking/ask-cluster.js'
 import type { CommandIo } from '../asking/ask-cluster.js'
 import { refusalOf } from '../asking/ask-node.js'
+import { EXIT } from '../data/exit-codes.js'
 import {
   headlineOf,
   isPlan,
@@ -12,6 +15,10 @@ import {
   waitOf
 } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
+import { Terminal } from '../output/terminal.js'
+import { jsonText } from '../output/text.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { defineCommand } from '../parsing/command.js'
 
 /**
  * How often the plan (the cluster's steps to a new number of partitions) is polled if the output is a terminal, in ms.
@@ -36,26 +43,73 @@ export interface ScaleIo extends CommandIo {
   readonly redraw: ((line: string) => void) | undefined
 }
 
+export const scaleCommand = defineCommand({
+  usage: 'scale [COUNT|cancel] [HOST:PORT]',
+  summary: 'changes the number of partitions while the cluster is in use',
+  details: 'It shows the progress. Without a number it shows the last plan, and "scale cancel" reverts a plan.',
+  words: ['cancel'],
+  flags: {
+    'dry-run': { help: 'shows every split, merge and move that would be needed, and changes nothing' },
+    ...ONE_NODE_FLAGS,
+    json: { help: 'prints the plan as JSON; a change first shows its progress on stderr' }
+  },
+  parse(args) {
+    const action = readAction(args)
+    return { action, urls: readNodes(args, args.words.slice(action.kind === 'show' ? 0 : 1)), json: args.has('json') }
+  },
+  async run({ action, urls, json }, { stdio, present }) {
+    const isChange = action.kind === 'begin' || action.kind === 'cancel'
+    const terminal = new Terminal(!json ? stdio.stdout : isChange ? stdio.stderr : { write: () => {} })
+    process.once('SIGINT', () => {
+      terminal.end()
+      terminal.say(
+        'no longer watching; a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it'
+      )
+      process.exit(EXIT.failed)
+    })
+    try {
+      const plan = await scaleCluster(await firstAnswering(urls), action, Object.assign(terminal, await present()))
+      return json ? jsonText(plan) : EXIT.done
+    } finally {
+      terminal.end()
+    }
+  }
+})
+
+function readAction(args: Arguments): ScaleAction {
+  const [first = ''] = args.words
+  // An IPv4 address has four parts.
+  if (/^[-+]?[0-9.]+$/.test(first) && first.split('.').length < 4) {
+    const wrong = partitionCountProblem(Number(first))
+    if (wrong !== undefined)
+      args.refuse(first, `the number of partitions ${wrong}; a port alone is written 127.0.0.1:PORT here`)
+    return { kind: args.has('dry-run') ? 'propose' : 'begin', partitions: Number(first) }
+  }
+  if (args.has('dry-run')) args.refuse('--dry-run', 'needs a number of partitions: gokeydb scale 8 --dry-run')
+  if (first === 'cancel') return { kind: 'cancel' }
+  if (closest(first, ['cancel']) !== undefined)
+    args.refuse(first, 'neither a number of partitions nor an address; did you mean "cancel"?')
+  return { kind: 'show' }
+}
+
 /**
  * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or
  * cancelling a plan, it shows the progress until the plan has ended.
+ * @returns the plan in its last state
  * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
  */
-export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
+export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<Plan> {
   const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
   const scaling = new Scaling(new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io), io)
   switch (action.kind) {
     case 'show':
-      await scaling.show('')
-      return
+      return await scaling.show('')
     case 'propose':
-      await scaling.show(`?partitions=${action.partitions}`)
-      return
+      return await scaling.show(`?partitions=${action.partitions}`)
     case 'begin':
-      await scaling.begin(action.partitions)
-      return
+      return await scaling.begin(action.partitions)
     case 'cancel':
-      await scaling.cancel()
+      return await scaling.cancel()
   }
 }
 
@@ -68,21 +122,22 @@ class Scaling {
     this.#io = io
   }
 
-  async show(query: string): Promise<void> {
+  async show(query: string): Promise<Plan> {
     const plan = await this.#plan(query)
     this.#io.say(`${headlineOf(plan)}${plan.state === 'proposed' ? '; nothing was changed' : ''}`)
     const table = stepsTable(plan)
     if (table !== '') this.#io.say(`\n${table.trimEnd()}`)
+    return plan
   }
 
-  async begin(partitions: number): Promise<void> {
+  async begin(partitions: number): Promise<Plan> {
     const isRequested = (plan: Plan): boolean => plan.partitions.to === partitions
     const before = await this.#plan()
     if (before.state === 'running' && isRequested(before)) {
       this.#io.say('this plan is already running')
     } else if (!isUnderWay(before) && before.partitions.now === partitions) {
       this.#io.say(`nothing to do: ${headlineOf(before)}`)
-      return
+      return before
     } else {
       this.#io.say(summaryOf(await this.#plan(`?partitions=${partitions}`)))
       await this.#change(`scale?partitions=${partitions}`, (plan) => plan.state === 'running' && isRequested(plan))
@@ -90,9 +145,10 @@ class Scaling {
     const end = await this.#watch(before, isRequested)
     if (end.state !== 'done' || !isRequested(end)) throw new Error(headlineOf(end))
     this.#io.say(headlineOf(end))
+    return end
   }
 
-  async cancel(): Promise<void> {
+  async cancel(): Promise<Plan> {
     const before = await this.#plan()
     if (!isUnderWay(before)) throw new Error(`nothing to cancel: ${headlineOf(before)}`)
     if (before.state === 'running')
@@ -100,6 +156,7 @@ class Scaling {
     const end = await this.#watch(before, () => true)
     if (end.state !== 'cancelled') throw new Error(`too late to cancel: ${headlineOf(end)}`)
     this.#io.say(headlineOf(end))
+    return end
   }
 
   async #plan(query = ''): Promise<Plan> {

@@ -1,19 +1,60 @@
-/** `scan` and `watch`, which print as they go: a table, or one line of JSON for each key or change. */
 import { entryJson } from '../../client/http/index.js'
-import type { Change, Entry, JsonObject, WatchEvent } from '../../client/http/index.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import type { Entry, ScanRequest } from '../../client/http/index.js'
+import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import type { DataAction } from '../data/read-command.js'
 import type { Session } from '../data/session.js'
-import { Table } from '../output/table.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import { Table, valueCell } from '../output/table.js'
+import type { Arguments } from '../parsing/arguments.js'
 
-/** A table shows this many characters of a value. */
-const VALUE_LENGTH_MAX = 200
+type ScanAction = Omit<ScanRequest, 'database'>
 
-export async function scan(
-  { client, database, json, streams }: Session,
-  { request }: Extract<DataAction, { name: 'scan' }>
-): Promise<number> {
+export const scanCommand = defineDataCommand({
+  usage: 'scan [PREFIX]',
+  summary: 'lists keys with their values, in the order of their bytes',
+  details: `A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has
+them whole.`,
+  flags: {
+    prefix: { value: 'PREFIX', repeatable: true, help: 'the same as the argument PREFIX' },
+    from: { value: 'KEY', help: 'only this key and greater ones' },
+    to: { value: 'KEY', help: 'only keys that are smaller than this' },
+    reverse: { help: 'lists the greatest key first' },
+    unordered: { help: 'lists keys in any order, which is faster in database 0' },
+    'keys-only': { help: 'prints only the keys, one in each line' },
+    limit: { value: 'COUNT', help: 'lists at most this many keys' },
+    escaped: ESCAPED_FLAG,
+    json: { help: 'prints a line of JSON for each key' }
+  },
+  wordCountMax: 1,
+  parse: readScan,
+  run: scan
+})
+
+function readScan(args: Arguments): ScanAction {
+  const [prefix = '', ...others] = [...args.words.slice(0, 1), ...args.texts('prefix')]
+  if (others.length > 0) args.refuse('--prefix', '"scan" takes one prefix')
+  const [from] = args.allBytes('from')
+  const [to] = args.allBytes('to')
+  if (from !== undefined && to !== undefined && to.length > 0 && Buffer.compare(from, to) > 0) {
+    args.refuse(
+      '--to',
+      `"${escapedText(to)}" is below --from "${escapedText(from)}"; --from is the lower end, also with --reverse`
+    )
+  }
+  if (args.has('unordered') && args.has('reverse'))
+    args.refuse('--reverse', 'needs an order, so it does not work with --unordered')
+  return {
+    prefix: prefix === '' ? undefined : args.bytes('PREFIX', prefix),
+    lower: from === undefined ? undefined : { key: from, isIncluded: true },
+    upper: to === undefined ? undefined : { key: to, isIncluded: false },
+    reverse: args.has('reverse'),
+    order: args.has('unordered') ? 'any' : 'bytes',
+    withValues: !args.has('keys-only'),
+    limit: args.whole('limit', 1)
+  }
+}
+
+async function scan(request: ScanAction, { client, database, json, streams }: Session): Promise<number> {
   const table = new Table(['KEY', 'REVISION', 'EXPIRES', 'VALUE'])
   const textOf = (page: readonly Entry[]): string => {
     if (json) return page.map((entry) => jsonLine(entryJson(entry))).join('')
@@ -35,54 +76,6 @@ export async function scan(
   if (isEmpty && request.prefix?.toString().includes('*') === true)
     streams.tell('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
   return EXIT.done
-}
-
-export async function watch(
-  { client, database, json, streams }: Session,
-  { request, limit }: Extract<DataAction, { name: 'watch' }>
-): Promise<number> {
-  const table = new Table(
-    ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious === true ? ['PREVIOUS'] : [])],
-    [0, 'expired'.length, 16]
-  )
-  const rowOf = ({ revision, kind, key, value, previous }: Change): string[] => [
-    String(revision),
-    kind,
-    escapedText(key),
-    valueCell(value),
-    valueCell(previous)
-  ]
-  const folder = request.keys?.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
-  if (folder !== undefined)
-    streams.tell(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
-  let left = limit
-  for await (const event of client.watch({ ...request, database })) {
-    if (event.kind === 'interrupted') {
-      streams.tell(`${event.reason}; the watch goes on from where it was as soon as a node answers`)
-      continue
-    }
-    const changes = event.kind === 'changes' ? event.changes : []
-    const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
-    left -= changes.length
-    if (!(await streams.print(json ? eventJson(event).map(jsonLine).join('') : table.text(rows))) || left <= 0) break
-  }
-  return EXIT.done
-}
-
-/** The position after a transaction comes with its last change. */
-function eventJson(event: WatchEvent): readonly JsonObject[] {
-  if (event.kind !== 'changes') return [event]
-  return event.changes.map((change, index) => ({
-    ...change.json,
-    position: index === event.changes.length - 1 ? event.position : undefined
-  }))
-}
-
-function valueCell(value: Buffer | undefined): string {
-  const text = value === undefined ? '' : escapedText(value)
-  return text.length > VALUE_LENGTH_MAX
-    ? `${text.slice(0, VALUE_LENGTH_MAX).toWellFormed()}… (${value?.length} bytes)`
-    : text
 }
 
 const timeCell = (ms: number | undefined): string =>

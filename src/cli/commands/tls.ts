@@ -4,46 +4,61 @@ import { hostname, networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { domainToASCII } from 'node:url'
 import { PRIVATE_FILE_MODE } from '../../base/index.js'
+import { SETTINGS } from '../../config/index.js'
 import { selfSigned } from '../../net/certificates/index.js'
-import { originOf, SETTINGS } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
-import { SELF_SIGNED } from '../start/options.js'
-import type { GivenFlags } from '../start/options.js'
 import { shellText } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
 
-/** `gokeydb tls self-signed`. */
-export interface TlsCommand {
-  readonly kind: 'tls'
+interface SelfSignedRequest {
   /** Names and addresses by which clients reach the nodes. If empty, those of this machine. */
   readonly hosts: readonly string[]
   readonly directory: string
   readonly days: number
 }
 
+/**
+ * The defaults. Apple's systems refuse certificates that are valid for more than 825 days.
+ */
+const SELF_SIGNED = { directory: './tls', days: 730 } as const
 const DAYS_MAX = 36_500
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1']
 
-/** Parses the arguments of `gokeydb tls`, and adds their errors to `problems`. */
-export function readTlsCommand(given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): TlsCommand {
-  const refuse = (source: string, message: string): [] => {
-    problems.push({ ...originOf(source), message })
-    return []
-  }
-  if (words.length !== 1 || words[0] !== 'self-signed')
-    refuse('tls', 'is written: gokeydb tls self-signed [--host NAME_OR_IP]… [--out DIR] [--days COUNT]')
-  const hosts = (given.get('host') ?? []).flatMap(
-    (host) =>
-      certifiable(host) ??
-      refuse(
-        '--host',
-        `must be one host name or IP address, without a scheme or port, found "${host}"; repeat --host for more`
+export const tlsCommand = defineCommand({
+  usage: 'tls self-signed',
+  summary: 'makes a key and a certificate, for TLS in a private network',
+  details: `  gokeydb tls self-signed --host 10.0.0.1 --host 10.0.0.2 --host db.example.org
+
+One pair serves all nodes if it names them all; localhost is always named. No file is overwritten.
+It prints the lines for config.yaml, and how clients trust the certificate. See docs/how-to/tls.md.`,
+  words: ['self-signed'],
+  flags: {
+    host: {
+      value: 'NAME_OR_IP',
+      repeatable: true,
+      help: 'a name or address by which clients reach a node; repeatable (those of this machine)'
+    },
+    out: { value: 'DIR', help: `where cert.pem and key.pem are written (${SELF_SIGNED.directory})` },
+    days: { value: 'COUNT', help: `for how many days the certificate is valid (${SELF_SIGNED.days})` }
+  },
+  parse(args): SelfSignedRequest {
+    if (args.words.length !== 1 || args.words[0] !== 'self-signed')
+      args.refuse('tls', 'is written: gokeydb tls self-signed [--host NAME_OR_IP]… [--out DIR] [--days COUNT]')
+    const hosts = args
+      .texts('host')
+      .flatMap(
+        (host) =>
+          certifiable(host) ??
+          args.refuse(
+            '--host',
+            `must be one host name or IP address, without a scheme or port, found "${host}"; repeat --host for more`
+          ) ??
+          []
       )
-  )
-  const days = given.get('days')?.[0] ?? String(SELF_SIGNED.days)
-  if (!/^[1-9]\d*$/.test(days) || Number(days) > DAYS_MAX)
-    refuse('--days', `must be a whole number from 1 to ${DAYS_MAX}, found "${days}"`)
-  return { kind: 'tls', hosts, directory: given.get('out')?.[0] ?? SELF_SIGNED.directory, days: Number(days) }
-}
+    const directory = args.texts('out')[0] ?? SELF_SIGNED.directory
+    return { hosts, directory, days: args.whole('days', 1, DAYS_MAX) ?? SELF_SIGNED.days }
+  },
+  run: writeSelfSigned
+})
 
 /** A host as a certificate lists it, or undefined if it is none. A name may begin with `*.`. */
 function certifiable(host: string): string | undefined {
@@ -65,7 +80,7 @@ function hostsOfThisMachine(): string[] {
  * @returns what to do with them
  * @throws {Error} if one of them exists or cannot be written; neither is changed then
  */
-export async function writeSelfSigned({ hosts: given, directory, days }: TlsCommand): Promise<string> {
+export async function writeSelfSigned({ hosts: given, directory, days }: SelfSignedRequest): Promise<string> {
   const [certPath, keyPath] = [resolve(directory, 'cert.pem'), resolve(directory, 'key.pem')]
   const existing = [keyPath, certPath].find((path) => lstatSync(path, { throwIfNoEntry: false }) !== undefined)
   if (existing !== undefined)

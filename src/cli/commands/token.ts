@@ -1,10 +1,12 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
-import { COMMANDS } from './index.js'
 import { alignedText, jsonText } from '../output/text.js'
-import { Arguments } from '../parsing/arguments.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { defineCommand } from '../parsing/command.js'
+import { JSON_FLAG } from '../parsing/flag.js'
 
 /** As in the body of `POST /v1/tokens`. */
 interface TokenRequest {
@@ -16,7 +18,7 @@ interface TokenRequest {
   readonly ttl: number | undefined
 }
 
-export type TokenAction =
+type TokenAction =
   | { readonly kind: 'create'; readonly request: TokenRequest }
   | { readonly kind: 'list' }
   | { readonly kind: 'revoke'; readonly name: string }
@@ -28,18 +30,51 @@ interface Listed extends Omit<TokenRequest, 'ttl'> {
   readonly expired: boolean
 }
 
+const ACTIONS = ['create', 'list', 'revoke'] as const
 const CREATE_FLAGS = ['read', 'write', 'admin', 'db', 'ttl'] as const
 const EXAMPLE = "gokeydb token create web --write 'session:*'"
 
+export const tokenCommand = defineCommand({
+  usage: 'token create|list|revoke [NAME] [HOST:PORT]',
+  summary: 'manages the tokens with which clients on other machines are admitted',
+  details: `  gokeydb token create web --write 'session:*' --read 'config:*' --ttl 90d
+      prints the token, which is never shown again
+  gokeydb token create ops --admin
+  gokeydb token revoke web
+      ends its requests and watches on every node
+
+A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN.
+See docs/reference/security.md.`,
+  words: ACTIONS,
+  flags: {
+    read: {
+      value: 'KEYS',
+      repeatable: true,
+      help: 'the token may read this key, or with * at the end all keys with this prefix; repeatable'
+    },
+    write: { value: 'KEYS', repeatable: true, help: 'the token may write and read these keys; repeatable' },
+    admin: { help: 'the token may do everything, also make tokens and change the cluster' },
+    db: { value: 'NUMBER', help: 'the token holds only in these databases, with commas between them (in all)' },
+    ttl: { value: 'TIME', help: 'the token expires after this time, such as 12h or 90d (never)' },
+    ...ONE_NODE_FLAGS,
+    json: JSON_FLAG
+  },
+  parse(args) {
+    const words = [...args.words]
+    const action = readTokenAction(args, words)
+    const tooMany = '"token" takes one address; put quotes around a * so that the shell leaves it alone'
+    const urls = action === undefined ? [] : readNodes(args, words, tooMany)
+    return { action: action ?? { kind: 'list' as const }, urls, json: args.has('json') }
+  },
+  run: async ({ action, urls, json }, { present }) =>
+    tokenText(await firstAnswering(urls), action, { json, ...(await present()) })
+})
+
 /** Takes the action's words from the front of `words`. Undefined if `args` has noted a problem. */
-export function readTokenAction(args: Arguments, words: string[]): TokenAction | undefined {
+function readTokenAction(args: Arguments, words: string[]): TokenAction | undefined {
   const kind = words.shift()
-  if (kind !== 'create' && kind !== 'list' && kind !== 'revoke') {
-    return args.refuse(
-      kind ?? 'token',
-      `usage: gokeydb ${COMMANDS.token.usage}${didYouMean(kind ?? '', COMMANDS.token.words)}`
-    )
-  }
+  if (kind !== 'create' && kind !== 'list' && kind !== 'revoke')
+    return args.refuse(kind ?? 'token', `${args.usage}${didYouMean(kind ?? '', ACTIONS)}`)
   if (kind !== 'create')
     for (const flag of CREATE_FLAGS) if (args.has(flag)) args.refuse(`--${flag}`, 'belongs to "token create"')
   if (kind === 'list') return { kind }
@@ -69,7 +104,7 @@ export function readTokenAction(args: Arguments, words: string[]): TokenAction |
  * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */
-export async function tokenText(
+async function tokenText(
   url: string,
   action: TokenAction,
   { json, ...presented }: WithToken & { readonly json: boolean }

@@ -1,24 +1,33 @@
-import type { WithToken } from '../asking/ask-node.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { finish } from '../output/closed-output.js'
+import { jsonText } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
 import { Follower } from '../top/follower.js'
 import { frameOf } from '../top/frame.js'
 import { Screen } from '../top/screen.js'
 
-/**
- * `gokeydb top`. If stdout is no terminal, it prints one frame. Otherwise it resolves when the user quits, and the
- * caller has to end the process.
- * @throws {Error} if the node does not answer at first, or refuses
- */
-export async function runTop(url: string, presented: WithToken): Promise<void> {
-  const follower = new Follower(url, presented)
-  await follower.look()
-  if (!process.stdout.isTTY || process.env['TERM'] === 'dumb') {
-    process.stdout.write(
-      frameOf(follower.picture, { columns: Infinity, rows: Infinity })
+export const topCommand = defineCommand({
+  usage: 'top [HOST:PORT]',
+  summary: 'shows health, nodes, rates and hot keys as they change',
+  details: 'q quits. If the node fails, another member is asked. If stdout is no terminal, one frame is printed.',
+  flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the figures of one frame as JSON, for programs' } },
+  parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
+  async run({ urls, json }, { present, stdio, env }) {
+    const follower = new Follower(await firstAnswering(urls), await present())
+    await follower.look()
+    const { overview, activity, plan = null } = follower.picture
+    if (json) return jsonText({ overview, activity: typeof activity === 'string' ? null : activity, plan })
+    if (stdio.stdout.isTTY !== true || env['TERM'] === 'dumb')
+      return frameOf(follower.picture, { columns: Infinity, rows: Infinity })
         .map(({ text }) => `${text}\n`)
         .join('')
-    )
-    return
+    await showLive(follower)
+    return finish({ text: '', code: 0 })
   }
+})
+
+/** Draws the picture whenever it changes, until the user quits. */
+async function showLive(follower: Follower): Promise<void> {
   let quit = (): void => {}
   const hasQuit = new Promise<void>((resolve) => {
     quit = resolve

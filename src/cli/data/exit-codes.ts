@@ -11,9 +11,9 @@ export const LOCK_EXIT = { lost: 123, busy: 124, failed: 125, cannotRun: 126, no
 
 export const EXIT_TEXT =
   `Exit codes: ${EXIT.done} done, ${EXIT.failed} failed and nothing changed, 2 bad usage, ${EXIT.missing} no such key, ` +
-  `${EXIT.conflict} a condition failed and nothing changed,\n${EXIT.unknown} unknown: the write may or may not take effect, ${EXIT.partly} some operations of a batch that is not atomic failed.\n`
+  `${EXIT.conflict} a condition failed and nothing changed, ${EXIT.unknown} unknown: the write may or may not take effect, ${EXIT.partly} some operations of a batch that is not atomic failed.`
 
 export const LOCK_EXIT_TEXT =
   `Exit codes: that of COMMAND, or ${LOCK_EXIT.signalBase} + the number of the signal that ended it; ${LOCK_EXIT.lost} the lock was lost, ` +
-  `${LOCK_EXIT.busy} another still had it\nafter --wait, ${LOCK_EXIT.failed} the cluster failed and COMMAND did not run, ${LOCK_EXIT.cannotRun} COMMAND cannot be run, ` +
-  `${LOCK_EXIT.notFound} it was not found, 2 bad usage.\n`
+  `${LOCK_EXIT.busy} another still had it after --wait, ${LOCK_EXIT.failed} the cluster failed and COMMAND did not run, ${LOCK_EXIT.cannotRun} COMMAND cannot be run, ` +
+  `${LOCK_EXIT.notFound} it was not found, 2 bad usage.`

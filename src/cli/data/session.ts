@@ -1,12 +1,14 @@
 import type { Client, JsonObject } from '../../client/http/index.js'
-import { jsonLine } from '../output/escapes.js'
-import { Streams } from '../output/streams.js'
+import { EXIT } from './exit-codes.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import type { Streams } from '../output/streams.js'
 
 /** What a running command works with. */
 export interface Session {
   readonly client: Client
   readonly urls: readonly string[]
   readonly database: number
+  readonly isDatabaseGiven: boolean
   readonly json: boolean
   readonly streams: Streams
 }
@@ -31,4 +33,14 @@ export async function printWritten({ streams }: Session, text: string): Promise<
   await streams.print(text).catch((error: unknown) => {
     streams.tell(`the request was carried out, but ${(error as Error).message}`)
   })
+}
+
+export async function done(session: Session, line: string, body: JsonObject): Promise<number> {
+  await printWritten(session, session.json ? jsonLine(body) : `${line}\n`)
+  return EXIT.done
+}
+
+export function missing(session: Session, key: Buffer): Promise<number> {
+  const message = `there is no key "${escapedText(key)}"${session.database === 0 ? '' : ` in database ${session.database}`}`
+  return refusal(session, EXIT.missing, message, { error: { code: 'key_missing', message, outcome: 'unchanged' } })
 }

@@ -1,62 +1,70 @@
-/** `get`, `set`, `del` and `incr`. Each returns its exit code. */
-import { isUtf8 } from 'node:buffer'
-import { VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import { bytesJson, entryJson } from '../../client/http/index.js'
-import type { JsonObject, Operation } from '../../client/http/index.js'
-import { countText } from '../output/text.js'
-import { escapedText, harmlessText, jsonLine } from '../output/escapes.js'
+/** What `set`, `del`, `incr` and `batch` share: their conditions, and the write that checks them. */
+import type { Check, JsonObject, Operation } from '../../client/http/index.js'
+import { ESCAPED_FLAG, LOCK_VARIABLES } from './data-command.js'
 import { EXIT } from './exit-codes.js'
-import type { Condition, DataAction } from './read-command.js'
-import { printWritten, refusal } from './session.js'
+import { refusal } from './session.js'
 import type { Session } from './session.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { JSON_FLAG } from '../parsing/flag.js'
+import type { Flag, Flags } from '../parsing/flag.js'
 
-type Action<Name> = Extract<DataAction, { readonly name: Name }>
-
-/** Into a pipe or a file, the value goes byte for byte. */
-export async function get(session: Session, { key }: Action<'get'>): Promise<number> {
-  const { client, database, json, streams } = session
-  const entry = await client.get(database, key)
-  if (entry === undefined) return missing(session, key)
-  const { value } = entry
-  if (json) await streams.print(jsonLine(entryJson(entry)))
-  else if (streams.isTerminal)
-    await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)
-  else await streams.print(value)
-  return EXIT.done
+/** A check, and the flag that asked for it. */
+export interface Condition {
+  readonly flag: string
+  readonly check: Check
 }
 
-export async function set(session: Session, { key, value: given, ttl, conditions }: Action<'set'>): Promise<number> {
-  const value = 'file' in given ? await session.streams.read(given, 'the value', VALUE_SIZE_BYTES_MAX) : given
-  return write(session, conditions, { op: 'set', key, value, ttl }, (revision, { expiresAt }) =>
-    done(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt })
+export const FENCED_FLAG: Flag = {
+  help: 'only if the "gokeydb lock" around this command still has its lock, in the same {tag} or database'
+}
+
+/** The flags of a command that writes one key. */
+export const WRITE_FLAGS = {
+  'if-revision': { value: 'NUMBER', help: 'only if the key is still at this revision; 0 means that it does not exist' },
+  'if-value': { value: 'VALUE', mayBeEmpty: true, help: 'only if the key has this value' },
+  fenced: FENCED_FLAG,
+  escaped: ESCAPED_FLAG,
+  json: JSON_FLAG
+} as const satisfies Flags
+
+export const PRESENCE_FLAGS = {
+  'if-absent': { help: 'only if the key does not exist' },
+  'if-present': { help: 'only if the key exists' }
+} as const satisfies Flags
+
+export function fenceOf(args: Arguments): Condition[] {
+  if (!args.has('fenced')) return []
+  const key = args.variable(LOCK_VARIABLES.key)
+  const token = args.variable(LOCK_VARIABLES.token) ?? ''
+  if (key !== undefined && /^\d+$/.test(token)) return [{ flag: '--fenced', check: { key, revision: Number(token) } }]
+  return (
+    args.refuse(
+      '--fenced',
+      `works only in a command of "gokeydb lock", which sets ${LOCK_VARIABLES.key} and ${LOCK_VARIABLES.token}`
+    ) ?? []
   )
 }
 
-export function del(session: Session, { key, conditions }: Action<'del'>): Promise<number> {
-  return write(session, conditions, { op: 'delete', key }, (revision, { deleted }) =>
-    deleted === false
-      ? missing(session, key)
-      : done(session, `revision ${revision}`, { ...bytesJson('key', key), deleted: true, revision })
-  )
+export function conditionsOf(args: Arguments, key: Buffer): Condition[] {
+  const revision = args.whole('if-revision', 0)
+  const own: Condition[] = [
+    ...(args.has('if-absent') ? [{ flag: '--if-absent', check: { key, absent: true } } as const] : []),
+    ...(args.has('if-present') ? [{ flag: '--if-present', check: { key, present: true } } as const] : []),
+    ...(revision === undefined ? [] : [{ flag: '--if-revision', check: { key, revision } }]),
+    ...args.allBytes('if-value').map((value) => ({ flag: '--if-value', check: { key, value } }))
+  ]
+  if (args.has('if-absent') && own.length > 1)
+    args.refuse('--if-absent', `can never hold together with ${own[1]?.flag}`)
+  return [...fenceOf(args), ...own]
 }
 
-export async function clear(session: Session, { prefix }: Action<'clear'>): Promise<number> {
-  const deleted = await session.client.clear(session.database, prefix)
-  return done(session, `${countText(deleted, 'key')} deleted`, { deleted })
+/** `--ttl` in seconds. */
+export function ttlOf(args: Arguments): number | undefined {
+  const ms = args.ms('ttl', 1)
+  return ms === undefined ? undefined : ms / 1000
 }
 
-export function incr(session: Session, { key, by, ttl, conditions }: Action<'incr'>): Promise<number> {
-  return write(session, conditions, { op: 'add', key, by, ttl }, async (revision, { value, expiresAt }) => {
-    if (typeof value === 'string')
-      return done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
-    return refusal(session, EXIT.done, `${by} was added once, but the answer with the sum was lost`, {
-      ...bytesJson('key', key),
-      revision
-    })
-  })
-}
-
-async function write(
+export async function write(
   session: Session,
   conditions: readonly Condition[],
   operation: Operation,
@@ -80,14 +88,4 @@ async function write(
 export function conflictText(what: string, revision: number): string {
   if (what === '--fenced') return '--fenced: the lock is no longer held; nothing was changed'
   return `${what} does not hold: the key ${revision === 0 ? 'does not exist' : `is at revision ${revision}`}; nothing was changed`
-}
-
-async function done(session: Session, line: string, body: JsonObject): Promise<number> {
-  await printWritten(session, session.json ? jsonLine(body) : `${line}\n`)
-  return EXIT.done
-}
-
-function missing(session: Session, key: Buffer): Promise<number> {
-  const message = `there is no key "${escapedText(key)}"${session.database === 0 ? '' : ` in database ${session.database}`}`
-  return refusal(session, EXIT.missing, message, { error: { code: 'key_missing', message, outcome: 'unchanged' } })
 }

@@ -1,5 +1,7 @@
 import type { Severity } from '../../overview/index.js'
-import { type Outcome, PLUGIN_EXIT, oneLine } from '../commands/check.js'
+import { PLUGIN_EXIT } from '../commands/check.js'
+import type { Outcome } from '../output/closed-output.js'
+import { oneLine } from '../output/escapes.js'
 import { countText, jsonText } from '../output/text.js'
 
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const

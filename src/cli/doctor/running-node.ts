@@ -1,14 +1,15 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../config/index.js'
 import type { Finding } from '../../overview/index.js'
-import { isLoopback, NodeClient, refusalOf } from '../asking/ask-node.js'
-import { healthIn, messageOf } from '../commands/check.js'
+import { isLoopback, refusalOf } from '../asking/ask-node.js'
+import type { NodeClient } from '../asking/ask-node.js'
+import { healthIn } from '../commands/check.js'
 import { distanceText, isFar, SET_THE_CLOCK } from './clock.js'
 import { diagnosesOf } from './diagnosis.js'
 import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
 import { dial, DIALS_MAX, endpointOf, endpointText, someOf } from './network.js'
-import { countText, sizeText } from '../output/text.js'
+import { countText, messageOf, sizeText } from '../output/text.js'
 
 const ASK_MS_MAX = 6000
 

@@ -1,9 +1,12 @@
 import { join } from 'node:path'
 import { NODES_MAX, originOf, parseConfig, show, standaloneSettings } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
-import type { Options } from '../parsing/command-line.js'
-import { LOCAL_FILE, LOCAL_NODE_COUNT_DEFAULT } from '../start/options.js'
+import type { Options } from '../start/options.js'
 import type { ReadFile } from '../start/resolve-start.js'
+
+/** Without a file, `local` runs the smallest cluster that may lose a node, and writes its own file beside the data. */
+export const LOCAL_NODE_COUNT_DEFAULT = 3
+const LOCAL_FILE = 'local.yaml'
 
 /** What `local` reads of the disk. */
 export interface Files {

@@ -1,13 +1,25 @@
 import { HttpClusterClient, Lab } from '../../client/lab/index.js'
 import type { Clock, Door, Layout } from '../../client/lab/index.js'
 import type { LocalNode } from './resolve-local.js'
-import { Supervisor } from './supervisor.js'
+import type { Supervisor } from './supervisor.js'
 
 /**
  * Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an
  * administrator's token.
  */
 export type KeyProofs = (directory: string) => Promise<() => string>
+
+/** What `local` needs from the adapters. */
+export interface LocalHost {
+  /** The memory that the container allows for all nodes together, or Infinity. */
+  readonly containerBytes: number
+  /**
+   * Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired
+   * meanwhile.
+   */
+  readonly nowMs: () => number
+  readonly keyProofs: KeyProofs
+}
 
 /** A node accepts a proof for a minute. */
 const PROOF_REUSED_MS = 20_000

@@ -1,10 +1,10 @@
+import type { Layout } from '../../client/lab/index.js'
 import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
-import type { Layout } from '../../client/lab/index.js'
-import type { Options } from '../parsing/command-line.js'
-import { variableOf } from '../start/options.js'
 import { localFile } from './local-file.js'
 import type { Files, LocalFile } from './local-file.js'
+import { variableOf } from '../start/options.js'
+import type { Options } from '../start/options.js'
 import { readConfigFile, resolveStart, SINGLE_NODE_KEYS } from '../start/resolve-start.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 

@@ -20,3 +20,17 @@ function releaseClosedTerminal(): void {
     if (fstatSync(descriptor).isCharacterDevice() && !isatty(descriptor)) closeSync(descriptor)
   }
 }
+
+/** What a command prints, and its exit code. */
+export interface Outcome {
+  readonly text: string
+  readonly code: number
+}
+
+/** Prints an outcome and ends the process, which a name lookup or a request that is still open would keep running. */
+export function finish({ text, code }: Outcome): Promise<never> {
+  return new Promise(() => {
+    const exit = (): never => process.exit(code)
+    process.stdout.on('error', exit).write(text, exit)
+  })
+}

@@ -44,3 +44,6 @@ export function unescapedBytes(text: string): Buffer | undefined {
     )
   )
 }
+
+/** Text from another machine as one line that a terminal only shows. */
+export const oneLine = (text: string): string => harmlessText(text).replace(/[\n\t]+/g, ' ')

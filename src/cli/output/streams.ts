@@ -2,13 +2,17 @@ import { createReadStream, writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { harmlessText } from './escapes.js'
-import type { Source } from '../data/read-command.js'
 
 /** What the commands need of `process`. */
 export interface Stdio {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: Writable & { readonly isTTY?: boolean; readonly fd?: number }
   readonly stderr: Writable
+}
+
+/** A file's path, or `-` for stdin. */
+export interface Source {
+  readonly file: string
 }
 
 /** The input and output of a command. */

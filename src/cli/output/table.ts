@@ -1,3 +1,5 @@
+import { escapedText } from './escapes.js'
+
 /** A longer cell does not widen its column, so that one long key does not push all values off the screen. */
 const WIDTH_MAX = 60
 
@@ -30,4 +32,14 @@ export class Table {
       })
       .join('')
   }
+}
+
+/** A table shows this many characters of a value. */
+const VALUE_LENGTH_MAX = 200
+
+export function valueCell(value: Buffer | undefined): string {
+  const text = value === undefined ? '' : escapedText(value)
+  return text.length > VALUE_LENGTH_MAX
+    ? `${text.slice(0, VALUE_LENGTH_MAX).toWellFormed()}… (${value?.length} bytes)`
+    : text
 }

@@ -1,5 +1,3 @@
-import type { ScaleIo } from '../commands/scale.js'
-
 /** What `Terminal` needs from `process.stdout`. */
 export interface Output {
   readonly isTTY?: boolean
@@ -14,7 +12,7 @@ const COLUMNS_DEFAULT = 80
 const CLEAR_LINE = '\r\u001b[2K'
 
 /** The output and the clock of a command that runs in a terminal or in a script. */
-export class Terminal implements ScaleIo {
+export class Terminal {
   readonly redraw: ((line: string) => void) | undefined
   readonly #output: Output
   #isDrawn = false

@@ -28,6 +28,9 @@ export const countText = (count: number, word: string): string => `${count} ${wo
 export const listText = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`
 
+/** The width of the help and of tables. */
+export const COLUMNS_MAX = 100
+
 /** Rows of cells as lines with aligned columns. */
 export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
   const widths: number[] = []
@@ -55,3 +58,5 @@ export const jsonText = (value: unknown): string => `${JSON.stringify(value, und
 /** A path as it is typed in a shell. */
 export const shellText = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

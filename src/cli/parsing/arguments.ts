@@ -1,39 +1,65 @@
 import { originOf } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
-import type { Environment, FlagName, GivenFlags } from '../start/options.js'
 import { unescapedBytes } from '../output/escapes.js'
 
 const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
-/**
- * The flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns something
- * harmless instead.
- */
-export class Arguments {
-  readonly #given: GivenFlags
-  readonly #env: Environment
-  readonly #problems: ConfigProblem[]
+/** Environment variables by name; an empty one counts as absent. */
+export type Environment = Readonly<Record<string, string | undefined>>
 
-  constructor(given: GivenFlags, env: Environment, problems: ConfigProblem[]) {
+/** A command line, split into flags and other words. */
+export interface SplitLine {
+  /** The values of each flag that was given. */
+  readonly given: ReadonlyMap<string, readonly string[]>
+  /** The arguments that are no flags, including those after `--`. */
+  readonly words: readonly string[]
+  /** The arguments after the first `--`. */
+  readonly afterDashes: readonly string[]
+}
+
+/**
+ * The words, flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns
+ * something harmless instead, so that all mistakes are reported together.
+ */
+export class Arguments<FlagName extends string = string> {
+  readonly problems: ConfigProblem[] = []
+  readonly command: string
+  /** `usage: gokeydb …`, for the end of a message. */
+  readonly usage: string
+  /** Without the command's name. */
+  readonly words: readonly string[]
+  readonly afterDashes: readonly string[]
+  readonly env: Environment
+  readonly #given: SplitLine['given']
+
+  constructor(command: string, usage: string, { given, words, afterDashes }: SplitLine, env: Environment) {
+    this.command = command
+    this.usage = `usage: gokeydb ${usage}`
+    this.words = words
+    this.afterDashes = afterDashes
+    this.env = env
     this.#given = given
-    this.#env = env
-    this.#problems = problems
+  }
+
+  /** The flags that were given, in their order. */
+  get flagNames(): string[] {
+    return [...this.#given.keys()]
   }
 
   refuse(source: string, message: string): undefined {
-    this.#problems.push({ ...originOf(source), message })
+    this.problems.push({ ...originOf(source), message })
   }
 
   has(name: FlagName): boolean {
     return this.#given.has(name)
   }
 
-  texts(name: FlagName | '--'): readonly string[] {
+  texts(name: FlagName): readonly string[] {
     return this.#given.get(name) ?? []
   }
 
   variable(name: string): string | undefined {
-    return this.#env[name] === '' ? undefined : this.#env[name]
+    return this.env[name] === '' ? undefined : this.env[name]
   }
 
   whole(name: FlagName, min: number, max = Number.MAX_SAFE_INTEGER): number | undefined {
@@ -67,7 +93,7 @@ export class Arguments {
     // the data silently.
     if (text.includes('\ufffd'))
       this.refuse(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
-    const bytes = this.has('escaped') ? unescapedBytes(text) : Buffer.from(text)
+    const bytes = this.#given.has('escaped') ? unescapedBytes(text) : Buffer.from(text)
     if (bytes === undefined) this.refuse(source, 'with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\')
     return bytes ?? Buffer.alloc(0)
   }

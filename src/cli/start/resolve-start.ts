@@ -1,7 +1,7 @@
 import { join } from 'node:path'
+import type { Invite } from '../../../protocols/cluster/index.js'
 import { didYouMean, isNodeName, toNodeName } from '../../base/index.js'
 import type { NodeName } from '../../base/index.js'
-import type { Credentials } from '../../net/certificates/index.js'
 import {
   checkOwnPorts,
   gatherProblems,
@@ -18,9 +18,9 @@ import {
   standaloneSettings
 } from '../../config/index.js'
 import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../../config/index.js'
-import type { Invite } from '../../../protocols/cluster/index.js'
-import type { GivenValue, Options } from '../parsing/command-line.js'
+import type { Credentials } from '../../net/certificates/index.js'
 import { LOG_LEVELS } from './options.js'
+import type { GivenValue, Options } from './options.js'
 
 /** The lowest severity that is logged. */
 export type LogLevel = (typeof LOG_LEVELS)[number]

@@ -4,8 +4,9 @@ import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../asking/ask-cluster.js'
 import { answerOf, NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
-import { isHealth, messageOf } from '../commands/check.js'
+import { isHealth } from '../commands/check.js'
 import { isPlan, isUnderWay } from '../output/plan.js'
+import { messageOf } from '../output/text.js'
 import type { Picture } from './frame.js'
 
 /** A node sends something every second. After this many ms without, it is frozen or cut off. */

@@ -1,7 +1,7 @@
 import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/index.js'
-import { oneLine } from '../commands/check.js'
-import { escapedText } from '../output/escapes.js'
-import { type Plan, progressOf, waitOf } from '../output/plan.js'
+import { escapedText, oneLine } from '../output/escapes.js'
+import { progressOf, waitOf } from '../output/plan.js'
+import type { Plan } from '../output/plan.js'
 import { alignedText, countText } from '../output/text.js'
 
 /** What `gokeydb top` knows. */

@@ -20,7 +20,8 @@ import { Readable, Writable } from 'node:stream'
 import { backUp, restore } from '../../../src/client/backup/index.js'
 import { survey, walk } from '../../../src/client/backup/cluster.js'
 import { noKeys } from '../../../src/client/backup/key-streams.js'
-import { parseCommandLine, runBackupCommand } from '../../../src/cli/index.js'
+import { runCommandLine } from '../../../src/cli/index.js'
+import { hostOf } from '../../cli/in-process.js'
 import { Client, ClientError } from '../../../src/client/http/index.js'
 import type { RunningNode } from '../../../src/index.js'
 import { expect, suite } from '../../harness.js'
@@ -69,8 +70,6 @@ async function run(
   side?: Side,
   { stdin = Buffer.alloc(0), token, isTTY = false }: { stdin?: Buffer; token?: string; isTTY?: boolean } = {}
 ): Promise<{ code: number; out: Buffer; text: string }> {
-  const command = parseCommandLine([...argv, ...(side === undefined ? [] : [`--url=${side.url}`])], {})
-  if (command.kind !== 'backup') return { code: 2, out: Buffer.alloc(0), text: JSON.stringify(command) }
   const [out, err]: [Buffer[], Buffer[]] = [[], []]
   const sink = (chunks: Buffer[]): Writable =>
     new Writable({
@@ -78,10 +77,10 @@ async function run(
         done(void chunks.push(chunk))
       }
     })
-  const code = await runBackupCommand(
-    command,
-    { stdin: Readable.from([stdin]), stdout: sink(out), stderr: Object.assign(sink(err), { isTTY }) },
-    { token: token === undefined ? undefined : () => token }
+  const stdio = { stdin: Readable.from([stdin]), stdout: sink(out), stderr: Object.assign(sink(err), { isTTY }) }
+  const code = await runCommandLine(
+    [...argv, ...(side === undefined ? [] : [`--url=${side.url}`])],
+    hostOf(stdio, { GOKEYDB_TOKEN: token })
   )
   return {
     code,

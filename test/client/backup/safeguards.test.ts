@@ -16,7 +16,8 @@ import { RESTORE_MARK } from '../../../src/client/backup/index.js'
 import { Tally } from '../../../src/client/backup/key-streams.js'
 import { BackupWriter } from '../../../src/client/backup/writer.js'
 import { Writes } from '../../../src/client/backup/writes.js'
-import { runBackupCommand } from '../../../src/cli/index.js'
+import { runCommandLine } from '../../../src/cli/index.js'
+import { hostOf } from '../../cli/in-process.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
@@ -62,11 +63,11 @@ async function run(
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve)
   })
-  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const output = new PassThrough()
-  const code = await runBackupCommand(
-    { kind: 'backup', action, files, bases: [], resume: false, replace: false, urls, timeoutMs: 60_000 },
-    { stdin: new PassThrough(), stdout: output, stderr: output }
+  const code = await runCommandLine(
+    [action, ...files],
+    hostOf({ stdin: new PassThrough(), stdout: output, stderr: output }, { GOKEYDB_URL: url })
   )
   server.close()
   return `${code} ${String(output.read())}`

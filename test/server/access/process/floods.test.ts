@@ -32,7 +32,7 @@ interface Target {
 /** The tokens are made while the node trusts its machine. Then it starts again, and asks every client for one. */
 async function start(environment: Readonly<Record<string, string>> = {}): Promise<Target> {
   const directory = temporaryDirectory()
-  await writeSelfSigned({ kind: 'tls', hosts: ['127.0.0.1'], directory, days: 1 })
+  await writeSelfSigned({ hosts: ['127.0.0.1'], directory, days: 1 })
   const args = [
     '--name',
     'one',

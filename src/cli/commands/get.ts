@@ -1,0 +1,27 @@
+import { isUtf8 } from 'node:buffer'
+import { entryJson } from '../../client/http/index.js'
+import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
+import { EXIT } from '../data/exit-codes.js'
+import { missing } from '../data/session.js'
+import { escapedText, harmlessText, jsonLine } from '../output/escapes.js'
+
+export const getCommand = defineDataCommand({
+  usage: 'get KEY',
+  summary: 'prints the value of a key',
+  details: `A pipe or a file gets exactly the value's bytes. A terminal gets escapes for control characters, and
+a line break at the end.`,
+  flags: { escaped: ESCAPED_FLAG, json: { help: 'prints JSON with the value, its revision and its expiry' } },
+  wordCountMax: 1,
+  parse: (args) => ({ key: keyOf(args, args.words[0]) }),
+  async run({ key }, session) {
+    const { client, database, json, streams } = session
+    const entry = await client.get(database, key)
+    if (entry === undefined) return missing(session, key)
+    const { value } = entry
+    if (json) await streams.print(jsonLine(entryJson(entry)))
+    else if (streams.isTerminal)
+      await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)
+    else await streams.print(value)
+    return EXIT.done
+  }
+})

@@ -1,0 +1,35 @@
+import { bytesJson } from '../../client/http/index.js'
+import { defineDataCommand, keyOf } from '../data/data-command.js'
+import { EXIT } from '../data/exit-codes.js'
+import { done, refusal } from '../data/session.js'
+import { conditionsOf, PRESENCE_FLAGS, ttlOf, write, WRITE_FLAGS } from '../data/writes.js'
+import { harmlessText } from '../output/escapes.js'
+
+export const incrCommand = defineDataCommand({
+  usage: 'incr KEY [AMOUNT]',
+  summary: 'adds a whole number (1) to a key, and prints the sum',
+  details: `AMOUNT may be negative. A missing key counts as 0. The amount is added once, even if the request has
+to be repeated.`,
+  flags: {
+    ttl: { value: 'TIME', help: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)' },
+    ...PRESENCE_FLAGS,
+    ...WRITE_FLAGS
+  },
+  wordCountMax: 2,
+  parse(args) {
+    const [word, text = '1'] = args.words
+    const key = keyOf(args, word)
+    const isWhole = /^[-+]?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
+    if (!isWhole) args.refuse(text, 'is not a whole number of 64 bits')
+    return { key, by: isWhole ? BigInt(text) : 0n, ttl: ttlOf(args), conditions: conditionsOf(args, key) }
+  },
+  run: ({ key, by, ttl, conditions }, session) =>
+    write(session, conditions, { op: 'add', key, by, ttl }, (revision, { value, expiresAt }) =>
+      typeof value === 'string'
+        ? done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
+        : refusal(session, EXIT.done, `${by} was added once, but the answer with the sum was lost`, {
+            ...bytesJson('key', key),
+            revision
+          })
+    )
+})

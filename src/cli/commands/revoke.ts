@@ -1,0 +1,43 @@
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { NodeClient } from '../asking/ask-node.js'
+import type { WithToken } from '../asking/ask-node.js'
+import { defineCommand } from '../parsing/command.js'
+
+export const revokeCommand = defineCommand({
+  usage: 'revoke NODE [HOST:PORT]',
+  summary: 'shuts a stolen machine out, and places its copies elsewhere',
+  details: `NODE is a member's name, or a peer id. This cannot be undone: to retire a healthy node, use "gokeydb
+leave".
+It also cancels all unused invites, and only invited nodes are admitted from then on.`,
+  flags: { force: { help: 'revokes the node even if partitions have no quorum without it' }, ...ONE_NODE_FLAGS },
+  parse(args) {
+    const [member, ...words] = args.words
+    if (member === undefined)
+      args.refuse(
+        'revoke',
+        'needs the name of a node: gokeydb revoke NODE; for the token of a client: gokeydb token revoke NAME'
+      )
+    const urls = readNodes(args, words, '"revoke" takes one node and one address')
+    return { member: member ?? '', urls, force: args.has('force') }
+  },
+  run: async ({ member, urls, force }, { present }) =>
+    revokeOutput(await firstAnswering(urls), member, { force, ...(await present()) })
+})
+
+/**
+ * Shuts a node out, and returns what the command prints.
+ * @throws {Error} if the node refuses or does not answer; the message says what to do
+ */
+async function revokeOutput(
+  url: string,
+  member: string,
+  { force, ...presented }: WithToken & { readonly force: boolean }
+): Promise<string> {
+  const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented)
+  await node.call(`/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`, 'POST')
+  return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
+"gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
+If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:
+look for strangers in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/reference/security.md).
+`
+}

@@ -1,0 +1,39 @@
+import { VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { bytesJson } from '../../client/http/index.js'
+import { defineDataCommand, keyOf } from '../data/data-command.js'
+import { done } from '../data/session.js'
+import { conditionsOf, PRESENCE_FLAGS, ttlOf, write, WRITE_FLAGS } from '../data/writes.js'
+
+export const setCommand = defineDataCommand({
+  usage: 'set KEY [VALUE]',
+  summary: 'sets a key; without VALUE, to all that stdin has',
+  details: `  gokeydb set session:7 alice --ttl 30m
+  gokeydb set logo < logo.png
+  gokeydb set plan b --if-revision 12       "gokeydb get plan --json" shows the revision
+  gokeydb set -- "$key" "$value"            after --, arguments may begin with a dash`,
+  flags: {
+    file: { value: 'FILE', help: 'takes the value from this file' },
+    ttl: {
+      value: 'TIME',
+      help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)'
+    },
+    ...PRESENCE_FLAGS,
+    ...WRITE_FLAGS
+  },
+  wordCountMax: 2,
+  parse(args) {
+    const [word, text] = args.words
+    const key = keyOf(args, word)
+    const [file = '-'] = args.texts('file')
+    if (text !== undefined && args.has('file')) args.refuse('--file', 'the value is given twice; keep one')
+    const ttl = args.texts('ttl')[0] === 'keep' ? ('keep' as const) : ttlOf(args)
+    const value = text === undefined ? { file } : args.bytes('VALUE', text)
+    return { key, value, ttl, conditions: conditionsOf(args, key) }
+  },
+  async run({ key, value: given, ttl, conditions }, session) {
+    const value = 'file' in given ? await session.streams.read(given, 'the value', VALUE_SIZE_BYTES_MAX) : given
+    return write(session, conditions, { op: 'set', key, value, ttl }, (revision, { expiresAt }) =>
+      done(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt })
+    )
+  }
+})

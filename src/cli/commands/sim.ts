@@ -1,0 +1,28 @@
+import { spawn } from 'node:child_process'
+import { dirname, join } from 'node:path'
+import { EXIT } from '../data/exit-codes.js'
+import { defineCommand } from '../parsing/command.js'
+import { STOP_SIGNALS } from '../start/stop-signals.js'
+
+export const simCommand = defineCommand({
+  usage: 'sim [options]',
+  summary: 'tests this code under crashes, network cuts and disk faults in virtual time',
+  details: 'The simulator has its own options: see gokeydb sim --help.',
+  flags: {},
+  arguments: 'unparsed',
+  parse: (args) => ({ args: args.words }),
+  // The simulator runs as a separate process, since nothing in `src` may depend on it.
+  run({ args }, { main }) {
+    const child = spawn(process.execPath, [join(dirname(main), '../sim/main.js'), ...args], { stdio: 'inherit' })
+    for (const signal of STOP_SIGNALS)
+      process.on(signal, () => {
+        child.kill(signal)
+      })
+    return new Promise<number>((resolve, reject) => {
+      child.on('error', reject)
+      child.on('exit', (code) => {
+        resolve(code ?? EXIT.failed)
+      })
+    })
+  }
+})

@@ -1,0 +1,31 @@
+import { defineCommand } from '../parsing/command.js'
+import type { Flag } from '../parsing/flag.js'
+import { overridableKeys, readOptions, START_EXIT_TEXT, START_FLAGS } from '../start/options.js'
+
+function otherVariables(): string {
+  const flagged = new Set(Object.values<Flag>(START_FLAGS).map(({ key }) => key as string | undefined))
+  const others = overridableKeys.filter(({ key }) => !flagged.has(key)).map(({ variable }) => `  ${variable}\n`)
+  return `Variables for the keys without a flag, which config.yaml describes:\n${others.join('')}`
+}
+
+export const startCommand = defineCommand({
+  usage: '[start] [flags]',
+  summary: 'starts one node',
+  details: `  gokeydb -config=config.yaml -node=node1
+      starts one node of the file
+  gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080
+      starts a node without a file; without --join it founds a cluster
+
+A flag overrides the environment, which overrides the file, which overrides the default.
+With --config, the flags --port, --redis-port, --listen and --announce set this node's own ports and
+addresses. Environment variables work differently: they override the file's keys, so a port in a
+variable is the first node's, and the others are counted up from it. Lists in variables are
+separated by commas.`,
+  flags: START_FLAGS,
+  notes: `${otherVariables()}\n${START_EXIT_TEXT}`,
+  parse(args) {
+    for (const word of args.words) args.refuse(word, '"start" takes options only')
+    return { options: readOptions(args) }
+  },
+  run: ({ options }, { runNode }) => runNode(options)
+})

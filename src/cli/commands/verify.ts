@@ -1,0 +1,45 @@
+import { timeText, verify } from '../../client/backup/index.js'
+import type { Backup } from '../../client/backup/index.js'
+import { BackupRun, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { jsonLine } from '../output/escapes.js'
+import { countText, sizeText } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+
+export const verifyCommand = defineCommand({
+  usage: 'verify FILE…|-',
+  summary: 'checks that backups are complete and undamaged, without a cluster',
+  details: 'An incremental backup is checked together with its bases, which must be named too, or be beside it.',
+  completes: 'file',
+  flags: { json: { help: 'prints a line of JSON for each intact backup' } },
+  parse: (args) => ({ paths: readPaths(args, 'stdin'), json: args.has('json') }),
+  run: ({ paths, json }, context) =>
+    new BackupRun(context).perform(async (run) => {
+      refuseTerminal(paths, context.stdio.stdin)
+      await verify(run.files, paths, run.progress, (backup) => {
+        run.say(json ? jsonLine(factsOf(backup)).trimEnd() : describe(backup))
+      })
+    })
+})
+
+const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount }: Backup): object => ({
+  file: name,
+  base: header.base?.file ?? null,
+  keyCount,
+  changeCount: header.base === undefined ? null : recordCount,
+  partitionCount: sections.length,
+  sizeBytes,
+  clusterId: header.clusterId,
+  timeMs: header.timeMs
+})
+
+function describe({
+  name,
+  header: { clusterId, timeMs, base },
+  sections,
+  sizeBytes,
+  keyCount,
+  recordCount
+}: Backup): string {
+  const kind = base === undefined ? 'full' : `${countText(recordCount, 'change')} since ${base.file}`
+  return `${name} is intact: ${countText(keyCount, 'key')} (${kind}), ${countText(sections.length, 'partition')}, ${sizeText(sizeBytes)}, cluster ${clusterId}, ${timeText(timeMs)}`
+}

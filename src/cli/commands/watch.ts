@@ -1,0 +1,84 @@
+import type { Change, JsonObject, WatchEvent, WatchRequest } from '../../client/http/index.js'
+import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
+import { EXIT } from '../data/exit-codes.js'
+import type { Session } from '../data/session.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import { Table, valueCell } from '../output/table.js'
+
+interface WatchAction {
+  readonly request: Omit<WatchRequest, 'database'>
+  readonly limit: number
+}
+
+export const watchCommand = defineDataCommand({
+  usage: 'watch [KEY…]',
+  summary: 'prints every change of keys, of prefixes, or of a whole database',
+  details: `If its node fails, the watch goes on where it was. If the cluster no longer has that history, it
+prints "reset" (forget what you know), the present state, and "current". With --json, lines have a
+"position", from which --since lets a later watch go on.`,
+  flags: {
+    prefix: { value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable' },
+    limit: { value: 'COUNT', help: 'ends with the transaction that makes this many changes' },
+    since: {
+      value: 'POSITION',
+      choices: ['start'],
+      help: 'goes on after this position; "start" prints the present state first (from now on)'
+    },
+    previous: { help: 'also prints the value before each change' },
+    latest: { help: 'if the output is read too slowly, prints only the newest change of each key' },
+    escaped: ESCAPED_FLAG,
+    json: { help: 'prints a line of JSON for each change and each mark' }
+  },
+  wordCountMax: Infinity,
+  parse(args): WatchAction {
+    const keys = args.words.map((word) => keyOf(args, word))
+    const prefixes = keys.length === 0 && !args.has('prefix') ? [''] : args.allBytes('prefix')
+    const request = {
+      keys,
+      prefixes,
+      since: args.texts('since')[0],
+      withPrevious: args.has('previous'),
+      latestOnly: args.has('latest')
+    }
+    return { request, limit: args.whole('limit', 1) ?? Infinity }
+  },
+  run: watch
+})
+
+async function watch({ request, limit }: WatchAction, { client, database, json, streams }: Session): Promise<number> {
+  const table = new Table(
+    ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious === true ? ['PREVIOUS'] : [])],
+    [0, 'expired'.length, 16]
+  )
+  const rowOf = ({ revision, kind, key, value, previous }: Change): string[] => [
+    String(revision),
+    kind,
+    escapedText(key),
+    valueCell(value),
+    valueCell(previous)
+  ]
+  const folder = request.keys?.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
+  if (folder !== undefined)
+    streams.tell(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
+  let left = limit
+  for await (const event of client.watch({ ...request, database })) {
+    if (event.kind === 'interrupted') {
+      streams.tell(`${event.reason}; the watch goes on from where it was as soon as a node answers`)
+      continue
+    }
+    const changes = event.kind === 'changes' ? event.changes : []
+    const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
+    left -= changes.length
+    if (!(await streams.print(json ? eventJson(event).map(jsonLine).join('') : table.text(rows))) || left <= 0) break
+  }
+  return EXIT.done
+}
+
+/** The position after a transaction comes with its last change. */
+function eventJson(event: WatchEvent): readonly JsonObject[] {
+  if (event.kind !== 'changes') return [event]
+  return event.changes.map((change, index) => ({
+    ...change.json,
+    position: index === event.changes.length - 1 ? event.position : undefined
+  }))
+}

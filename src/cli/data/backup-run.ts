@@ -1,0 +1,134 @@
+/** What `backup`, `restore` and `verify` share. Their work is done in `src/client/backup`. */
+import { BackupError, Files } from '../../client/backup/index.js'
+import type { Observer } from '../../client/backup/index.js'
+import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, urlsOf } from '../asking/addresses.js'
+import { TIMEOUT_MS_MIN } from './data-command.js'
+import { EXIT } from './exit-codes.js'
+import { harmlessText } from '../output/escapes.js'
+import { Streams } from '../output/streams.js'
+import type { Stdio } from '../output/streams.js'
+import { Terminal } from '../output/terminal.js'
+import { barText, countText, messageOf, sizeText } from '../output/text.js'
+import type { Arguments } from '../parsing/arguments.js'
+import type { Context } from '../parsing/command.js'
+import type { Flags } from '../parsing/flag.js'
+
+/** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
+const REDRAW_EVERY_MS = 100
+const LINE_EVERY_MS = 10_000
+/** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
+const TIMEOUT_MS_DEFAULT = 60_000
+
+/** The flags of `backup` and `restore`. `readCluster` reads them. */
+export const CLUSTER_FLAGS = {
+  ...ANY_NODE_FLAGS,
+  timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
+} as const satisfies Flags
+
+interface ClusterAddress {
+  /** Empty for the cluster on this machine. */
+  readonly urls: readonly string[]
+  readonly timeoutMs: number
+}
+
+export const readCluster = (args: Arguments): ClusterAddress => ({
+  urls: urlsOf(args),
+  timeoutMs: args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) ?? TIMEOUT_MS_DEFAULT
+})
+
+/** The files that the words name. @param dash what `-` stands for */
+export function readPaths(args: Arguments, dash: 'stdin' | 'stdout'): readonly string[] {
+  const { command, words, usage } = args
+  if (words.length === 0 || words.includes(''))
+    args.refuse(command, `needs the name of a file, or - for ${dash}; ${usage}`)
+  if (dash === 'stdin' && words.filter((word) => word === '-').length > 1)
+    args.refuse('-', 'stdin can be read only once')
+  return words
+}
+
+/** @param stream the one that `-` stands for @throws {BackupError} if it is used, and is a terminal */
+export function refuseTerminal(paths: readonly string[], stream: { readonly isTTY?: boolean }): void {
+  if (paths.includes('-') && stream.isTTY === true)
+    throw new BackupError('a backup is not text, and - is a terminal here; name a file, or use a pipe')
+}
+
+/** One run of such a command: its files, its connections and its progress. */
+export class BackupRun {
+  readonly streams: Streams
+  readonly files: Files
+  readonly progress: Progress
+  readonly #context: Context
+  readonly #startMs = performance.now()
+  #nodes: Nodes | undefined
+
+  constructor(context: Context) {
+    this.#context = context
+    this.streams = new Streams(context.stdio)
+    this.files = new Files(context.stdio.stdin)
+    this.progress = new Progress(context.stdio.stderr)
+  }
+
+  /** The time since the start: `in 1.5 s`. */
+  get took(): string {
+    return `in ${((performance.now() - this.#startMs) / 1000).toFixed(1)} s`
+  }
+
+  async connect({ urls, timeoutMs }: ClusterAddress): Promise<Nodes> {
+    const { token, certificate } = await this.#context.present()
+    this.#nodes = new Nodes(urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate)
+    return this.#nodes
+  }
+
+  say(line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+    this.progress.clear()
+    this.#context.stdio[stream].write(`${harmlessText(line)}\n`)
+  }
+
+  /** @returns the exit code: 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
+  async perform(work: (run: BackupRun) => Promise<void>): Promise<number> {
+    try {
+      await work(this)
+      return EXIT.done
+    } catch (error) {
+      const advice = error instanceof ClientError && error.code === 'unreachable' ? ADDRESS_ADVICE : ''
+      this.say(`${messageOf(error)}${advice}`, 'stderr')
+      return error instanceof BackupError && error.hasChangedCluster ? EXIT.unknown : EXIT.failed
+    } finally {
+      this.#nodes?.close()
+      await this.files.close()
+    }
+  }
+}
+
+/** Shows the progress on stderr. */
+class Progress implements Observer {
+  readonly #terminal: Terminal
+  #shownAtMs: number
+
+  constructor(stderr: Stdio['stderr']) {
+    this.#terminal = new Terminal(stderr)
+    this.#shownAtMs = this.#terminal.redraw === undefined ? this.#terminal.nowMs() : -Infinity
+  }
+
+  progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void {
+    const { redraw, say, nowMs } = this.#terminal
+    if (nowMs() < this.#shownAtMs + (redraw === undefined ? LINE_EVERY_MS : REDRAW_EVERY_MS)) return
+    this.#shownAtMs = nowMs()
+    const share = Math.min(1, done / Math.max(1, total))
+    const text = harmlessText(
+      `${Math.floor(100 * share)} %, ${step}, ${unit === 'keys' ? countText(done, 'key') : sizeText(done)}`
+    )
+    if (redraw === undefined) say(text)
+    else redraw(`${barText(share)} ${text}`)
+  }
+
+  note(sentence: string): void {
+    this.#terminal.say(harmlessText(sentence))
+  }
+
+  /** Removes the bar, so that the next output takes its line. */
+  clear(): void {
+    this.#terminal.redraw?.('')
+  }
+}

@@ -1,0 +1,117 @@
+import { Client, ClientError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, urlsOf } from '../asking/addresses.js'
+import { EXIT, EXIT_TEXT } from './exit-codes.js'
+import { refusal } from './session.js'
+import type { Session } from './session.js'
+import { Streams } from '../output/streams.js'
+import { messageOf } from '../output/text.js'
+import type { Arguments } from '../parsing/arguments.js'
+import type { Command, CommandInfo, Context } from '../parsing/command.js'
+import type { Flag, Flags } from '../parsing/flag.js'
+
+/** What `lock` tells its command, and what `--fenced` reads. */
+export const LOCK_VARIABLES = {
+  key: 'GOKEYDB_LOCK_KEY',
+  token: 'GOKEYDB_LOCK_TOKEN',
+  database: 'GOKEYDB_LOCK_DB'
+} as const
+
+const DATABASE_MAX = 65_535
+export const TIMEOUT_MS_MIN = 100
+
+const COMMON_FLAGS = {
+  ...ANY_NODE_FLAGS,
+  db: { value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' },
+  timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
+} as const satisfies Flags
+
+/** `Arguments.bytes` obeys it. */
+export const ESCAPED_FLAG: Flag = {
+  help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\'
+}
+
+/** What the command line of a data command says. */
+export interface DataLine<Action> {
+  /** Empty for the cluster on this machine. */
+  readonly urls: readonly string[]
+  /** Undefined if it was not given, which means 0 unless a batch names another. */
+  readonly database: number | undefined
+  readonly timeoutMs: number | undefined
+  readonly json: boolean
+  readonly action: Action
+}
+
+interface DataCommand<Action, FlagName extends string> extends CommandInfo {
+  /** Besides `--url`, `--data`, `--db` and `--timeout`. */
+  readonly flags: Flags<FlagName>
+  readonly wordCountMax: number
+  parse(args: Arguments<FlagName>): Action
+  /** @returns the exit code */
+  run(action: Action, session: Session): Promise<number>
+}
+
+/** Adds what all commands that read and write keys share: flags, a client, and the exit codes of its errors. */
+export function defineDataCommand<Action, FlagName extends string>(
+  command: DataCommand<Action, FlagName>
+): Command<DataLine<Action>> {
+  return {
+    notes: EXIT_TEXT,
+    ...command,
+    arguments: 'data',
+    flags: { ...command.flags, ...COMMON_FLAGS },
+    parse(args) {
+      for (const word of args.words.slice(command.wordCountMax)) {
+        const advice = looksLikeAddress(word) ? '; name the node to ask with --url' : ''
+        args.refuse(word, `is one argument too many${advice}; ${args.usage}`)
+      }
+      const action = command.parse(args)
+      const timeoutMs = args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX)
+      return { urls: urlsOf(args), database: databaseOf(args), timeoutMs, json: args.has('json'), action }
+    },
+    run: (line, context) => inSession(line, context, (session) => command.run(line.action, session))
+  }
+}
+
+async function inSession(
+  { urls: given, database, timeoutMs, json }: DataLine<unknown>,
+  { stdio, present }: Context,
+  body: (session: Session) => Promise<number>
+): Promise<number> {
+  const urls = given.length > 0 ? given : localUrls()
+  const client = new Client({ urls, timeoutMs, ...(await present()) })
+  const session = {
+    client,
+    urls,
+    database: database ?? 0,
+    isDatabaseGiven: database !== undefined,
+    json,
+    streams: new Streams(stdio)
+  }
+  try {
+    return await body(session)
+  } catch (error) {
+    const { code, outcome } = error instanceof ClientError ? error : { code: 'command_failed', outcome: 'unchanged' }
+    const message = messageOf(error)
+    const advice = code === 'unreachable' && outcome === 'unchanged' ? ADDRESS_ADVICE : ''
+    return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, {
+      error: { code, message, outcome }
+    })
+  } finally {
+    client.close()
+  }
+}
+
+/** A fenced write must be in the database of its lock. */
+function databaseOf(args: Arguments): number | undefined {
+  const given = args.whole('db', 0, DATABASE_MAX)
+  if (!args.has('fenced')) return given
+  const ofLock = Number(args.variable(LOCK_VARIABLES.database) ?? 0)
+  if (given !== undefined && given !== ofLock)
+    args.refuse('--fenced', `the lock is in database ${ofLock}, so it cannot protect a write in database ${given}`)
+  return ofLock
+}
+
+export function keyOf(args: Arguments, word: string | undefined): Buffer {
+  if (word === undefined || word === '') args.refuse(args.command, `needs a key; ${args.usage}`)
+  return args.bytes('KEY', word ?? '')
+}

@@ -1,0 +1,88 @@
+import type { WithToken } from '../asking/ask-node.js'
+import type { Machine } from '../doctor/machine.js'
+import type { LocalHost } from '../local/local-lab.js'
+import type { Stdio } from '../output/streams.js'
+import type { Arguments, Environment } from './arguments.js'
+import type { Flag, Flags } from './flag.js'
+import type { Options } from '../start/options.js'
+
+/** What the help, the completion and the parser know of a command. */
+export interface CommandInfo {
+  /** How the command is written, after `gokeydb`. */
+  readonly usage: string
+  /** A few words for the list of commands, and for the completion in shells. */
+  readonly summary: string
+  /** What `--help` prints above the flags. It wraps lines after 100 columns. */
+  readonly details?: string
+  /** All but `--help` and `--version`. A command with `url` talks to nodes, and presents a token to them. */
+  readonly flags: Flags
+  /** What `--help` prints below the flags. */
+  readonly notes?: string
+  /** The fixed words that may follow the command. */
+  readonly words?: readonly string[]
+  /** What else shells complete: the name of a file as an argument, or another command line after `--`. */
+  readonly completes?: 'file' | 'command'
+  /** The exit code for bad usage, if it is not 2. */
+  readonly usageExitCode?: number
+  /** `data`: keys and values, so `-v` or `-h` may be meant as one. `unparsed`: they belong to another program. */
+  readonly arguments?: 'data' | 'unparsed'
+}
+
+/** The commands by their names, in the order of the help. */
+export type CommandTable = Readonly<Record<string, CommandInfo>>
+
+/** One command of `gokeydb`. */
+export interface Command<Parsed, FlagName extends string = string> extends CommandInfo {
+  readonly flags: Flags<FlagName>
+  /** Has no effects. What it returns is not used if it has called `args.refuse`. */
+  parse(args: Arguments<FlagName>): Parsed
+  /**
+   * @returns the text for stdout, which means exit code 0, or else the exit code
+   * @throws {Error} whose message is printed; the exit code is 1
+   */
+  run(parsed: Parsed, context: Context): Promise<string | number> | string
+}
+
+/** Infers the types, so that `parse` can ask only for the command's own flags, and `run` gets what it returns. */
+export const defineCommand = <Parsed extends object, FlagName extends string>(
+  command: Command<Parsed, FlagName>
+): Command<Parsed> => command
+
+const HELP_FLAG: Flag = { help: 'shows this help' }
+const VERSION_FLAG: Flag = { help: 'shows the version' }
+
+/** The flags of a command, with those that the parser handles itself. */
+export const flagsOf = (command: CommandInfo): ReadonlyArray<readonly [string, Flag]> =>
+  Object.entries({
+    ...command.flags,
+    help: HELP_FLAG,
+    ...(command.arguments === 'data' ? {} : { version: VERSION_FLAG })
+  })
+
+/** The flags of all commands, by name. */
+export const allFlags = (commands: CommandTable): ReadonlyMap<string, Flag> =>
+  new Map(Object.values(commands).flatMap(flagsOf))
+
+/** The command that is meant if the command line has none. */
+export const COMMAND_DEFAULT = 'start'
+
+/** What the commands need of the adapters, which only `src/program` may create. */
+export interface Host extends LocalHost {
+  readonly version: string
+  /** The file that Node.js runs, `dist/src/main.js`. */
+  readonly main: string
+  readonly stdio: Stdio
+  readonly env: Environment
+  /** Starts a node in this process, which then goes on running. @returns the exit code */
+  readonly runNode: (options: Options) => Promise<number>
+  readonly machine: (present: Machine['present']) => Promise<Machine>
+}
+
+export interface Context extends Host {
+  readonly commands: CommandTable
+  /**
+   * Reads the command's token and client certificate.
+   * @param withKey false if `--data` does not name a member's key
+   */
+  readonly present: (withKey?: boolean) => Promise<WithToken>
+}

@@ -1,0 +1,30 @@
+import type { SettingKey } from '../../config/index.js'
+
+/** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
+export interface Flag {
+  /**
+   * The placeholder for the value in the help, or undefined if the flag takes no value. Shells complete `FILE` and
+   * `DIR` as paths.
+   */
+  readonly value?: string
+  /**
+   * Whether the value may be empty. For other flags that is refused, because it is usually an unset variable of a
+   * script.
+   */
+  readonly mayBeEmpty?: true
+  /** The values that shell completion offers. */
+  readonly choices?: readonly string[]
+  /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
+  readonly key?: SettingKey
+  /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
+  readonly variable?: string
+  /** Whether the flag may be given several times. Only set for flags without a `key`. */
+  readonly repeatable?: true
+  /** One sentence for `--help`. */
+  readonly help: string
+}
+
+/** Flags by their names, without dashes. A name takes a value in all commands that have it, or in none. */
+export type Flags<Name extends string = string> = Readonly<Record<Name, Flag>>
+
+export const JSON_FLAG: Flag = { help: 'prints JSON, for programs' }

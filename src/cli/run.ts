@@ -1,0 +1,39 @@
+import { formatProblem } from '../config/index.js'
+import { presentedBy } from './asking/access.js'
+import { COMMANDS } from './commands/index.js'
+import { EXIT } from './data/exit-codes.js'
+import { messageOf } from './output/text.js'
+import { parseCommandLine } from './parsing/command-line.js'
+import type { CommandLine, UsageError } from './parsing/command-line.js'
+import type { Command, Context, Host } from './parsing/command.js'
+import { helpText } from './parsing/help.js'
+
+/**
+ * The whole `gokeydb` command, from its arguments to its exit code.
+ * @param argv the arguments after the program's name
+ */
+export async function runCommandLine(argv: readonly string[], host: Host): Promise<number> {
+  const line = parseCommandLine(argv, host.env)
+  if (line.kind === 'usage-error') {
+    for (const problem of line.problems) host.stdio.stderr.write(`${formatProblem(problem)}\n`)
+    host.stdio.stderr.write('gokeydb --help lists the commands, and gokeydb COMMAND --help the options of one\n')
+    return line.exitCode
+  }
+  try {
+    const result = await resultOf(line, host)
+    if (typeof result === 'number') return result
+    host.stdio.stdout.write(result)
+    return EXIT.done
+  } catch (error) {
+    host.stdio.stderr.write(`${messageOf(error)}\n`)
+    return EXIT.failed
+  }
+}
+
+function resultOf(line: Exclude<CommandLine, UsageError>, host: Host): Promise<string | number> | string {
+  if (line.kind === 'help') return helpText(line.command)
+  if (line.kind === 'version') return `gokeydb ${host.version}\n`
+  const command: Command<object> = COMMANDS[line.kind]
+  const present: Context['present'] = (withKey = true) => presentedBy(line.access, withKey, host)
+  return command.run(line, { ...host, commands: COMMANDS, present })
+}
