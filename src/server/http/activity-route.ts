@@ -1,55 +1,58 @@
 import { isUtf8 } from 'node:buffer'
-import { nullable, optional } from 'valibot'
 import type { ActiveKey, Activity } from '../../overview/index.js'
 import type { ActivityReport, PlacedKey } from '../../ports/index.js'
-import { route } from './declaration/route.js'
-import { list, number, object, text, whole } from './declaration/schemas.js'
+import { route, s } from './declaration/index.js'
 import { toJson } from './to-json.js'
 
 const KEY_COUNT_MAX = 20
 
-const latency = nullable(object({ p50: number(), p99: number() }, 'In ms.'))
-const rates = object(
+const latency = s.nullable(s.object({ p50: s.number(), p99: s.number() }, 'In ms.'))
+const rates = s.object(
   {
-    readsPerSecond: number(),
-    writesPerSecond: number(),
-    failuresPerSecond: number(),
+    readsPerSecond: s.number(),
+    writesPerSecond: s.number(),
+    failuresPerSecond: s.number(),
     readMs: latency,
     writeMs: latency
   },
   'Of the last few seconds.'
 )
 const activeKey = {
-  db: whole(),
-  key: text(),
-  keyEncoding: optional(text('`base64` if the key is not UTF-8.')),
-  partition: whole()
+  db: s.whole(),
+  key: s.text(),
+  keyEncoding: s.optional(s.text('`base64` if the key is not UTF-8.')),
+  partition: s.whole()
 }
 
-const activitySchema = object({
+const activitySchema = s.object({
   total: rates,
-  nodes: list(
-    object({ name: text(), rates: nullable(rates) }),
+  nodes: s.list(
+    s.object({ name: s.text(), rates: s.nullable(rates) }),
     'By the node that the clients asked. A member that did not answer has no rates.'
   ),
-  windowSeconds: whole('The time that the lists cover.'),
-  hotKeys: list(
-    object({ ...activeKey, perSecond: number() }),
+  windowSeconds: s.whole('The time that the lists cover.'),
+  hotKeys: s.list(
+    s.object({ ...activeKey, perSecond: s.number() }),
     'Estimated from a sample. Only keys that the token may read.'
   ),
-  slowKeys: list(
-    object({ ...activeKey, kind: text('`read` or `write`.'), ms: number(), node: text(), agoSeconds: whole() }),
+  slowKeys: s.list(
+    s.object({
+      ...activeKey,
+      kind: s.text('`read` or `write`.'),
+      ms: s.number(),
+      node: s.text(),
+      agoSeconds: s.whole()
+    }),
     'Only keys that the token may read.'
   ),
-  hotPartitions: list(object({ partition: whole(), perSecond: number() })),
-  slowPartitions: list(object({ partition: whole(), meanMs: number(), maxMs: number() }))
+  hotPartitions: s.list(s.object({ partition: s.whole(), perSecond: s.number() })),
+  slowPartitions: s.list(s.object({ partition: s.whole(), meanMs: s.number(), maxMs: s.number() }))
 })
 
 export const activityRoutes = [
   route({
     id: 'activity',
-    method: 'GET',
-    path: '/v1/activity',
+    endpoint: 'GET /v1/activity',
     need: 'read',
     summary: 'What clients ask of the whole cluster: rates, latencies, and the hottest and slowest keys and partitions',
     answers: { 200: activitySchema },

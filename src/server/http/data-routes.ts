@@ -2,11 +2,9 @@
  * `/set`, `/get` and `/delete` as node:http delivers them. They are too frequent for schemas, and have their own
  * parsers.
  */
-import { optional } from 'valibot'
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from './body.js'
 import { checkSet, parseSet, parseSetQuery, setFields } from './data-requests.js'
-import { type Route, jsonAnswer } from './declaration/route.js'
-import { described, object, text, timeout } from './declaration/schemas.js'
+import { type Route, jsonAnswer, s, timeout } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import { checkKey, checkTimeout } from './fields.js'
 import { formFields, parseForm, parseQuery, queryBytes } from './form.js'
@@ -34,18 +32,17 @@ const deleteQueryFields = formFields('timeout')
 const deleteKeyQueryFields = formFields('key', 'timeout')
 
 const setExample = { key: 'greeting', value: 'hello' }
-const setForm = object({ key: text(), value: text(), ttl: optional(ttl) }, undefined, setExample)
+const setForm = s.object({ key: s.text(), value: s.text(), ttl: s.optional(ttl) }, undefined, setExample)
 const keyExample = { key: 'greeting' }
 
 export const dataRoutes: Route[] = [
   {
     id: 'set',
-    method: 'POST',
-    path: '/set',
+    endpoint: 'POST /set',
     need: 'write',
     summary: 'Set a key of database 0',
     fields: {
-      ttl: optional(described(ttl, 'Seconds until the key ends, or `keep`. Here or in the body, not in both.', 60)),
+      ttl: s.optional(s.described(ttl, 'Seconds until the key ends, or `keep`. Here or in the body, not in both.', 60)),
       timeout
     },
     headers: writeHeaders,
@@ -53,7 +50,7 @@ export const dataRoutes: Route[] = [
       content: {
         [FORM]: setForm,
         'multipart/form-data': setForm,
-        'application/json': object({ ...keyInJson, ...valueInJson, ttl: optional(ttl) }, undefined, setExample)
+        'application/json': s.object({ ...keyInJson, ...valueInJson, ttl: s.optional(ttl) }, undefined, setExample)
       }
     },
     answers: { 200: jsonAnswer('The key is set.', writtenSchema), 412: conflict },
@@ -61,8 +58,7 @@ export const dataRoutes: Route[] = [
   },
   {
     id: 'get',
-    method: 'GET',
-    path: '/get',
+    endpoint: 'GET /get',
     need: 'read',
     summary: 'Get a key of database 0',
     fields: { key: keyInQuery, consistency, timeout },
@@ -74,16 +70,15 @@ export const dataRoutes: Route[] = [
   },
   {
     id: 'deleteByBody',
-    method: 'POST',
-    path: '/delete',
+    endpoint: 'POST /delete',
     need: 'write',
     summary: 'Delete a key of database 0',
     fields: { timeout },
     headers: writeHeaders,
     body: {
       content: {
-        [FORM]: object({ key: text() }, undefined, keyExample),
-        'application/json': object(keyInJson, undefined, keyExample)
+        [FORM]: s.object({ key: s.text() }, undefined, keyExample),
+        'application/json': s.object(keyInJson, undefined, keyExample)
       }
     },
     answers: deleteAnswers,
@@ -91,8 +86,7 @@ export const dataRoutes: Route[] = [
   },
   {
     id: 'deleteByQuery',
-    method: 'DELETE',
-    path: '/delete',
+    endpoint: 'DELETE /delete',
     need: 'write',
     summary: 'Delete a key of database 0',
     fields: { key: keyInQuery, timeout },

@@ -1,8 +1,15 @@
 /** The routes with which administrators decide which nodes may be members (`docs/reference/security.md`, "Nodes"). */
-import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../base/index.js'
-import { answerChange, changeAnswers, changeRoute, errorAnswer, jsonAnswer, route } from './declaration/route.js'
-import { flag, list, object, requiredText, seconds, text, timeout, whole } from './declaration/schemas.js'
+import {
+  answerChange,
+  changeAnswers,
+  changeRoute,
+  errorAnswer,
+  jsonAnswer,
+  route,
+  s,
+  timeout
+} from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import { readJsonHeaders, withoutCluster } from './reply.js'
 import { toJson } from './to-json.js'
@@ -11,23 +18,22 @@ import { timeMsOf } from './token-routes.js'
 /** 30 days. */
 const TTL_MS_MAX = 30 * 86_400_000
 
-const invite = { key: text('Its public key.'), expiresAt: whole('In ms since 1970.') }
+const invite = { key: s.text('Its public key.'), expiresAt: s.whole('In ms since 1970.') }
 
 export const inviteRoutes = [
   route({
     id: 'listInvites',
-    method: 'GET',
-    path: '/v1/invites',
+    endpoint: 'GET /v1/invites',
     need: 'admin',
     summary: 'Which nodes may join',
     answers: {
-      200: object({
-        required: flag('Only invited nodes are admitted.'),
-        invites: list(
-          object({ ...invite, state: text('`unused`, `used` or `cancelled`.') }),
+      200: s.object({
+        required: s.flag('Only invited nodes are admitted.'),
+        invites: s.list(
+          s.object({ ...invite, state: s.text('`unused`, `used` or `cancelled`.') }),
           'Those that have not expired.'
         ),
-        revoked: list(text(), 'Peer ids.')
+        revoked: s.list(s.text(), 'Peer ids.')
       })
     },
     handle(exchange) {
@@ -42,17 +48,16 @@ export const inviteRoutes = [
   }),
   changeRoute({
     id: 'createInvite',
-    method: 'POST',
-    path: '/v1/invites',
+    endpoint: 'POST /v1/invites',
     summary: 'Invite one node. From then on, only invited nodes are admitted',
     fields: {
-      ttl: optional(seconds(TTL_MS_MAX, 'Seconds until the invite expires. The default is 600.', 600), 600),
+      ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the invite expires. The default is 600.', 600), 600),
       timeout
     },
     answers: {
       201: jsonAnswer(
         'The text for `gokeydb join`, which is never shown again.',
-        object({ invite: text(), ...invite })
+        s.object({ invite: s.text(), ...invite })
       ),
       409: errorAnswer('There are too many invites.')
     },
@@ -62,12 +67,11 @@ export const inviteRoutes = [
   }),
   changeRoute({
     id: 'cancelInvites',
-    method: 'DELETE',
-    path: '/v1/invites',
+    endpoint: 'DELETE /v1/invites',
     summary: 'Cancel all unused invites',
-    fields: { required: optional(flag('With `false`, nodes need no invite from now on.', true), true), timeout },
+    fields: { required: s.optional(s.flag('With `false`, nodes need no invite from now on.', true), true), timeout },
     answers: {
-      200: jsonAnswer('They are cancelled.', object({ cancelled: flag() })),
+      200: jsonAnswer('They are cancelled.', s.object({ cancelled: s.flag() })),
       409: errorAnswer('Another change came in between.')
     },
     handle(exchange, { required, timeout: timeoutMs }) {
@@ -78,15 +82,14 @@ export const inviteRoutes = [
   // The node's copies are placed elsewhere.
   changeRoute({
     id: 'revokeNode',
-    method: 'POST',
-    path: '/v1/cluster/revoke',
+    endpoint: 'POST /v1/cluster/revoke',
     summary: 'Shut a node out for good',
     fields: {
-      member: requiredText('the name or the peer id of the node', "The member's name, or a peer id.", 'node2'),
-      force: optional(flag('Even if partitions lose their quorum.', false), false),
+      member: s.requiredText('the name or the peer id of the node', "The member's name, or a peer id.", 'node2'),
+      force: s.optional(s.flag('Even if partitions lose their quorum.', false), false),
       timeout
     },
-    answers: changeAnswers({ member: text(), revoked: flag() }),
+    answers: changeAnswers({ member: s.text(), revoked: s.flag() }),
     handle(exchange, { member, force, timeout: timeoutMs }) {
       const answer = answerChange(exchange, { member, revoked: true })
       exchange.api.changeAdmission({ kind: 'revoke-node', node: member, force }, { timeoutMs }, answer)

@@ -1,20 +1,7 @@
 import * as v from 'valibot'
-import { nullable, optional } from 'valibot'
 import { memoized } from '../../base/index.js'
 import type { MapAnswer } from '../../ports/index.js'
-import { route } from './declaration/route.js'
-import {
-  anyOf,
-  described,
-  flag,
-  list,
-  named,
-  object,
-  text,
-  timeout,
-  whole,
-  wholeBetween
-} from './declaration/schemas.js'
+import { route, s, timeout } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import { readJsonHeaders, withoutCluster } from './reply.js'
 import { planState } from './routes/plans.js'
@@ -26,61 +13,60 @@ import { jsonBytes } from './to-json.js'
  */
 const HALF_CLOSED_MS_MAX = 1000
 
-const clusterMapSchema = named(
-  'ClusterMap',
-  object({
-    epoch: whole(),
-    clusterId: text(),
-    clusterName: text(),
-    systemVoters: list(text()),
-    replicas: nullable(whole()),
-    members: list(object({ name: text(), memberId: whole(), peer: nullable(text()), leaving: flag() })),
-    partitions: list(
-      object({
-        partition: whole(),
-        id: whole(),
-        buckets: object({ first: whole(), last: whole() }),
-        replicas: list(text()),
-        merging: flag(),
-        recovery: nullable(object({ member: text(), term: whole(), empty: flag() }))
-      })
-    ),
-    plan: nullable(
-      object({ epoch: whole(), state: planState, partitions: object({ from: whole(), to: whole() }), reason: text() })
-    )
-  })
-)
-
-const mapChangesSchema = named(
-  'MapChanges',
-  object(
-    {
-      epoch: whole("The next request's `after`."),
-      changes: nullable(
-        list(
-          v.pipe(
-            object({ epoch: whole(), kind: text() }, 'The other fields depend on `kind`.'),
-            v.metadata({ additionalProperties: true })
-          )
-        )
-      ),
-      map: nullable(clusterMapSchema)
-    },
-    'If the node no longer has the changes, it sends the whole map instead.'
+const clusterMapSchema = s.namedObject('ClusterMap', {
+  epoch: s.whole(),
+  clusterId: s.text(),
+  clusterName: s.text(),
+  systemVoters: s.list(s.text()),
+  replicas: s.nullable(s.whole()),
+  members: s.list(s.object({ name: s.text(), memberId: s.whole(), peer: s.nullable(s.text()), leaving: s.flag() })),
+  partitions: s.list(
+    s.object({
+      partition: s.whole(),
+      id: s.whole(),
+      buckets: s.object({ first: s.whole(), last: s.whole() }),
+      replicas: s.list(s.text()),
+      merging: s.flag(),
+      recovery: s.nullable(s.object({ member: s.text(), term: s.whole(), empty: s.flag() }))
+    })
+  ),
+  plan: s.nullable(
+    s.object({
+      epoch: s.whole(),
+      state: planState,
+      partitions: s.object({ from: s.whole(), to: s.whole() }),
+      reason: s.text()
+    })
   )
+})
+
+const mapChangesSchema = s.namedObject(
+  'MapChanges',
+  {
+    epoch: s.whole("The next request's `after`."),
+    changes: s.nullable(
+      s.list(
+        v.pipe(
+          s.object({ epoch: s.whole(), kind: s.text() }, 'The other fields depend on `kind`.'),
+          v.metadata({ additionalProperties: true })
+        )
+      )
+    ),
+    map: s.nullable(clusterMapSchema)
+  },
+  'If the node no longer has the changes, it sends the whole map instead.'
 )
 
-const epoch = wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, a whole number')
+const epoch = s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, a whole number')
 
 export const mapRoutes = [
   route({
     id: 'map',
-    method: 'GET',
-    path: '/v1/cluster/map',
+    endpoint: 'GET /v1/cluster/map',
     need: 'read',
     summary: 'The cluster map, or its changes',
-    fields: { after: optional(described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
-    answers: { 200: anyOf(clusterMapSchema, mapChangesSchema) },
+    fields: { after: s.optional(s.described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
+    answers: { 200: s.anyOf(clusterMapSchema, mapChangesSchema) },
     handle(exchange, { after, timeout: timeoutMs }) {
       if (after === undefined) wholeMap(exchange)
       else awaitChanges(exchange, after, timeoutMs)

@@ -1,8 +1,6 @@
-import { nullable } from 'valibot'
 import type { KvErrorDetail } from '../../base/index.js'
 import { ELECTION_MS_MAX } from '../../overview/index.js'
-import { jsonAnswer, route } from './declaration/route.js'
-import { flag, list, named, object, oneOfWords, text, whole } from './declaration/schemas.js'
+import { jsonAnswer, route, s } from './declaration/index.js'
 import { errorObject } from './error-status.js'
 import type { Exchange } from './exchange.js'
 import type { Edition } from './overview-feed.js'
@@ -26,66 +24,59 @@ const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
 const KEEP_ALIVE = ': alive\n\n'
 
-const healthSchema = named(
-  'Health',
-  object({
-    status: oneOfWords('ok', 'warning', 'critical'),
-    summary: text('One line for people.'),
-    findings: list(
-      object({
-        code: text('Stable; docs/how-to/is-it-well.md lists them.'),
-        severity: oneOfWords('warning', 'critical'),
-        what: text('What is wrong.'),
-        next: text('What happens next, or what to do.')
-      }),
-      'The worst first.'
-    )
-  })
-)
+const healthSchema = s.namedObject('Health', {
+  status: s.oneOfWords('ok', 'warning', 'critical'),
+  summary: s.text('One line for people.'),
+  findings: s.list(
+    s.object({
+      code: s.text('Stable; docs/how-to/is-it-well.md lists them.'),
+      severity: s.oneOfWords('warning', 'critical'),
+      what: s.text('What is wrong.'),
+      next: s.text('What happens next, or what to do.')
+    }),
+    'The worst first.'
+  )
+})
 
 /** `src/overview/overview.ts` explains each field. */
-const overviewSchema = named(
-  'Overview',
-  object({
-    node: text('The node that answers.'),
-    version: text(),
-    clusterName: text(),
-    epoch: whole(),
-    failureTolerance: nullable(whole('How many more nodes can fail.')),
-    health: healthSchema,
-    members: list(
-      object({
-        name: text(),
-        health: oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
-        http: text(),
-        self: flag(),
-        leaving: flag(),
-        revoked: flag(),
-        replicas: whole(),
-        masters: whole()
-      })
-    ),
-    partitions: list(
-      object({
-        partition: whole(),
-        id: whole(),
-        buckets: object({ first: whole(), last: whole() }),
-        master: nullable(text()),
-        slaves: list(text()),
-        arriving: list(text(), 'Members that are to get a replica, and do not have all of it yet.'),
-        term: nullable(whole())
-      })
-    ),
-    plan: nullable(object({ state: planState, from: whole(), to: whole() }))
-  })
-)
+const overviewSchema = s.namedObject('Overview', {
+  node: s.text('The node that answers.'),
+  version: s.text(),
+  clusterName: s.text(),
+  epoch: s.whole(),
+  failureTolerance: s.nullable(s.whole('How many more nodes can fail.')),
+  health: healthSchema,
+  members: s.list(
+    s.object({
+      name: s.text(),
+      health: s.oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
+      http: s.text(),
+      self: s.flag(),
+      leaving: s.flag(),
+      revoked: s.flag(),
+      replicas: s.whole(),
+      masters: s.whole()
+    })
+  ),
+  partitions: s.list(
+    s.object({
+      partition: s.whole(),
+      id: s.whole(),
+      buckets: s.object({ first: s.whole(), last: s.whole() }),
+      master: s.nullable(s.text()),
+      slaves: s.list(s.text()),
+      arriving: s.list(s.text(), 'Members that are to get a replica, and do not have all of it yet.'),
+      term: s.nullable(s.whole())
+    })
+  ),
+  plan: s.nullable(s.object({ state: planState, from: s.whole(), to: s.whole() }))
+})
 
 export const overviewRoutes = [
   // 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of another.
   route({
     id: 'health',
-    method: 'GET',
-    path: '/v1/health',
+    endpoint: 'GET /v1/health',
     need: 'read',
     summary: 'Whether all is well with the cluster',
     answers: { 200: jsonAnswer('The judgement, also if it is bad.', healthSchema) },
@@ -95,8 +86,7 @@ export const overviewRoutes = [
   }),
   route({
     id: 'overview',
-    method: 'GET',
-    path: '/v1/overview',
+    endpoint: 'GET /v1/overview',
     need: 'read',
     summary: 'The cluster at a glance',
     answers: {

@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { type Route, route } from './declaration/route.js'
-import { flag, list, object, text } from './declaration/schemas.js'
+import { type Route, route, s } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import { wantsPage } from './media.js'
 import { CommonHeaders } from './reply.js'
@@ -92,11 +91,10 @@ function servePage(exchange: Exchange, name: FileName): void {
 const fileRoute = (id: string, name: FileName, summary: string): Route =>
   route({
     id,
-    method: 'GET',
-    path: `/${name}`,
+    endpoint: `GET /${name}`,
     need: 'nothing',
     summary,
-    answers: { 200: { description: `${summary}.`, content: { [TYPES[name]]: text() } } },
+    answers: { 200: { description: `${summary}.`, content: { [TYPES[name]]: s.text() } } },
     handle(exchange) {
       servePage(exchange, name)
     }
@@ -106,11 +104,10 @@ export const pageRoutes = (allPaths: () => readonly string[]): Route[] => [
   // Cloud load balancers send their health checks here by default.
   route({
     id: 'home',
-    method: 'GET',
-    path: '/',
+    endpoint: 'GET /',
     need: 'nothing',
     summary: 'The paths of a node that is ready; with `Accept: text/html`, the web page',
-    answers: { 200: object({ name: text(), ready: flag(), paths: list(text()) }) },
+    answers: { 200: s.object({ name: s.text(), ready: s.flag(), paths: s.list(s.text()) }) },
     handle(exchange) {
       exchange.addHeaders('Vary', 'Accept')
       if (wantsPage(exchange)) servePage(exchange, 'index.html')

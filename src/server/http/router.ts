@@ -1,22 +1,13 @@
 import type { IncomingMessage } from 'node:http'
-import { type KvErrorDetail, assert } from '../../base/index.js'
-import { type Route, methodsOf } from './declaration/route.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { type Route, byPathAndMethod } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import type { Need } from './middleware/access-control.js'
 import { quote } from './refusal.js'
 import { routes } from './routes/index.js'
 import { answerReadiness } from './routes/readiness.js'
 
-/** The routes, by path and method. */
-const byPath = new Map<string, Map<string, Route>>()
-for (const each of routes) {
-  const byMethod = byPath.get(each.path) ?? new Map<string, Route>()
-  for (const method of methodsOf(each)) {
-    assert(!byMethod.has(method), `${method} ${each.path} is declared twice`)
-    byMethod.set(method, each)
-  }
-  byPath.set(each.path, byMethod)
-}
+const byPath = byPathAndMethod(routes)
 
 /**
  * `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown

@@ -59,7 +59,7 @@ export class HttpServer {
     gate: Gate
   ) {
     assertHttpOptions(options)
-    const counts = new RequestCounts(paths())
+    const counts = new RequestCounts(paths)
     const shared: HttpShared = {
       publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient, gate.limits.slice),
       gate,

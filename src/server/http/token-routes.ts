@@ -1,24 +1,9 @@
 /** The routes with which administrators manage the tokens of clients (`docs/reference/security.md`). */
 import * as v from 'valibot'
-import { nullable, optional } from 'valibot'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { isOwnSecret, newSecret } from '../access/index.js'
-import type { Input } from './declaration/input.js'
-import { answerChange, errorAnswer, jsonAnswer, route } from './declaration/route.js'
-import {
-  database,
-  described,
-  expecting,
-  flag,
-  list,
-  object,
-  requiredText,
-  seconds,
-  text,
-  timeout,
-  whole
-} from './declaration/schemas.js'
+import { type Input, answerChange, errorAnswer, jsonAnswer, route, s, timeout } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import { quote } from './refusal.js'
 import { readJsonHeaders, withoutCluster } from './reply.js'
@@ -28,7 +13,7 @@ import { toJson } from './to-json.js'
 const TTL_MS_MAX = 36_500 * 86_400_000
 
 /** A lone surrogate would be another key after it was encoded. */
-const pattern = expecting(
+const pattern = s.expecting(
   v.pipe(
     v.string(),
     v.check((given) => given.isWellFormed())
@@ -37,45 +22,44 @@ const pattern = expecting(
 )
 const prefixRule = 'One that ends with `*` stands for all keys with that prefix.'
 const rights = {
-  admin: described(expecting(v.boolean(), 'true or false'), 'May do everything.'),
-  read: list(pattern, `The keys that may be read. ${prefixRule}`),
-  write: list(pattern, `The keys that may be written and read. ${prefixRule}`),
-  db: list(database, 'The databases in which `read` and `write` hold. By default all.')
+  admin: s.described(s.expecting(v.boolean(), 'true or false'), 'May do everything.'),
+  read: s.list(pattern, `The keys that may be read. ${prefixRule}`),
+  write: s.list(pattern, `The keys that may be written and read. ${prefixRule}`),
+  db: s.list(s.database, 'The databases in which `read` and `write` hold. By default all.')
 }
 const listedToken = {
-  name: text(),
+  name: s.text(),
   ...rights,
-  createdAt: whole('In ms since 1970.'),
-  expiresAt: nullable(whole()),
-  expired: flag()
+  createdAt: s.whole('In ms since 1970.'),
+  expiresAt: s.nullable(s.whole()),
+  expired: s.flag()
 }
 
 /** The node checks the name and the rights further. */
 const newToken = {
   name: v.pipe(
-    text(),
+    s.text(),
     v.check(
       (name) => !isOwnSecret(name),
       'looks like a secret, but names are stored and shown; choose another, such as "web"'
     )
   ),
-  read: optional(rights.read),
-  write: optional(rights.write),
-  admin: optional(rights.admin),
+  read: s.optional(rights.read),
+  write: s.optional(rights.write),
+  admin: s.optional(rights.admin),
   // A list that a program has computed may be empty by mistake, and must not give the token all databases.
-  db: optional(v.pipe(rights.db, v.nonEmpty('is empty; leave it out for all databases'))),
-  ttl: optional(seconds(TTL_MS_MAX, 'Seconds until the token expires. By default it never does.'))
+  db: s.optional(v.pipe(rights.db, v.nonEmpty('is empty; leave it out for all databases'))),
+  ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the token expires. By default it never does.'))
 }
 
 export const tokenRoutes = [
   // No listing is filtered, so a client with a limited token needs this to find its keys.
   route({
     id: 'rights',
-    method: 'GET',
-    path: '/v1/rights',
+    endpoint: 'GET /v1/rights',
     need: 'read',
     summary: 'What the asking client may do',
-    answers: { 200: object({ name: text('Of its token, or else in brackets, such as `(local)`.'), ...rights }) },
+    answers: { 200: s.object({ name: s.text('Of its token, or else in brackets, such as `(local)`.'), ...rights }) },
     handle(exchange) {
       const { principal } = exchange
       exchange.succeedJson(toJson({ name: principal.name, ...rightsOf(principal.rights) }))
@@ -83,11 +67,10 @@ export const tokenRoutes = [
   }),
   route({
     id: 'listTokens',
-    method: 'GET',
-    path: '/v1/tokens',
+    endpoint: 'GET /v1/tokens',
     need: 'admin',
     summary: 'The tokens, without their secrets',
-    answers: { 200: object({ tokens: list(object(listedToken)) }) },
+    answers: { 200: s.object({ tokens: s.list(s.object(listedToken)) }) },
     handle(exchange) {
       const known = exchange.api.accessList()
       if (known === undefined) return exchange.fail(withoutCluster)
@@ -96,16 +79,15 @@ export const tokenRoutes = [
   }),
   route({
     id: 'createToken',
-    method: 'POST',
-    path: '/v1/tokens',
+    endpoint: 'POST /v1/tokens',
     need: 'admin',
     summary: 'Make a token',
     fields: { timeout },
-    json: object(newToken, undefined, { name: 'web', write: ['session:*'], ttl: 86_400 }),
+    json: s.object(newToken, undefined, { name: 'web', write: ['session:*'], ttl: 86_400 }),
     answers: {
       201: jsonAnswer(
         'The token, with its secret, which is never shown again.',
-        object({ token: text(), ...listedToken })
+        s.object({ token: s.text(), ...listedToken })
       ),
       409: errorAnswer('The name is taken.')
     },
@@ -115,15 +97,14 @@ export const tokenRoutes = [
   }),
   route({
     id: 'revokeToken',
-    method: 'DELETE',
-    path: '/v1/tokens',
+    endpoint: 'DELETE /v1/tokens',
     need: 'admin',
     summary: 'Revoke a token',
-    fields: { name: requiredText('the name of the token', "The token's name.", 'web'), timeout },
+    fields: { name: s.requiredText('the name of the token', "The token's name.", 'web'), timeout },
     answers: {
       200: jsonAnswer(
         'It is revoked, and every partition has confirmed that.',
-        object({ name: text(), revoked: flag() })
+        s.object({ name: s.text(), revoked: s.flag() })
       ),
       404: errorAnswer('There is no such token.'),
       504: errorAnswer('It may not hold everywhere yet. Ask again.')

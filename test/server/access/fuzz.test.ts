@@ -246,7 +246,7 @@ suite('mutated requests', ({ test }) => {
       const sampled = new Set(
         HTTP_SAMPLES.map(({ method, target }) => `${method} ${splitPath(target.split('?')[0] ?? '')[0]}`)
       )
-      for (const path of paths()) {
+      for (const path of paths) {
         const methods = await target.methodsOf(path)
         expect.ok(methods.length > 0, path)
         for (const method of methods)

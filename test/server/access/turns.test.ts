@@ -240,7 +240,7 @@ suite('a pipeline of 128 requests', ({ test }) => {
         )
       )
       const client = new RawClient(port)
-      for (const path of paths()) {
+      for (const path of paths) {
         const { headers } = await client.send(`OPTIONS ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
         const methods =
           headers

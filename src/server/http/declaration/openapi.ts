@@ -1,6 +1,6 @@
 /** Writes the OpenAPI 3.1 document of a list of routes. */
 import { toJsonSchema } from '@valibot/to-json-schema'
-import { type AnswerShape, type Route, errorAnswer, jsonAnswer, methodsOf } from './route.js'
+import { type AnswerShape, type Route, errorAnswer, jsonAnswer, byPathAndMethod } from './route.js'
 import { type Fields, type Schema, whole } from './schemas.js'
 
 export type JsonSchema = Readonly<Record<string, unknown>>
@@ -95,7 +95,7 @@ function responseOf({ description, headers, content = {}, items = {} }: AnswerSh
 
 const operationOf = ({
   id,
-  path,
+  endpoint,
   summary,
   description,
   fields = {},
@@ -107,7 +107,7 @@ const operationOf = ({
   summary,
   description,
   parameters: [
-    ...parametersOf(fields, (name) => (path.includes(`{${name}}`) ? 'path' : 'query')),
+    ...parametersOf(fields, (name) => (endpoint.includes(`{${name}}`) ? 'path' : 'query')),
     ...parametersOf(headers, () => 'header')
   ],
   ...(body && { requestBody: { ...body, required: true, content: mapValues(body.content, converted) } }),
@@ -127,11 +127,10 @@ const withReferences = (paths: Paths, schemas: Record<string, JsonSchema>): Path
 /** `test/server/http/openapi.test.ts` holds the document against the answers of a real node. */
 export function openApiDocument(routes: readonly Route[]): object {
   const paths: Paths = {}
-  for (const each of routes) {
-    const operation = operationOf(each)
-    const byMethod = (paths[each.path] ??= {})
-    for (const method of methodsOf(each))
-      byMethod[method.toLowerCase()] = method === 'HEAD' ? headOf(operation) : operation
+  for (const [path, byMethod] of byPathAndMethod(routes)) {
+    const operations: Paths[string] = (paths[path] = {})
+    for (const [method, each] of byMethod)
+      operations[method.toLowerCase()] = method === 'HEAD' ? headOf(operationOf(each)) : operationOf(each)
   }
   const schemas = {}
   return {

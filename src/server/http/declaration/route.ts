@@ -1,6 +1,6 @@
 /** A route is declared once. The router, the checks of its fields and the OpenAPI document all come from that. */
 import type * as v from 'valibot'
-import type { KvErrorDetail } from '../../../base/index.js'
+import { type KvErrorDetail, assert } from '../../../base/index.js'
 import { keyBodyBytesMax } from '../body.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../form.js'
@@ -19,16 +19,18 @@ export interface AnswerShape {
   readonly items?: Fields
 }
 
+/** A method and a path. */
+export type Endpoint = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
+
 /** What a route says about itself. */
 interface Declaration<Given extends Fields> {
   /** The name of the operation in generated clients. */
   readonly id: string
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
-  readonly path: string
+  readonly endpoint: Endpoint
   readonly need: Need
   readonly summary: string
   readonly description?: string
-  /** Those of the query, and the one that `path` has in braces. Without any, the query is ignored. */
+  /** Those of the query, and the one that the path has in braces. Without any, the query is ignored. */
   readonly fields?: Given
   /** For the document. The handler reads them. */
   readonly headers?: Fields
@@ -61,8 +63,8 @@ export function route<Given extends Fields, Json extends Fields>({
   readonly json?: v.ObjectSchema<Json, undefined>
   readonly handle: (exchange: Exchange, input: Input<Given>, json: Input<Json>) => void
 }): Route {
-  const { method, path, fields } = declaration
-  const reader = new FieldReader(fields ?? ({} as Given), /\{(\w+)\}/.exec(path)?.[1])
+  const { endpoint, fields } = declaration
+  const reader = new FieldReader(fields ?? ({} as Given), /\{(\w+)\}/.exec(endpoint)?.[1])
   const jsonReader = json && new FieldReader(json.entries)
   const serve: Serve = (exchange) => {
     reader.fromForm(exchange, queryBytes(fields === undefined ? '' : exchange.query), (input) => {
@@ -75,7 +77,7 @@ export function route<Given extends Fields, Json extends Fields>({
   return {
     ...declaration,
     ...(json && { body: { content: { 'application/json': json } } }),
-    serve: method === 'DELETE' ? withoutBody(serve) : serve
+    serve: endpoint.startsWith('DELETE') ? withoutBody(serve) : serve
   }
 }
 
@@ -146,6 +148,15 @@ export function answerChange(exchange: Exchange, done: object): (failure: KvErro
   })
 }
 
-/** The methods that a route answers. */
-export const methodsOf = ({ method, hasHead }: Route): string[] =>
-  method === 'GET' && hasHead !== false ? [method, 'HEAD'] : [method]
+/** The routes by path and by method, with `HEAD`. */
+export function byPathAndMethod(routes: readonly Route[]): ReadonlyMap<string, ReadonlyMap<string, Route>> {
+  const byPath = new Map<string, Map<string, Route>>()
+  for (const each of routes) {
+    const [method = '', path = ''] = each.endpoint.split(' ')
+    const byMethod = byPath.get(path) ?? new Map<string, Route>()
+    assert(!byMethod.has(method), `${each.endpoint} is declared twice`)
+    byPath.set(path, byMethod.set(method, each))
+    if (method === 'GET' && each.hasHead !== false) byMethod.set('HEAD', each)
+  }
+  return byPath
+}

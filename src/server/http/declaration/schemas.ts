@@ -3,11 +3,12 @@
  * example for the OpenAPI document. The message of a schema is the reason that follows the field's name in an error.
  */
 import * as v from 'valibot'
-import { optional } from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import { TIMEOUT_MS_MAX } from '../../../ports/index.js'
 import { statusByCode } from '../error-status.js'
 import { EXPECTED_TIMEOUT, expectedSeconds, mustBe, secondsToMs } from '../fields.js'
+
+export { nullable, optional } from 'valibot'
 
 export type Schema = v.GenericSchema
 /** Schemas by the name of their field. */
@@ -73,24 +74,24 @@ export const object = <Given extends Fields>(
   example?: object
 ): v.ObjectSchema<Given, undefined> => described(v.object(fields), description, example)
 
+export const namedObject = (name: string, ...shape: Parameters<typeof object<Fields>>): Schema =>
+  named(name, object(...shape))
+
 export const mapOf = (values: Schema): Schema => v.record(v.string(), values)
 export const anyOf = (...schemas: Schema[]): Schema => v.union(schemas)
 
 /** A request without this field gets the node's `timeoutMsDefault`. */
-export const timeout = optional(
+export const timeout = v.optional(
   described(wholeBetween(1, TIMEOUT_MS_MAX, EXPECTED_TIMEOUT), 'The deadline in ms. The default is 5000.', 10_000),
   5000
 )
 
 export const database = wholeBetween(0, DATABASE_MAX)
 
-export const errorDetailSchema = named(
-  'ErrorDetail',
-  object({
-    code: oneOfWords(...Object.keys(statusByCode)),
-    message: text(),
-    outcome: described(oneOfWords('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
-  })
-)
+export const errorDetailSchema = namedObject('ErrorDetail', {
+  code: oneOfWords(...Object.keys(statusByCode)),
+  message: text(),
+  outcome: described(oneOfWords('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
+})
 
-export const errorSchema = named('Error', object({ error: errorDetailSchema }))
+export const errorSchema = namedObject('Error', { error: errorDetailSchema })

@@ -1,6 +1,6 @@
 import { activityRoutes } from '../activity-route.js'
 import { dataRoutes } from '../data-routes.js'
-import type { Route } from '../declaration/route.js'
+import { type Route, byPathAndMethod } from '../declaration/index.js'
 import { inviteRoutes } from '../invite-routes.js'
 import { labRoutes } from '../lab-routes.js'
 import { mapRoutes } from '../map-routes.js'
@@ -23,7 +23,7 @@ import { statusRoutes } from './status.js'
 
 /** All routes. Every token has `read` for something, so every token may see the reports. */
 export const routes: readonly Route[] = [
-  ...pageRoutes(() => paths()),
+  ...pageRoutes(() => paths),
   ...dataRoutes,
   ...scanRoutes,
   ...keyRoutes,
@@ -47,4 +47,4 @@ export const routes: readonly Route[] = [
 ]
 
 /** The paths of all routes. */
-export const paths = (): string[] => [...new Set(routes.map(({ path }) => path))]
+export const paths: readonly string[] = [...byPathAndMethod(routes).keys()]

@@ -1,53 +1,38 @@
 import * as v from 'valibot'
-import { nullable, optional } from 'valibot'
 import { memoized } from '../../../base/index.js'
-import { type Route, answerChange, changeAnswers, changeRoute } from '../declaration/route.js'
-import {
-  described,
-  flag,
-  list,
-  named,
-  number,
-  object,
-  oneOfWords,
-  text,
-  timeout,
-  whole
-} from '../declaration/schemas.js'
+import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
 import { mentions } from '../form.js'
 import { jsonBytes } from '../to-json.js'
 import { freeSpace } from './status.js'
 
 /** `src/ports/node-api.ts` explains each field. */
-const memberSchema = named(
+const memberSchema = s.namedObject(
   'Member',
-  object(
-    {
-      name: text(),
-      peer: text(),
-      memberId: nullable(whole()),
-      health: oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
-      sinceMs: number(),
-      generation: whole(),
-      incarnation: whole(),
-      multiaddrs: list(text()),
-      http: text(),
-      self: flag(),
-      reached: nullable(flag()),
-      rttMs: nullable(number()),
-      localHealth: nullable(whole()),
-      leaving: flag(),
-      revoked: flag(),
-      replicas: nullable(whole()),
-      answer: optional(oneOfWords('given', 'silent', 'not_asked')),
-      version: optional(nullable(text())),
-      ready: optional(nullable(flag())),
-      room: optional(nullable(freeSpace)),
-      freeBytes: optional(nullable(number())),
-      cannotReach: optional(nullable(list(text())))
-    },
-    'The fields from `answer` on come only with `verbose`.'
-  )
+  {
+    name: s.text(),
+    peer: s.text(),
+    memberId: s.nullable(s.whole()),
+    health: s.oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
+    sinceMs: s.number(),
+    generation: s.whole(),
+    incarnation: s.whole(),
+    multiaddrs: s.list(s.text()),
+    http: s.text(),
+    self: s.flag(),
+    reached: s.nullable(s.flag()),
+    rttMs: s.nullable(s.number()),
+    localHealth: s.nullable(s.whole()),
+    leaving: s.flag(),
+    revoked: s.flag(),
+    replicas: s.nullable(s.whole()),
+    answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
+    version: s.optional(s.nullable(s.text())),
+    ready: s.optional(s.nullable(s.flag())),
+    room: s.optional(s.nullable(freeSpace)),
+    freeBytes: s.optional(s.nullable(s.number())),
+    cannotReach: s.optional(s.nullable(s.list(s.text())))
+  },
+  'The fields from `answer` on come only with `verbose`.'
 )
 
 const membersJson = memoized((found: readonly object[]) => jsonBytes({ members: found }))
@@ -64,11 +49,10 @@ const lostNames = v.message(
 const memberChange = (change: 'leave' | 'stay', summary: string): Route =>
   changeRoute({
     id: change,
-    method: 'POST',
-    path: `/v1/cluster/${change}`,
+    endpoint: `POST /v1/cluster/${change}`,
     summary,
-    fields: { member: optional(text("The member's name. The default is this node.", 'node1')), timeout },
-    answers: changeAnswers({ member: text(), leaving: flag() }),
+    fields: { member: s.optional(s.text("The member's name. The default is this node.", 'node1')), timeout },
+    answers: changeAnswers({ member: s.text(), leaving: s.flag() }),
     handle(exchange, { member, timeout: timeoutMs }) {
       const done = { member: member ?? exchange.api.status()?.name, leaving: change === 'leave' }
       exchange.api.changeMember(member, change, { timeoutMs }, answerChange(exchange, done))
@@ -78,12 +62,11 @@ const memberChange = (change: 'leave' | 'stay', summary: string): Route =>
 export const memberRoutes: Route[] = [
   {
     id: 'members',
-    method: 'GET',
-    path: '/v1/members',
+    endpoint: 'GET /v1/members',
     need: 'read',
     summary: 'The members as this node sees them',
-    fields: { verbose: optional(text('Also ask each member about itself.', '')) },
-    answers: { 200: object({ members: list(memberSchema) }) },
+    fields: { verbose: s.optional(s.text('Also ask each member about itself.', '')) },
+    answers: { 200: s.object({ members: s.list(memberSchema) }) },
     serve(exchange) {
       const { api } = exchange
       if (!mentions(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
@@ -100,11 +83,10 @@ export const memberRoutes: Route[] = [
   // Partitions without a quorum continue with the copies that are left.
   changeRoute({
     id: 'recover',
-    method: 'POST',
-    path: '/v1/cluster/recover',
+    endpoint: 'POST /v1/cluster/recover',
     summary: 'Declare members lost for good',
-    fields: { lost: described(lostNames, 'Their names, separated by commas.', 'node2,node3'), timeout },
-    answers: changeAnswers({ lost: list(text()) }),
+    fields: { lost: s.described(lostNames, 'Their names, separated by commas.', 'node2,node3'), timeout },
+    answers: changeAnswers({ lost: s.list(s.text()) }),
     handle(exchange, { lost, timeout: timeoutMs }) {
       exchange.api.recover(lost, { timeoutMs }, answerChange(exchange, { lost }))
     }

@@ -1,7 +1,5 @@
 import * as v from 'valibot'
-import { openApiDocument } from '../declaration/openapi.js'
-import { type Route, route } from '../declaration/route.js'
-import { mapOf } from '../declaration/schemas.js'
+import { type Route, openApiDocument, route, s } from '../declaration/index.js'
 import { readJsonHeaders } from '../reply.js'
 
 let document: Buffer | undefined
@@ -10,11 +8,10 @@ let document: Buffer | undefined
 export const openApiRoutes = (allRoutes: () => readonly Route[]): Route[] => [
   route({
     id: 'openapi',
-    method: 'GET',
-    path: '/openapi.json',
+    endpoint: 'GET /openapi.json',
     need: 'nothing',
     summary: 'This document',
-    answers: { 200: mapOf(v.unknown()) },
+    answers: { 200: s.mapOf(v.unknown()) },
     handle(exchange) {
       document ??= Buffer.from(JSON.stringify(openApiDocument(allRoutes())))
       exchange.succeedForAnyone(document, readJsonHeaders)

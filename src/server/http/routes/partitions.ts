@@ -1,38 +1,32 @@
-import { nullable } from 'valibot'
 import { memoized } from '../../../base/index.js'
-import { route } from '../declaration/route.js'
-import { list, named, object, oneOfWords, text, whole } from '../declaration/schemas.js'
+import { route, s } from '../declaration/index.js'
 import { jsonBytes } from '../to-json.js'
 
 /** `src/ports/node-api.ts` explains each field. */
-const partitionSchema = named(
-  'Partition',
-  object({
-    partition: whole('The position in the key space.'),
-    id: whole(),
-    master: nullable(text()),
-    slaves: list(text()),
-    preferred: nullable(text()),
-    role: oneOfWords('master', 'slave', 'candidate', 'installing', 'failed', 'none'),
-    term: nullable(whole()),
-    commitIndex: nullable(whole()),
-    appliedIndex: nullable(whole()),
-    revision: nullable(whole()),
-    keyCount: nullable(whole()),
-    masterState: oneOfWords('confirmed', 'unconfirmed', 'none', 'unknown')
-  })
-)
+const partitionSchema = s.namedObject('Partition', {
+  partition: s.whole('The position in the key space.'),
+  id: s.whole(),
+  master: s.nullable(s.text()),
+  slaves: s.list(s.text()),
+  preferred: s.nullable(s.text()),
+  role: s.oneOfWords('master', 'slave', 'candidate', 'installing', 'failed', 'none'),
+  term: s.nullable(s.whole()),
+  commitIndex: s.nullable(s.whole()),
+  appliedIndex: s.nullable(s.whole()),
+  revision: s.nullable(s.whole()),
+  keyCount: s.nullable(s.whole()),
+  masterState: s.oneOfWords('confirmed', 'unconfirmed', 'none', 'unknown')
+})
 
 const partitionsJson = memoized((found: readonly object[]) => jsonBytes({ partitions: found }))
 
 export const partitionRoutes = [
   route({
     id: 'partitions',
-    method: 'GET',
-    path: '/v1/partitions',
+    endpoint: 'GET /v1/partitions',
     need: 'read',
     summary: 'All partitions with their masters',
-    answers: { 200: object({ partitions: list(partitionSchema) }) },
+    answers: { 200: s.object({ partitions: s.list(partitionSchema) }) },
     handle(exchange) {
       // The node asks the other members which partitions they lead.
       exchange.report('partitions', () =>

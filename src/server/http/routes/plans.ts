@@ -1,51 +1,37 @@
 import * as v from 'valibot'
-import { nullable, optional } from 'valibot'
 import { BUCKET_COUNT, partitionCountProblem } from '../../../base/index.js'
-import { answerChange, changeAnswers, changeRoute, route } from '../declaration/route.js'
-import {
-  described,
-  flag,
-  list,
-  named,
-  number,
-  object,
-  oneOfWords,
-  text,
-  timeout,
-  whole
-} from '../declaration/schemas.js'
+import { answerChange, changeAnswers, changeRoute, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
 import { quote } from '../refusal.js'
 import { reportsOverloaded } from '../reply.js'
 import { jsonBytes } from '../to-json.js'
 
-export const planState = oneOfWords('none', 'proposed', 'running', 'cancelling', 'done', 'cancelled')
-const stepKind = oneOfWords('split', 'move', 'merge')
-const progress = object({ done: whole(), total: whole() })
+export const planState = s.oneOfWords('none', 'proposed', 'running', 'cancelling', 'done', 'cancelled')
+const stepKind = s.oneOfWords('split', 'move', 'merge')
+const progress = s.object({ done: s.whole(), total: s.whole() })
 
 /** `src/ports/node-api.ts` explains each field. */
-const planSchema = named(
-  'Plan',
-  object({
-    state: planState,
-    partitions: object({ from: whole(), to: whole(), now: whole() }),
-    stages: list(
-      object({
-        kind: stepKind,
-        state: oneOfWords('waiting', 'running', 'done'),
-        deadlineMs: nullable(number()),
-        retries: whole()
-      })
-    ),
-    steps: progress,
-    bytes: progress,
-    waitingFor: text(),
-    reason: text('Why the plan was cancelled.'),
-    left: list(object({ kind: stepKind, partition: whole(), from: list(text()), to: list(text()), bytes: whole() }))
-  })
-)
+const planSchema = s.namedObject('Plan', {
+  state: planState,
+  partitions: s.object({ from: s.whole(), to: s.whole(), now: s.whole() }),
+  stages: s.list(
+    s.object({
+      kind: stepKind,
+      state: s.oneOfWords('waiting', 'running', 'done'),
+      deadlineMs: s.nullable(s.number()),
+      retries: s.whole()
+    })
+  ),
+  steps: progress,
+  bytes: progress,
+  waitingFor: s.text(),
+  reason: s.text('Why the plan was cancelled.'),
+  left: s.list(
+    s.object({ kind: stepKind, partition: s.whole(), from: s.list(s.text()), to: s.list(s.text()), bytes: s.whole() })
+  )
+})
 
-const partitionCount = described(
+const partitionCount = s.described(
   v.message(
     v.pipe(
       v.number(),
@@ -66,33 +52,30 @@ const partitionCount = described(
 export const planRoutes = [
   changeRoute({
     id: 'scale',
-    method: 'POST',
-    path: '/v1/cluster/scale',
+    endpoint: 'POST /v1/cluster/scale',
     summary: 'Start a plan that changes the number of partitions',
     fields: { partitions: partitionCount, timeout },
-    answers: changeAnswers({ partitions: whole(), scaling: flag() }),
+    answers: changeAnswers({ partitions: s.whole(), scaling: s.flag() }),
     handle(exchange, { partitions, timeout: timeoutMs }) {
       exchange.api.scale(partitions, { timeoutMs }, answerChange(exchange, { partitions, scaling: true }))
     }
   }),
   changeRoute({
     id: 'cancel',
-    method: 'POST',
-    path: '/v1/cluster/cancel',
+    endpoint: 'POST /v1/cluster/cancel',
     summary: 'Revert the plan',
     fields: { timeout },
-    answers: changeAnswers({ cancelling: flag() }),
+    answers: changeAnswers({ cancelling: s.flag() }),
     handle(exchange, { timeout: timeoutMs }) {
       exchange.api.cancelPlan({ timeoutMs }, answerChange(exchange, { cancelling: true }))
     }
   }),
   route({
     id: 'plan',
-    method: 'GET',
-    path: '/v1/cluster/plan',
+    endpoint: 'GET /v1/cluster/plan',
     need: 'read',
     summary: 'The progress of the last plan, or for administrators the steps that a new one would take',
-    fields: { partitions: optional(partitionCount), timeout },
+    fields: { partitions: s.optional(partitionCount), timeout },
     answers: { 200: planSchema },
     handle(exchange, { partitions, timeout: timeoutMs }) {
       askCoordinator(exchange, `plan ${partitions} ${timeoutMs}`, (done) => {

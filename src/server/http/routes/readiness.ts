@@ -1,43 +1,42 @@
-import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { ReadinessReport } from '../../../ports/index.js'
 import { ANONYMOUS } from '../../access/index.js'
-import { type Route, jsonAnswer, route } from '../declaration/route.js'
-import { errorDetailSchema, flag, list, named, object, text } from '../declaration/schemas.js'
+import { type Route, jsonAnswer, route, s } from '../declaration/index.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { mentions } from '../form.js'
 import { toJson } from '../to-json.js'
 
-const readinessChecksSchema = named('ReadinessChecks', list(object({ name: text(), ok: flag(), detail: text() })))
+const readinessChecksSchema = s.named(
+  'ReadinessChecks',
+  s.list(s.object({ name: s.text(), ok: s.flag(), detail: s.text() }))
+)
 
 export const readinessRoutes: Route[] = [
   route({
     id: 'livez',
-    method: 'GET',
-    path: '/livez',
+    endpoint: 'GET /livez',
     need: 'nothing',
     summary: 'The process runs',
-    answers: { 200: object({ live: flag() }) },
+    answers: { 200: s.object({ live: s.flag() }) },
     handle(exchange) {
       exchange.succeedJson('{"live":true}')
     }
   }),
   {
     id: 'readyz',
-    method: 'GET',
-    path: '/readyz',
+    endpoint: 'GET /readyz',
     need: 'nothing',
     summary: 'Whether this node is ready for requests',
     fields: {
-      verbose: optional(text('List all checks.', '')),
-      'caught-up': optional(
-        text('Also require that its replicas have caught up since its start, as a rolling restart should.', '')
+      verbose: s.optional(s.text('List all checks.', '')),
+      'caught-up': s.optional(
+        s.text('Also require that its replicas have caught up since its start, as a rolling restart should.', '')
       )
     },
     answers: {
-      200: jsonAnswer('It is.', object({ ready: flag(), checks: optional(readinessChecksSchema) })),
-      503: jsonAnswer('It is not.', object({ error: errorDetailSchema, checks: optional(readinessChecksSchema) }))
+      200: jsonAnswer('It is.', s.object({ ready: s.flag(), checks: s.optional(readinessChecksSchema) })),
+      503: jsonAnswer('It is not.', s.object({ error: s.errorDetailSchema, checks: s.optional(readinessChecksSchema) }))
     },
     serve(exchange) {
       answerReadiness(exchange, exchange.query)

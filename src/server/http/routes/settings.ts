@@ -1,43 +1,36 @@
-import { nullable } from 'valibot'
-import { route } from '../declaration/route.js'
-import { flag, list, named, object, oneOfWords, text, timeout, whole } from '../declaration/schemas.js'
+import { route, s, timeout } from '../declaration/index.js'
 import { withoutCluster } from '../reply.js'
 import { jsonBytes } from '../to-json.js'
 import { askCoordinator } from './plans.js'
 
-const setting = oneOfWords('partitions', 'placement')
+const setting = s.oneOfWords('partitions', 'placement')
 
-const settingRequestSchema = named(
-  'SettingRequest',
-  object({
-    setting,
-    value: text(),
-    source: oneOfWords('founding', 'file', 'command', 'unknown'),
-    node: nullable(text()),
-    from: text(),
-    epoch: whole(),
-    state: oneOfWords('followed', 'replaced', 'waiting', 'dropped', 'cancelled')
-  })
-)
+const settingRequestSchema = s.namedObject('SettingRequest', {
+  setting,
+  value: s.text(),
+  source: s.oneOfWords('founding', 'file', 'command', 'unknown'),
+  node: s.nullable(s.text()),
+  from: s.text(),
+  epoch: s.whole(),
+  state: s.oneOfWords('followed', 'replaced', 'waiting', 'dropped', 'cancelled')
+})
 
 /** `src/ports/node-api.ts` explains each field. */
-const settingsSchema = named(
-  'Settings',
-  object({
-    node: text(),
-    epoch: whole(),
-    confirmed: flag('Whether the coordinator has answered.'),
-    changing: flag(),
-    settings: list(object({ setting, value: text(), origin: nullable(settingRequestSchema), file: nullable(text()) })),
-    requests: list(settingRequestSchema)
-  })
-)
+const settingsSchema = s.namedObject('Settings', {
+  node: s.text(),
+  epoch: s.whole(),
+  confirmed: s.flag('Whether the coordinator has answered.'),
+  changing: s.flag(),
+  settings: s.list(
+    s.object({ setting, value: s.text(), origin: s.nullable(settingRequestSchema), file: s.nullable(s.text()) })
+  ),
+  requests: s.list(settingRequestSchema)
+})
 
 export const settingsRoutes = [
   route({
     id: 'config',
-    method: 'GET',
-    path: '/v1/cluster/config',
+    endpoint: 'GET /v1/cluster/config',
     need: 'read',
     summary: 'The settings that the cluster follows, with their origins',
     fields: { timeout },

@@ -1,9 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as v from 'valibot'
-import { nullable } from 'valibot'
 import { METRICS_CONTENT_TYPE, metricsText } from '../../metrics/index.js'
-import { route } from '../declaration/route.js'
-import { described, flag, list, mapOf, named, number, object, oneOfWords, text, whole } from '../declaration/schemas.js'
+import { route, s } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
 import { CommonHeaders } from '../reply.js'
 import { jsonBytes } from '../to-json.js'
@@ -18,83 +16,85 @@ const RECHECK_EVERY_MS = 100
 const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, 'Cache-Control', 'no-store')
 
 /** How much free space a node's disk has. */
-export const freeSpace = oneOfWords('ample', 'short', 'none')
+export const freeSpace = s.oneOfWords('ample', 'short', 'none')
 
 /** `src/ports/node-api.ts` explains each field. */
-const statusSchema = named(
-  'Status',
-  object({
-    name: text(),
-    peer: text('The libp2p peer id.'),
-    version: text(),
-    memberId: nullable(whole()),
-    clusterId: nullable(text()),
-    clusterName: text(),
-    epoch: whole("The version of this node's cluster map."),
-    coordinator: nullable(text()),
-    generation: whole('How often this node has started.'),
-    uptimeMs: number(),
-    multiaddrs: list(text()),
-    http: text(),
-    admitted: flag(),
-    needsInvites: flag('Whether only invited nodes are admitted.'),
-    ready: flag(),
-    reasons: list(text(), 'Why the node is not ready.'),
-    limits: object({
-      keyBytesMax: whole(),
-      valueBytesMax: whole(),
-      timeoutMsMax: whole(),
-      requestsMax: whole(),
-      memoryBytes: nullable(whole())
-    }),
-    failureTolerance: nullable(described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
-    level: object({
-      cluster: whole('Which commands the cluster accepts.'),
-      known: whole('The highest level that this version knows.'),
-      heldBackBy: list(object({ name: text(), reason: oneOfWords('older', 'absent', 'unconnected') })),
-      advice: nullable(text())
-    }),
-    time: object({
-      estimateMs: number('In ms since 1970.'),
-      source: oneOfWords('median', 'own', 'guess'),
-      clocks: whole(),
-      ownClockAheadMs: number(),
-      warning: nullable(text())
-    }),
-    requests: object({ waiting: whole(), answered: whole(), failed: whole() }),
-    remembered: object({ underWay: mapOf(whole()), perPeer: mapOf(whole()), peers: whole() }),
-    storage: object({
-      healthy: flag(),
-      durableBatch: whole(),
-      freeBytes: nullable(number()),
-      room: freeSpace,
-      unstoredBytes: whole(),
-      logBytes: whole()
-    }),
-    partitions: object({ count: whole(), replicas: whole(), masters: whole(), masterless: whole() }),
-    tls: nullable(
-      object(
-        {
-          expiresAtMs: whole('In ms since 1970.'),
-          fingerprint: text('SHA-256.'),
-          clientCertificates: flag('Whether clients are asked for certificates.'),
-          warning: nullable(text('Set if the certificate is not valid now, or ends soon.')),
-          reloadProblem: nullable(text('Why changed files are not used.'))
-        },
-        'The certificate that new connections get.'
-      )
-    ),
-    routes: mapOf(
-      object({ '2xx': whole('With 304.'), '4xx': whole(), '5xx': whole(), answerBytes: whole(), totalMs: whole() })
+const statusSchema = s.namedObject('Status', {
+  name: s.text(),
+  peer: s.text('The libp2p peer id.'),
+  version: s.text(),
+  memberId: s.nullable(s.whole()),
+  clusterId: s.nullable(s.text()),
+  clusterName: s.text(),
+  epoch: s.whole("The version of this node's cluster map."),
+  coordinator: s.nullable(s.text()),
+  generation: s.whole('How often this node has started.'),
+  uptimeMs: s.number(),
+  multiaddrs: s.list(s.text()),
+  http: s.text(),
+  admitted: s.flag(),
+  needsInvites: s.flag('Whether only invited nodes are admitted.'),
+  ready: s.flag(),
+  reasons: s.list(s.text(), 'Why the node is not ready.'),
+  limits: s.object({
+    keyBytesMax: s.whole(),
+    valueBytesMax: s.whole(),
+    timeoutMsMax: s.whole(),
+    requestsMax: s.whole(),
+    memoryBytes: s.nullable(s.whole())
+  }),
+  failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
+  level: s.object({
+    cluster: s.whole('Which commands the cluster accepts.'),
+    known: s.whole('The highest level that this version knows.'),
+    heldBackBy: s.list(s.object({ name: s.text(), reason: s.oneOfWords('older', 'absent', 'unconnected') })),
+    advice: s.nullable(s.text())
+  }),
+  time: s.object({
+    estimateMs: s.number('In ms since 1970.'),
+    source: s.oneOfWords('median', 'own', 'guess'),
+    clocks: s.whole(),
+    ownClockAheadMs: s.number(),
+    warning: s.nullable(s.text())
+  }),
+  requests: s.object({ waiting: s.whole(), answered: s.whole(), failed: s.whole() }),
+  remembered: s.object({ underWay: s.mapOf(s.whole()), perPeer: s.mapOf(s.whole()), peers: s.whole() }),
+  storage: s.object({
+    healthy: s.flag(),
+    durableBatch: s.whole(),
+    freeBytes: s.nullable(s.number()),
+    room: freeSpace,
+    unstoredBytes: s.whole(),
+    logBytes: s.whole()
+  }),
+  partitions: s.object({ count: s.whole(), replicas: s.whole(), masters: s.whole(), masterless: s.whole() }),
+  tls: s.nullable(
+    s.object(
+      {
+        expiresAtMs: s.whole('In ms since 1970.'),
+        fingerprint: s.text('SHA-256.'),
+        clientCertificates: s.flag('Whether clients are asked for certificates.'),
+        warning: s.nullable(s.text('Set if the certificate is not valid now, or ends soon.')),
+        reloadProblem: s.nullable(s.text('Why changed files are not used.'))
+      },
+      'The certificate that new connections get.'
     )
-  })
-)
+  ),
+  routes: s.mapOf(
+    s.object({
+      '2xx': s.whole('With 304.'),
+      '4xx': s.whole(),
+      '5xx': s.whole(),
+      answerBytes: s.whole(),
+      totalMs: s.whole()
+    })
+  )
+})
 
 export const statusRoutes = [
   route({
     id: 'status',
-    method: 'GET',
-    path: '/status',
+    endpoint: 'GET /status',
     need: 'read',
     summary: 'The state of this node',
     answers: { 200: statusSchema },
@@ -102,12 +102,11 @@ export const statusRoutes = [
   }),
   route({
     id: 'metrics',
-    method: 'GET',
-    path: '/metrics',
+    endpoint: 'GET /metrics',
     need: 'read',
     summary: 'The figures of this node, for Prometheus',
     answers: {
-      200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': text() } }
+      200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': s.text() } }
     },
     handle: metrics
   })

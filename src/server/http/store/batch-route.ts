@@ -9,8 +9,7 @@ import type { KvErrorDetail, Revision } from '../../../base/index.js'
 import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
 import { transactionProblem } from '../../access/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { type Route, jsonAnswer } from '../declaration/route.js'
-import { timeout } from '../declaration/schemas.js'
+import { type Route, jsonAnswer, timeout } from '../declaration/index.js'
 import { errorObject } from '../error-status.js'
 import { checkConsistency, checkTimeout } from '../fields.js'
 import { formFields, parseForm, queryBytes } from '../form.js'
@@ -30,8 +29,7 @@ const queryFields = formFields('timeout', 'consistency')
 export const batchRoutes: Route[] = [
   {
     id: 'batch',
-    method: 'POST',
-    path: '/v1/batch',
+    endpoint: 'POST /v1/batch',
     need: 'read',
     summary: 'Run a transaction, or several operations at once',
     description:

@@ -1,6 +1,5 @@
 /** The body and the answers of `POST /v1/batch`, for the OpenAPI document. `batch-request.ts` parses the body. */
 import * as v from 'valibot'
-import { nullable, optional } from 'valibot'
 import {
   OPERATION_NAMES,
   type OperationName,
@@ -8,24 +7,10 @@ import {
   allowsExpiry,
   definitionOf
 } from '../../../../protocols/kv/index.js'
-import {
-  type Fields,
-  type Schema,
-  anyOf,
-  database,
-  described,
-  errorDetailSchema,
-  flag,
-  list,
-  named,
-  object,
-  oneOfWords,
-  text,
-  whole
-} from '../declaration/schemas.js'
+import { s } from '../declaration/index.js'
 import { answerLost, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
 
-const limited = (items: Schema): Schema => v.pipe(list(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
+const limited = (items: s.Schema): s.Schema => v.pipe(s.list(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
 
 const batchExample = {
   checks: [{ key: '{cart}:closed', absent: true }],
@@ -40,84 +25,82 @@ const batchExample = {
   ]
 }
 
-const checkSchema = named(
+const checkSchema = s.named(
   'Check',
-  anyOf(
-    object({ ...keyInJson, absent: flag() }),
-    object({ ...keyInJson, present: flag() }),
-    object({
+  s.anyOf(
+    s.object({ ...keyInJson, absent: s.flag() }),
+    s.object({ ...keyInJson, present: s.flag() }),
+    s.object({
       ...keyInJson,
-      revision: whole('0 means absent.'),
-      expiresAt: optional(nullable(whole('The key must also still end at this time; null: never.')))
+      revision: s.whole('0 means absent.'),
+      expiresAt: s.optional(s.nullable(s.whole('The key must also still end at this time; null: never.')))
     }),
-    object({ ...keyInJson, ...valueInJson })
+    s.object({ ...keyInJson, ...valueInJson })
   )
 )
 
-const integer = anyOf(
+const integer = s.anyOf(
   v.pipe(v.number(), v.integer(), v.metadata({ format: 'int64' })),
   v.pipe(v.string(), v.regex(/^-?[0-9]+$/))
 )
 
-function operation(op: OperationName): Schema {
+function operation(op: OperationName): s.Schema {
   const { fields, description } = definitionOf(op)
-  return object<Fields>(
+  return s.object<s.Fields>(
     {
-      op: oneOfWords(op),
+      op: s.oneOfWords(op),
       ...keyInJson,
       ...(fields.value && valueInJson),
-      ...(fields.by && { by: optional(integer) }),
-      ...(fields.expiry && { ttl: optional(allowsExpiry(fields, 'keep') ? ttl : ttlSeconds), expiresAt })
+      ...(fields.by && { by: s.optional(integer) }),
+      ...(fields.expiry && { ttl: s.optional(allowsExpiry(fields, 'keep') ? ttl : ttlSeconds), expiresAt })
     },
     description
   )
 }
 
-const operationSchema = named('Operation', anyOf(...OPERATION_NAMES.map(operation)))
+const operationSchema = s.named('Operation', s.anyOf(...OPERATION_NAMES.map(operation)))
 
-export const batchSchema = named(
+export const batchSchema = s.namedObject(
   'Batch',
-  object(
-    {
-      db: optional(database),
-      atomic: optional(
-        flag(
-          'Default true: all or nothing, for keys of one `{tag}` or of one database above 0. False: each operation for itself, no checks.'
-        )
-      ),
-      checks: optional(limited(checkSchema)),
-      operations: optional(limited(operationSchema))
-    },
-    undefined,
-    batchExample
-  )
+  {
+    db: s.optional(s.database),
+    atomic: s.optional(
+      s.flag(
+        'Default true: all or nothing, for keys of one `{tag}` or of one database above 0. False: each operation for itself, no checks.'
+      )
+    ),
+    checks: s.optional(limited(checkSchema)),
+    operations: s.optional(limited(operationSchema))
+  },
+  undefined,
+  batchExample
 )
 
-const resultSchema = named(
+const resultSchema = s.named(
   'Result',
-  anyOf(
-    object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
-    object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
-    object({ value: text('The sum.'), expiresAt }, 'Of `add`.'),
-    object({ deleted: flag() }, 'Of `delete`.'),
-    object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
-    object({ revision, answerLost }, 'Only if the batch is not atomic.'),
-    object({ error: errorDetailSchema }, 'Only with status 207.')
+  s.anyOf(
+    s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
+    s.object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
+    s.object({ value: s.text('The sum.'), expiresAt }, 'Of `add`.'),
+    s.object({ deleted: s.flag() }, 'Of `delete`.'),
+    s.object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
+    s.object({ revision, answerLost }, 'Only if the batch is not atomic.'),
+    s.object({ error: s.errorDetailSchema }, 'Only with status 207.')
   )
 )
 
-export const batchAnswerSchema = named(
+export const batchAnswerSchema = s.named(
   'BatchAnswer',
-  anyOf(
-    object({
-      revision: optional(described(revision, 'Absent if the batch is not atomic.')),
-      results: list(resultSchema)
+  s.anyOf(
+    s.object({
+      revision: s.optional(s.described(revision, 'Absent if the batch is not atomic.')),
+      results: s.list(resultSchema)
     }),
-    object({ revision, answerLost })
+    s.object({ revision, answerLost })
   )
 )
 
-export const invalidSchema = named(
-  'Invalid',
-  object({ error: errorDetailSchema, operation: whole('The index of the operation that is impossible.') })
-)
+export const invalidSchema = s.namedObject('Invalid', {
+  error: s.errorDetailSchema,
+  operation: s.whole('The index of the operation that is impossible.')
+})

@@ -1,21 +1,7 @@
 import * as v from 'valibot'
-import { optional } from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import type { ClearRequest } from '../../../ports/index.js'
-import type { Input } from '../declaration/input.js'
-import { jsonAnswer, route } from '../declaration/route.js'
-import {
-  anyOf,
-  bytes,
-  database,
-  described,
-  expecting,
-  flag,
-  object,
-  oneOfWords,
-  timeout,
-  whole
-} from '../declaration/schemas.js'
+import { type Input, jsonAnswer, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { badValue } from '../fields.js'
 import { DATABASE_PATH } from '../paths.js'
@@ -28,23 +14,23 @@ import { consistency, deletedSchema } from './schemas.js'
 const EXPECTED_DATABASE = `a whole number from 0 to ${DATABASE_MAX}`
 
 const clearFields = {
-  prefix: optional(
-    described(
+  prefix: s.optional(
+    s.described(
       // `clearRequestOf` refuses an empty one, and says what to do instead.
-      v.pipe(bytes(), v.metadata({ minLength: 1 })),
+      v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
       'Delete the keys that begin with these bytes, page by page: this is not atomic.',
       'gr'
     )
   ),
-  db: optional(
-    described(
-      expecting(v.union([database, oneOfWords('all')]), EXPECTED_DATABASE),
+  db: s.optional(
+    s.described(
+      s.expecting(v.union([s.database, s.oneOfWords('all')]), EXPECTED_DATABASE),
       'The database. `all` means every database, and needs `all=true`.',
       7
     )
   ),
-  all: optional(flag('Delete all keys of `db`, which must be given.', true), false),
-  key: optional(bytes('Delete this key instead.', 'greeting')),
+  all: s.optional(s.flag('Delete all keys of `db`, which must be given.', true), false),
+  key: s.optional(s.bytes('Delete this key instead.', 'greeting')),
   timeout
 }
 
@@ -52,8 +38,7 @@ export const databaseRoutes = [
   unlessOneKey(
     route({
       id: 'deleteKeys',
-      method: 'DELETE',
-      path: '/v1/kv',
+      endpoint: 'DELETE /v1/kv',
       need: 'read',
       summary: 'Delete the keys with a prefix, or clear a database',
       description:
@@ -62,7 +47,7 @@ export const databaseRoutes = [
       answers: {
         200: jsonAnswer(
           'The keys are gone.',
-          anyOf(object({ deleted: whole('How many keys were deleted.') }), deletedSchema)
+          s.anyOf(s.object({ deleted: s.whole('How many keys were deleted.') }), deletedSchema)
         )
       },
       handle: clear
@@ -70,15 +55,14 @@ export const databaseRoutes = [
   ),
   route({
     id: 'countKeys',
-    method: 'GET',
-    path: DATABASE_PATH,
+    endpoint: `GET ${DATABASE_PATH}`,
     need: 'read',
     summary: 'The size of a database',
-    fields: { db: described(database, 'The database.', 0), timeout, consistency },
+    fields: { db: s.described(s.database, 'The database.', 0), timeout, consistency },
     answers: {
       200: jsonAnswer(
         'Keys that have ended count until they are removed from the disk.',
-        object({ db: database, keys: whole(), bytes: whole('Of keys and values.') })
+        s.object({ db: s.database, keys: s.whole(), bytes: s.whole('Of keys and values.') })
       )
     },
     handle(exchange, { db: database, timeout: timeoutMs, consistency }) {

@@ -1,9 +1,16 @@
-import { optional } from 'valibot'
 import { type KvAnswer, VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { type ReadForm, answerGet, valueHeaders } from '../answers.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { type AnswerShape, type Route, type Serve, jsonAnswer, withoutBody } from '../declaration/route.js'
-import { type Schema, binary, described, seconds, text, timeout } from '../declaration/schemas.js'
+import {
+  type AnswerShape,
+  type Endpoint,
+  type Route,
+  type Serve,
+  jsonAnswer,
+  s,
+  timeout,
+  withoutBody
+} from '../declaration/index.js'
 import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, checkTtl } from '../fields.js'
 import { formFields, parseForm, queryBytes, unescapePath } from '../form.js'
 import { encodingProblem, wantsJson } from '../media.js'
@@ -45,7 +52,7 @@ export const serveKey: Serve = (exchange) => {
 
 /** Lets a route for many keys leave `/v1/kv?key=…` to the routes here, because that is the same as `/v1/kv/{key}`. */
 export function unlessOneKey(manyKeys: Route): Route {
-  const oneKey = manyKeys.method === 'DELETE' ? withoutBody(serveKey) : serveKey
+  const oneKey = manyKeys.endpoint.startsWith('DELETE') ? withoutBody(serveKey) : serveKey
   return {
     ...manyKeys,
     serve(exchange) {
@@ -55,29 +62,28 @@ export function unlessOneKey(manyKeys: Route): Route {
   }
 }
 
-const keyInPath = text('1 to 1024 bytes, percent-encoded. It may contain slashes.', 'greeting')
+const keyInPath = s.text('1 to 1024 bytes, percent-encoded. It may contain slashes.', 'greeting')
 const written = (description: string): AnswerShape => ({
   ...jsonAnswer(description, writtenSchema),
   headers: writtenHeaders
 })
 
-const putRoute = (id: string, path: string, key: Schema): Route => ({
+const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
   id,
-  method: 'PUT',
-  path,
+  endpoint,
   need: 'write',
   summary: 'Set a key',
   fields: {
     key,
     db,
-    ttl: optional(described(ttl, 'Seconds until the key ends, or `keep`. Without it, the key does not end.', 60)),
+    ttl: s.optional(s.described(ttl, 'Seconds until the key ends, or `keep`. Without it, the key does not end.', 60)),
     timeout
   },
   headers: writeHeaders,
   body: {
     description:
       'The value, byte for byte, whatever its `Content-Type`. A client that sends all bodies as JSON would store a text with quotes.',
-    content: { 'application/octet-stream': binary(undefined, 'hello') }
+    content: { 'application/octet-stream': s.binary(undefined, 'hello') }
   },
   answers: { 200: written('The value was replaced.'), 201: written('The key is new.'), 412: conflict },
   serve: serveKey
@@ -87,8 +93,7 @@ const putRoute = (id: string, path: string, key: Schema): Route => ({
 export const keyRoutes: Route[] = [
   {
     id: 'getKey',
-    method: 'GET',
-    path: KEY_PATH,
+    endpoint: `GET ${KEY_PATH}`,
     need: 'read',
     summary: 'Get a key, or wait for it to change',
     fields: {
@@ -96,8 +101,8 @@ export const keyRoutes: Route[] = [
       db,
       consistency,
       timeout,
-      wait: optional(
-        seconds(
+      wait: s.optional(
+        s.seconds(
           WAIT_MS_MAX,
           'Wait for up to this many seconds (at most 600) while `If-None-Match` matches; without that header, while the key is missing.',
           0.05
@@ -105,8 +110,8 @@ export const keyRoutes: Route[] = [
       )
     },
     headers: {
-      'If-None-Match': optional(text('Answer 304 if the key is at this revision. `*`: at any.', '"1"')),
-      'If-Match': optional(text('Answer 412 if the key is at another revision.', '"1"')),
+      'If-None-Match': s.optional(s.text('Answer 304 if the key is at this revision. `*`: at any.', '"1"')),
+      'If-Match': s.optional(s.text('Answer 412 if the key is at another revision.', '"1"')),
       ...timingHeader
     },
     answers: {
@@ -116,12 +121,11 @@ export const keyRoutes: Route[] = [
     },
     serve: serveKey
   },
-  putRoute('putKey', KEY_PATH, keyInPath),
-  putRoute('putKeyInQuery', '/v1/kv', keyInQuery),
+  putRoute('putKey', `PUT ${KEY_PATH}`, keyInPath),
+  putRoute('putKeyInQuery', 'PUT /v1/kv', keyInQuery),
   {
     id: 'deleteKey',
-    method: 'DELETE',
-    path: KEY_PATH,
+    endpoint: `DELETE ${KEY_PATH}`,
     need: 'write',
     summary: 'Delete a key',
     fields: { key: keyInPath, db, timeout },

@@ -1,4 +1,3 @@
-import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
   KEY_BYTES_MAX,
@@ -8,22 +7,7 @@ import {
   type ScanRequest,
   type StoreOptions
 } from '../../../ports/index.js'
-import type { Input } from '../declaration/input.js'
-import { route } from '../declaration/route.js'
-import {
-  anyOf,
-  bytes,
-  described,
-  errorDetailSchema,
-  flag,
-  list,
-  named,
-  object,
-  oneOfWords,
-  text,
-  timeout,
-  wholeBetween
-} from '../declaration/schemas.js'
+import { type Input, route, s, timeout } from '../declaration/index.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue } from '../fields.js'
@@ -59,39 +43,39 @@ const scanFields = {
   timeout,
   consistency,
   db,
-  prefix: optional(bytes('Only keys that begin with these bytes.', 'gr')),
-  from: optional(bytes('The lower end of the range, included.', 'a')),
-  after: optional(bytes('The lower end of the range, excluded.', 'a')),
-  to: optional(bytes('The upper end of the range, excluded.', 'z')),
-  through: optional(bytes('The upper end of the range, included.', 'z')),
-  reverse: optional(flag('From the upper end to the lower one.', true), false),
-  order: optional(
-    described(oneOfWords('bytes', 'any'), 'Default `bytes`. `any` is faster in database 0.', 'any'),
+  prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr')),
+  from: s.optional(s.bytes('The lower end of the range, included.', 'a')),
+  after: s.optional(s.bytes('The lower end of the range, excluded.', 'a')),
+  to: s.optional(s.bytes('The upper end of the range, excluded.', 'z')),
+  through: s.optional(s.bytes('The upper end of the range, included.', 'z')),
+  reverse: s.optional(s.flag('From the upper end to the lower one.', true), false),
+  order: s.optional(
+    s.described(s.oneOfWords('bytes', 'any'), 'Default `bytes`. `any` is faster in database 0.', 'any'),
     'bytes'
   ),
-  values: optional(flag('Whether keys come with their values. Default true.', false), true),
-  limit: optional(
-    described(
-      wholeBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
+  values: s.optional(s.flag('Whether keys come with their values. Default true.', false), true),
+  limit: s.optional(
+    s.described(
+      s.wholeBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
       `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all).`,
       1
     )
   ),
-  cursor: optional(text('From the page before, through any node. The other parameters must stay the same.'))
+  cursor: s.optional(s.text('From the page before, through any node. The other parameters must stay the same.'))
 }
 
-const pageSchema = named(
-  'Page',
-  object({ keys: list(entrySchema), cursor: optional(text('Asks for the next page. Absent on the last one.')) })
-)
+const pageSchema = s.namedObject('Page', {
+  keys: s.list(entrySchema),
+  cursor: s.optional(s.text('Asks for the next page. Absent on the last one.'))
+})
 
-const scanLineSchema = named(
+const scanLineSchema = s.named(
   'ScanLine',
-  anyOf(
+  s.anyOf(
     entrySchema,
-    object({ cursor: text() }, 'The last line, if `limit` was reached before the end.'),
-    object(
-      { error: errorDetailSchema, cursor: optional(text()) },
+    s.object({ cursor: s.text() }, 'The last line, if `limit` was reached before the end.'),
+    s.object(
+      { error: s.errorDetailSchema, cursor: s.optional(s.text()) },
       'The last line of a scan that failed. The connection is then closed in mid-answer.'
     )
   )
@@ -101,8 +85,7 @@ export const scanRoutes = [
   unlessOneKey(
     route({
       id: 'listKeys',
-      method: 'GET',
-      path: '/v1/kv',
+      endpoint: 'GET /v1/kv',
       need: 'read',
       summary: 'List keys',
       description:

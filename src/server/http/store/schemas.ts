@@ -1,45 +1,32 @@
 /** The fields, headers and answers that several routes for keys share. */
 import * as v from 'valibot'
-import { optional } from 'valibot'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
-import { errorAnswer, jsonAnswer } from '../declaration/route.js'
-import {
-  type Schema,
-  anyOf,
-  binary,
-  database,
-  described,
-  errorDetailSchema,
-  flag,
-  named,
-  object,
-  oneOfWords,
-  seconds,
-  text,
-  whole
-} from '../declaration/schemas.js'
+import { errorAnswer, jsonAnswer, s } from '../declaration/index.js'
 
-export const base64 = (field: string): Schema =>
-  optional(
-    described(oneOfWords('base64'), `Says that \`${field}\` is in base64. Answers use it for bytes that are not UTF-8.`)
+export const base64 = (field: string): s.Schema =>
+  s.optional(
+    s.described(
+      s.oneOfWords('base64'),
+      `Says that \`${field}\` is in base64. Answers use it for bytes that are not UTF-8.`
+    )
   )
-export const keyInJson = { key: text('1 to 1024 bytes.'), keyEncoding: base64('key') }
-export const valueInJson = { value: text('Up to 1 MiB.'), encoding: base64('value') }
-export const optionalValue = { ...valueInJson, value: optional(valueInJson.value) }
-export const revision = whole("The counter of the key's partition at the change. It only grows.")
-export const expiresAt = optional(whole('When the key ends, in ms since 1970.'))
-export const answerLost = described(
+export const keyInJson = { key: s.text('1 to 1024 bytes.'), keyEncoding: base64('key') }
+export const valueInJson = { value: s.text('Up to 1 MiB.'), encoding: base64('value') }
+export const optionalValue = { ...valueInJson, value: s.optional(valueInJson.value) }
+export const revision = s.whole("The counter of the key's partition at the change. It only grows.")
+export const expiresAt = s.optional(s.whole('When the key ends, in ms since 1970.'))
+export const answerLost = s.described(
   v.literal(true),
   'The write was applied, once. Its results were not kept: it was repeated, or the node had no room for them.'
 )
-export const ttlSeconds = seconds(TIME_MS_MAX, 'The key ends after this many seconds.')
-export const ttl = anyOf(ttlSeconds, described(oneOfWords('keep'), 'The key ends when it was going to.'))
+export const ttlSeconds = s.seconds(TIME_MS_MAX, 'The key ends after this many seconds.')
+export const ttl = s.anyOf(ttlSeconds, s.described(s.oneOfWords('keep'), 'The key ends when it was going to.'))
 
-export const keyInQuery = text('1 to 1024 bytes, percent-encoded.', 'greeting')
-export const db = optional(described(database, 'The database. The default is 0.', 7), 0)
-export const consistency = optional(
-  described(
-    oneOfWords('linearizable', 'local'),
+export const keyInQuery = s.text('1 to 1024 bytes, percent-encoded.', 'greeting')
+export const db = s.optional(s.described(s.database, 'The database. The default is 0.', 7), 0)
+export const consistency = s.optional(
+  s.described(
+    s.oneOfWords('linearizable', 'local'),
     '`local` answers at once from the nearest replica, and may be stale.',
     'local'
   ),
@@ -47,13 +34,13 @@ export const consistency = optional(
 )
 
 export const timingHeader = {
-  'X-Timing': optional(
-    text('Asks for the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
+  'X-Timing': s.optional(
+    s.text('Asks for the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
   )
 }
 export const idempotencyHeader = {
-  'Idempotency-Key': optional(
-    described(
+  'Idempotency-Key': s.optional(
+    s.described(
       v.pipe(v.string(), v.nonEmpty(), v.maxLength(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)),
       'For ten minutes, the same request with the same key changes nothing and gets the first answer, through any node.',
       'order-4711'
@@ -61,39 +48,38 @@ export const idempotencyHeader = {
   )
 }
 export const writeHeaders = {
-  'If-Match': optional(
-    text('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
+  'If-Match': s.optional(
+    s.text('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
   ),
-  'If-None-Match': optional(described(oneOfWords('*'), 'Write only if the key does not exist.', '*')),
+  'If-None-Match': s.optional(s.described(s.oneOfWords('*'), 'Write only if the key does not exist.', '*')),
   ...idempotencyHeader,
   ...timingHeader
 }
 
-export const entrySchema = named('Entry', object({ ...keyInJson, revision, ...optionalValue, expiresAt }))
-export const writtenSchema = named(
-  'Written',
-  object({ ...keyInJson, revision, expiresAt, answerLost: optional(answerLost) })
-)
-export const deletedSchema = named(
+export const entrySchema = s.namedObject('Entry', { ...keyInJson, revision, ...optionalValue, expiresAt })
+export const writtenSchema = s.namedObject('Written', {
+  ...keyInJson,
+  revision,
+  expiresAt,
+  answerLost: s.optional(answerLost)
+})
+export const deletedSchema = s.named(
   'Deleted',
-  anyOf(object({ deleted: flag('Whether the key existed.'), revision }), object({ revision, answerLost }))
+  s.anyOf(s.object({ deleted: s.flag('Whether the key existed.'), revision }), s.object({ revision, answerLost }))
 )
-const conflictSchema = named(
-  'Conflict',
-  object({
-    error: errorDetailSchema,
-    check: whole('The index of the check that failed.'),
-    revision: whole('The present revision of its key; 0 if the key is absent.')
-  })
-)
+const conflictSchema = s.namedObject('Conflict', {
+  error: s.errorDetailSchema,
+  check: s.whole('The index of the check that failed.'),
+  revision: s.whole('The present revision of its key; 0 if the key is absent.')
+})
 
 export const writtenHeaders = {
-  ETag: text('The revision, in quotes.'),
-  'X-Expires-At': whole('When the key ends, in ms since 1970. Absent if it does not.')
+  ETag: s.text('The revision, in quotes.'),
+  'X-Expires-At': s.whole('When the key ends, in ms since 1970. Absent if it does not.')
 }
 export const readHeaders = {
   ...writtenHeaders,
-  'X-Max-Age-Ms': whole('With `consistency=local`: how old the answer may be.')
+  'X-Max-Age-Ms': s.whole('With `consistency=local`: how old the answer may be.')
 }
 
 export const conflict = jsonAnswer('A condition does not hold. Nothing was changed.', conflictSchema)
@@ -102,7 +88,7 @@ export const readAnswers = {
   200: {
     description: 'The value: as text if it is UTF-8, else as bytes. JSON only for `Accept: application/json`.',
     headers: readHeaders,
-    content: { 'text/plain': text(), 'application/octet-stream': binary(), 'application/json': entrySchema }
+    content: { 'text/plain': s.text(), 'application/octet-stream': s.binary(), 'application/json': entrySchema }
   },
   404: errorAnswer('There is no such key.')
 }

@@ -1,26 +1,14 @@
 /** `/v1/snapshots`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
-import { optional } from 'valibot'
 import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../../ports/index.js'
-import { errorAnswer, jsonAnswer, route } from '../declaration/route.js'
-import {
-  binary,
-  described,
-  list,
-  object,
-  requiredText,
-  text,
-  timeout,
-  whole,
-  wholeBetween
-} from '../declaration/schemas.js'
+import { errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
 
-const id = requiredText(
+const id = s.requiredText(
   'the id that POST /v1/snapshots has given',
   'From `POST /v1/snapshots`, through any node.',
   'another-cluster.1.1'
@@ -30,16 +18,18 @@ const gone = errorAnswer('The snapshot is no longer there. Take a new one, and b
 export const snapshotRoutes = [
   route({
     id: 'readSnapshot',
-    method: 'GET',
-    path: '/v1/snapshots',
+    endpoint: 'GET /v1/snapshots',
     need: 'admin',
     summary: 'Read a page of a snapshot',
-    fields: { timeout, id, cursor: optional(text('`X-Cursor` of the page before.')) },
+    fields: { timeout, id, cursor: s.optional(s.text('`X-Cursor` of the page before.')) },
     answers: {
       200: {
         description: 'Keys of all databases, encoded as in a backup file (docs/how-to/backup.md). A page may be empty.',
-        headers: { 'X-Cursor': text('For the next page, or `end`.'), 'X-Checksum': whole('The CRC-32 of the body.') },
-        content: { 'application/octet-stream': binary() }
+        headers: {
+          'X-Cursor': s.text('For the next page, or `end`.'),
+          'X-Checksum': s.whole('The CRC-32 of the body.')
+        },
+        content: { 'application/octet-stream': s.binary() }
       },
       410: gone
     },
@@ -53,17 +43,16 @@ export const snapshotRoutes = [
   }),
   route({
     id: 'holdSnapshot',
-    method: 'POST',
-    path: '/v1/snapshots',
+    endpoint: 'POST /v1/snapshots',
     need: 'admin',
     summary: 'Keep a partition as it is now, for a backup',
     description:
       'The snapshot has every write that was acknowledged before. It is released after 60 s without a read, or 15 s if it is never read.',
     fields: {
       timeout,
-      bucket: optional(
-        described(
-          wholeBetween(0, BUCKET_COUNT - 1),
+      bucket: s.optional(
+        s.described(
+          s.wholeBetween(0, BUCKET_COUNT - 1),
           'The snapshot has this bucket (default 0), and the later ones of its partition.',
           0
         ),
@@ -73,17 +62,17 @@ export const snapshotRoutes = [
     answers: {
       200: jsonAnswer(
         'The snapshot is held.',
-        object({
-          id: text(),
-          clusterId: text(),
-          partition: whole('The id of the partition.'),
-          buckets: object({ first: whole(), last: whole() }),
-          index: whole('The last log entry that the snapshot contains.'),
-          revision: whole(),
-          timeMs: whole('The time of the partition, in ms since 1970.'),
-          aheadMs: whole('By how much that is ahead of the clocks, after they were set back.'),
-          keys: whole('Keys that have ended are counted until they are removed.'),
-          databases: list(whole(), 'The databases that have keys in these buckets.')
+        s.object({
+          id: s.text(),
+          clusterId: s.text(),
+          partition: s.whole('The id of the partition.'),
+          buckets: s.object({ first: s.whole(), last: s.whole() }),
+          index: s.whole('The last log entry that the snapshot contains.'),
+          revision: s.whole(),
+          timeMs: s.whole('The time of the partition, in ms since 1970.'),
+          aheadMs: s.whole('By how much that is ahead of the clocks, after they were set back.'),
+          keys: s.whole('Keys that have ended are counted until they are removed.'),
+          databases: s.list(s.whole(), 'The databases that have keys in these buckets.')
         })
       )
     },
@@ -94,8 +83,7 @@ export const snapshotRoutes = [
   }),
   route({
     id: 'releaseSnapshot',
-    method: 'DELETE',
-    path: '/v1/snapshots',
+    endpoint: 'DELETE /v1/snapshots',
     need: 'admin',
     summary: 'Release a snapshot',
     fields: { timeout, id },

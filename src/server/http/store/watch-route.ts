@@ -1,5 +1,4 @@
 import * as v from 'valibot'
-import { optional } from 'valibot'
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
   KEY_BYTES_MAX,
@@ -10,22 +9,7 @@ import {
   type WatchRequest,
   type WatchTarget
 } from '../../../ports/index.js'
-import { FieldReader, type Input } from '../declaration/input.js'
-import { type Route, route } from '../declaration/route.js'
-import {
-  anyOf,
-  bytes,
-  database,
-  described,
-  errorDetailSchema,
-  flag,
-  list,
-  named,
-  object,
-  oneOfWords,
-  text,
-  whole
-} from '../declaration/schemas.js'
+import { FieldReader, type Input, type Route, route, s } from '../declaration/index.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../fields.js'
@@ -65,57 +49,56 @@ const tooManyTargets = (found: number | 'more'): string =>
   `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`
 
 const targets = <Item>(items: v.GenericSchema<Item>): v.GenericSchema<Item[]> =>
-  v.pipe(list(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
+  v.pipe(s.list(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
 
 const watchFields = {
-  since: optional(
-    text(
+  since: s.optional(
+    s.text(
       'Continue after this position. `start`: begin with `reset` and the present state. Default: from now on.',
       START
     )
   ),
-  previous: optional(flag('Whether changes have the value before them.', true)),
-  latest: optional(
-    flag('A reader that falls behind gets only the newest change of each key, instead of being cut off.', true)
+  previous: s.optional(s.flag('Whether changes have the value before them.', true)),
+  latest: s.optional(
+    s.flag('A reader that falls behind gets only the newest change of each key, instead of being cut off.', true)
   ),
-  key: optional(described(targets(bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
-  prefix: optional(
-    described(targets(bytes()), 'Prefixes to watch. Without keys and prefixes, the whole database is watched.', ['gr'])
+  key: s.optional(s.described(targets(s.bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
+  prefix: s.optional(
+    s.described(targets(s.bytes()), 'Prefixes to watch. Without keys and prefixes, the whole database is watched.', [
+      'gr'
+    ])
   ),
-  db: optional(described(targets(database), 'The databases in which they are watched. The default is 0.', [7]))
+  db: s.optional(s.described(targets(s.database), 'The databases in which they are watched. The default is 0.', [7]))
 }
 const formReader = new FieldReader(watchFields)
 
-const position = text('Where a new watch can continue.')
+const position = s.text('Where a new watch can continue.')
 
-const changeSchema = named(
-  'Change',
-  object({
-    ...keyInJson,
-    key: text('Empty for `cleared`.'),
-    kind: oneOfWords('set', 'delete', 'expired', 'cleared'),
-    ...optionalValue,
-    revision,
-    expiresAt,
-    previous: optional(text('The value before, with `previous=1`.')),
-    previousEncoding: base64('previous'),
-    previousOmitted: optional(flag('There was a value before, but the event has no room for it.')),
-    buckets: optional(
-      object(
-        { first: whole(), last: whole() },
-        'For `cleared` in database 0: the hash buckets whose keys are gone. Each partition reports its own.'
-      )
-    ),
-    db: optional(described(database, 'Absent for database 0.'))
-  })
-)
+const changeSchema = s.namedObject('Change', {
+  ...keyInJson,
+  key: s.text('Empty for `cleared`.'),
+  kind: s.oneOfWords('set', 'delete', 'expired', 'cleared'),
+  ...optionalValue,
+  revision,
+  expiresAt,
+  previous: s.optional(s.text('The value before, with `previous=1`.')),
+  previousEncoding: base64('previous'),
+  previousOmitted: s.optional(s.flag('There was a value before, but the event has no room for it.')),
+  buckets: s.optional(
+    s.object(
+      { first: s.whole(), last: s.whole() },
+      'For `cleared` in database 0: the hash buckets whose keys are gone. Each partition reports its own.'
+    )
+  ),
+  db: s.optional(s.described(s.database, 'Absent for database 0.'))
+})
 
-const eventDataSchema = named(
+const eventDataSchema = s.named(
   'EventData',
-  anyOf(
-    object({ changes: list(changeSchema) }, 'Of an event without a name: one transaction.'),
-    object({ position }, 'Of `mark`, `reset` and `current`.'),
-    object({ error: errorDetailSchema, position: optional(position) }, 'Of `ended`.')
+  s.anyOf(
+    s.object({ changes: s.list(changeSchema) }, 'Of an event without a name: one transaction.'),
+    s.object({ position }, 'Of `mark`, `reset` and `current`.'),
+    s.object({ error: s.errorDetailSchema, position: s.optional(position) }, 'Of `ended`.')
   )
 )
 
@@ -127,26 +110,24 @@ const watchAnswers = {
 export const watchRoutes: Route[] = [
   route({
     id: 'watch',
-    method: 'GET',
+    endpoint: `GET ${WATCH_PATH}`,
     hasHead: false,
-    path: WATCH_PATH,
     need: 'read',
     summary: 'Follow changes',
     description:
       'Server-sent events. One without a name has the changes of a transaction. `mark`: everything up to this position was sent. ' +
       '`reset`: forget everything; the present state follows, and then `current`. `ended`: the last event, with the reason. `id` is the position.',
     fields: watchFields,
-    headers: { 'Last-Event-ID': optional(text('Like `since`, and wins over it.', START)) },
+    headers: { 'Last-Event-ID': s.optional(s.text('Like `since`, and wins over it.', START)) },
     answers: watchAnswers,
     handle: begin
   }),
   {
     id: 'watchByForm',
-    method: 'POST',
-    path: WATCH_PATH,
+    endpoint: `POST ${WATCH_PATH}`,
     need: 'read',
     summary: 'Follow changes of more keys than a URL has room for',
-    body: { content: { [FORM]: object(watchFields, undefined, { key: ['greeting'] }) } },
+    body: { content: { [FORM]: s.object(watchFields, undefined, { key: ['greeting'] }) } },
     answers: watchAnswers,
     serve(exchange) {
       const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))

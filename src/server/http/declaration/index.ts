@@ -1,0 +1,5 @@
+export { FieldReader, type Input } from './input.js'
+export { openApiDocument } from './openapi.js'
+export * from './route.js'
+export * as s from './schemas.js'
+export { timeout } from './schemas.js'
