@@ -4,7 +4,8 @@ import type { NodeRecord } from '../core/disk-format/index.js'
 import type { Fitness } from '../core/replication/index.js'
 import type { DiskError, DiskUse, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
-import type { NodePorts } from './assembly.js'
+import type { NodePorts } from './context/node-context.js'
+import { completed, EventRouter, takeCall } from './event-router.js'
 import { TICK_MS } from './housekeeping.js'
 import { IncomingFrames } from './incoming-frames.js'
 import { LocalApi } from './local-api.js'
@@ -51,8 +52,8 @@ export class NodeDriver extends LocalApi implements Turn {
     this.#boot = boot
     this.nowMs = nowMs
     this.#startedMs = nowMs
-    this.parts = new NodeParts(options, boot, ports, this)
-    this.#frames = new IncomingFrames(this.parts, ports)
+    this.parts = new NodeParts(options, boot, ports, this, (parts) => new EventRouter(parts))
+    this.#frames = new IncomingFrames(this.parts)
     this.parts.cluster.begin(nowMs)
     ports.scheduler.requestTurn()
   }
@@ -95,7 +96,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
     this.parts.overlay.releaseMore()
-    this.parts.changes.endTurn(nowMs)
+    this.parts.watches.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(
@@ -127,7 +128,7 @@ export class NodeDriver extends LocalApi implements Turn {
       this.parts.housekeeping.nextDeadlineMs,
       this.parts.gateway.nextDeadlineMs,
       this.parts.commit.nextDeadlineMs,
-      this.parts.changes.nextDeadlineMs
+      this.parts.watches.nextDeadlineMs
     )
   }
 
@@ -146,7 +147,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
       case 'store':
-        this.parts.takeCall(input.call)
+        takeCall(this.parts, input.call)
         return
       case 'frame':
         this.#frames.take(input.peer, input, nowMs)
@@ -157,7 +158,7 @@ export class NodeDriver extends LocalApi implements Turn {
         else this.parts.overlay.release(this.parts.commit.durable)
         return
       case 'work-done':
-        this.parts.completed(input.completion, nowMs)
+        completed(this.parts, input.completion, nowMs)
         return
       case 'clear-failed':
         this.#diskFailed(input.error)
@@ -178,7 +179,7 @@ export class NodeDriver extends LocalApi implements Turn {
         if (!isPeerId(input.target)) return
         this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)
         this.parts.gateway.unreachable(toPeerId(input.target))
-        this.parts.changes.lost(toPeerId(input.target))
+        this.parts.watches.lost(toPeerId(input.target))
         return
       case 'peer-found':
         this.parts.peerManager.found(input.peer, input.multiaddrs)
@@ -195,7 +196,7 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'hand-over':
         this.isStopping = true
         this.parts.commit.hurry()
-        this.parts.watches.close()
+        this.parts.mapWatches.close()
         this.parts.replicas.handOver(nowMs)
         return
       case 'announce-stop':
@@ -216,7 +217,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.peerManager.disconnected(peer, nowMs)
     if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
     this.parts.gateway.disconnected(peer)
-    this.parts.changes.lost(peer)
+    this.parts.watches.lost(peer)
     this.parts.receivedRequests.giveUp(nowMs, peer)
   }
 
@@ -233,7 +234,7 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   get diskUses(): readonly DiskUse[] {
-    return [...this.parts.replicas.diskUses, this.parts.changes.diskUse]
+    return [...this.parts.replicas.diskUses, this.parts.watches.diskUse]
   }
 
   /** Reports this node as not ready, because it will stop soon. The node continues to serve requests. */

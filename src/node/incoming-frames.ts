@@ -3,21 +3,20 @@ import type { PeerId } from '../base/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import { revokedEpochOf } from '../../protocols/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
+import type { KvResponseMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
-import type { NodeParts, NodePorts } from './assembly.js'
+import type { NodeParts } from './assembly.js'
 import type { EarlyFrame } from './connections/early-frames.js'
 
 /** Decodes the frames of peers, and gives each message to the part that handles it. */
 export class IncomingFrames {
   readonly #parts: NodeParts
-  readonly #ports: Pick<NodePorts, 'log' | 'effects'>
   /** The map's epoch when a frame was last held back for a newer one. */
   #heldAtEpoch = 0
 
-  constructor(parts: NodeParts, ports: Pick<NodePorts, 'log' | 'effects'>) {
+  constructor(parts: NodeParts) {
     this.#parts = parts
-    this.#ports = ports
   }
 
   take(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
@@ -70,22 +69,33 @@ export class IncomingFrames {
           if (!this.#parts.cluster.entry.isTrusted(peer) || this.#holdsBack(peer, frame)) return
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
-            else if (message.kind === 'response') this.#parts.takeResponse(peer, message.response)
+            else if (message.kind === 'response') this.#takeResponse(peer, message.response)
             else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
             else if (message.kind === 'inquiry-reply')
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
-            else this.#parts.changes.step(peer, message)
+            else this.#parts.watches.step(peer, message)
           }
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#ports.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', {
+      this.#parts.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', {
         peer,
         channel,
         reason: error.message
       })
-      this.#ports.effects.ask({ kind: 'hang-up', peer })
+      this.#parts.effects.ask({ kind: 'hang-up', peer })
     }
+  }
+
+  /** Passes a peer's response to the part that waits for it. */
+  #takeResponse(from: PeerId, response: KvResponseMessage): void {
+    if (
+      this.#parts.receivedRequests.answered(from, response) ||
+      this.#parts.places.answered(from, response) ||
+      this.#parts.snapshotCalls.answered(from, response)
+    )
+      return
+    this.#parts.gateway.response(from, response)
   }
 
   /**

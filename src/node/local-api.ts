@@ -101,7 +101,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
           answer(cluster.map && settingsReport(cluster.map, this.view().options, found))
         })
     },
-    watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.watches.watch(after, timeoutMs, nowMs, answer),
+    watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.mapWatches.watch(after, timeoutMs, nowMs, answer),
     surveyMembers: (_request, answer, nowMs) => {
       this.parts.rebalancer.surveys.ask('members', nowMs, (findings) => {
         answer(this.#surveyedMembers(findings))
@@ -174,8 +174,8 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   get #changing(): SeenChangeParts {
-    const { rebalancer, cluster, watches, gateway } = this.parts
-    return { cluster, client: rebalancer.client, watches, gateway, turn: this.parts }
+    const { rebalancer, cluster, mapWatches: watches, gateway } = this.parts
+    return { cluster, client: rebalancer.client, watches, gateway, turn: this.parts.turn }
   }
 
   surveyAnswer(wantsReported: boolean): SurveyAnswer {
@@ -196,8 +196,8 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         requestsOfOthers: this.parts.receivedRequests.waiting,
         ...this.parts.replicas.underWay,
         ...this.parts.rebalancer.underWay,
-        ...this.parts.changes.underWay,
-        mapWatchers: this.parts.watches.watcherCount,
+        ...this.parts.watches.underWay,
+        mapWatchers: this.parts.mapWatches.watcherCount,
         snapshotsInstalling: this.parts.snapshots.count,
         disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
       },
@@ -229,7 +229,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   map(): MapReport | undefined {
-    return this.parts.watches.report()
+    return this.parts.mapWatches.report()
   }
 
   members(): readonly MemberReport[] {

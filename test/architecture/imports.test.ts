@@ -454,9 +454,9 @@ suite('the import rules', ({ test }) => {
     expect.is(formatViolations(checkImports(files)), '')
   })
 
-  test('allow at most seven files directly in src/node: all others are in its subfolders', () => {
+  test('allow at most eight files directly in src/node: all others are in its subfolders', () => {
     const own = [...readSources().keys()].filter((path) => /^src\/node\/[^/]+$/.test(path))
-    expect.ok(own.length <= 7, own.join(', '))
+    expect.ok(own.length <= 8, own.join(', '))
   })
 
   test('keep the main loop, src/node/driver.ts, below 300 lines', () => {

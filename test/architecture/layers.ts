@@ -203,6 +203,7 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
 export const NODE_ROOMS: readonly string[] = [
   'persistence',
   'connections',
+  'context',
   'replicas',
   'cluster',
   'peers',

@@ -3,6 +3,7 @@ import { Absences } from '../../src/node/peers/absences.js'
 import { Attendance } from '../../src/node/peers/attendance.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 
 const one = toMemberId(1)
 const other = toMemberId(2)
@@ -110,7 +111,7 @@ suite('members that disappear and return again and again', ({ test }) => {
 suite('a member that has been absent for a moment', ({ test }) => {
   test('is waited for, unless it is leaving or was declared lost', () => {
     const attendance = new Attendance(
-      { goneSinceMs: () => 0, generationOf: () => first, isSuspect: () => false },
+      fake({ goneSinceMs: () => 0, generationOf: () => first, isSuspect: () => false }),
       10_000
     )
     const map = {

@@ -6,6 +6,7 @@ import type { ChangeAnswer } from '../../src/node/coordinator/changes.js'
 import type { ClusterMap, ClusterMessage, ForwardableMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 const COUNT = 4
 
@@ -51,9 +52,14 @@ class Nodes {
     const isMapOutdated = (): boolean => this.isMapOutdated
     const absentMapVoters = (): readonly string[] => (this.isUndecidable ? ['some'] : [])
     const changes = new Changes(
-      {
+      fakeContext({
         cluster: this,
-        system: {
+        health: {
+          get absentMapVoters() {
+            return absentMapVoters()
+          }
+        },
+        replicas: {
           get coordinatorMap() {
             return coordinatorMap()
           },
@@ -67,27 +73,22 @@ class Nodes {
           },
           recoverMap: () => {}
         },
-        relay: {
-          send,
-          sendToVoters: (message) =>
-            send(
-              this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []),
-              message
-            )
-        },
-        health: {
-          get absentMapVoters() {
-            return absentMapVoters()
-          }
-        },
-        review: {
-          isOpen: () => this.isOpen,
-          recoverMap: () => undefined,
-          objection: () => this.objection,
-          complete: (_map, command) => command,
-          recorded() {}
-        },
-        self: nodeName(number)
+        options: { name: nodeName(number) }
+      }),
+      fake({
+        send,
+        sendToVoters: (message) =>
+          send(
+            this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []),
+            message
+          )
+      }),
+      {
+        isOpen: () => this.isOpen,
+        recoverMap: () => undefined,
+        objection: () => this.objection,
+        complete: (_map, command) => command,
+        recorded() {}
       },
       new Prng(`${number} ${this.#changes.size} ${this.sent.length}`)
     )

@@ -2,10 +2,10 @@ import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '
 import type { Generation, MemberId, NodeName, PeerId } from '../../src/base/index.js'
 import { applyMapCommand, foundMap, rolesOf } from '../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../src/node/coordinator/coordinator.js'
-import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 export const REPLACE_AFTER_MS = 10_000
 /** The coordinator counts as finished once it has proposed no replica move for this long. */
@@ -51,8 +51,12 @@ export class CoordinatorFixture {
       replicaCount: copies
     })
     this.coordinator = new Coordinator(
-      { system: this, cluster: this, health: this },
-      { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 }
+      fakeContext({
+        replicas: this,
+        cluster: this,
+        health: this,
+        options: { tuning: { replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 } }
+      })
     )
   }
 

@@ -2,9 +2,9 @@ import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { foundMap } from '../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../src/node/coordinator/coordinator.js'
-import { defaultTuning } from '../../src/ports/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 suite('the report of a deposed master', ({ test }) => {
   test('that arrives after the first one of its successor does not bar a member from leaving', () => {
@@ -19,8 +19,8 @@ suite('the report of a deposed master', ({ test }) => {
       replicaCount: 3
     })
     const coordinator = new Coordinator(
-      {
-        system: {
+      fakeContext({
+        replicas: {
           coordinatorMap: map,
           isMapChanging: false,
           isMapOutdated: false,
@@ -37,9 +37,9 @@ suite('the report of a deposed master', ({ test }) => {
           isConnected: () => true,
           reachesMost: true,
           isOwnDiskHanging: false
-        }
-      },
-      { ...defaultTuning, replaceAfterMs: 10_000, planStallMsMax: 60_000 }
+        },
+        options: { tuning: { replaceAfterMs: 10_000, planStallMsMax: 60_000 } }
+      })
     )
     /**
      * Has `master` (the Raft leader of the only partition) report to the coordinator that the replicas on the

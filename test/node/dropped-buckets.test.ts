@@ -7,6 +7,7 @@ import { SplitAndMerge } from '../../src/node/replicas/split-and-merge.js'
 import type { ReplicaRegistry } from '../../src/node/replicas/split-and-merge.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 const MAP = foundMap({
   clusterId: clusterIdOf(1),
@@ -22,20 +23,14 @@ suite('buckets that a recovered copy does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
     const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
     const buckets = new BucketOwners()
-    const retired = new RetiredReplicas({
-      commit,
-      effects: undefined as never,
-      sides: undefined as never,
-      buckets,
-      owner: undefined as never,
-      isPlacedHere: () => false
-    })
+    const retired = new RetiredReplicas(fakeContext({ commit }), buckets, () => false)
     const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
     retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
     new SplitAndMerge({
       replicas: { map: MAP } as ReplicaRegistry,
       buckets,
       retired,
+      events: fake({}),
       commit,
       log: silentLogger
     }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })

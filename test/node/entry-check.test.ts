@@ -6,13 +6,14 @@ import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../src/ba
 import type { MemberId } from '../../src/base/index.js'
 import { applyMapCommand, memberByPeer } from '../../src/core/cluster-map/index.js'
 import { EntryCheck } from '../../src/node/cluster/entry-check.js'
-import type { Hello } from '../../src/node/connections/handshakes.js'
+import type { Hello } from '../../src/node/connections/link.js'
 import { ChangeProblems } from '../../src/node/coordinator/change-problems.js'
 import { MasterReports } from '../../src/node/coordinator/master-reports.js'
 import { INVITE_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, InviteProof, MapCommand } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 import { grown, mapOn } from './scaling-world.js'
 
 const ADD = { kind: 'add-invite', key: peerOf('key'), expiresAtMs: 10, createdAtMs: 1 } as const
@@ -44,7 +45,7 @@ suite('the rules of a closed cluster', ({ test, before }) => {
 
   const checkAtA = (believes: boolean): EntryCheck =>
     new EntryCheck(
-      {
+      fakeContext({
         cluster: {
           map,
           epoch: map.epoch,
@@ -53,9 +54,9 @@ suite('the rules of a closed cluster', ({ test, before }) => {
         },
         time: { timeMs: () => 5 },
         signatures: { verify: () => true },
-        turn: { nowMs: 0 },
-        believes: () => believes
-      },
+        turn: { nowMs: 0 }
+      }),
+      () => believes,
       { clusterId: map.clusterId, members: [B], proof }
     )
 
@@ -111,9 +112,9 @@ suite('the rules of a closed cluster', ({ test, before }) => {
       }
       const problems = new ChangeProblems(
         reports,
-        { isPresent: () => true, isAwaited: () => true },
+        fake({ isPresent: () => true, isAwaited: () => true }),
         { current: [] },
-        { isFull: () => false, staysFull: () => false }
+        fake({ isFull: () => false, staysFull: () => false })
       )
       return problems.ofRevocation(three, three.members.find((member) => member.name === 'b')?.peer ?? B, () => true)
     }

@@ -18,6 +18,7 @@ import { decodeKvFrame } from '../../protocols/kv/index.js'
 import type { KvRequestMessage, KvResponseMessage } from '../../protocols/kv/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 const SELF = peerOf('self')
 const OTHER = peerOf('other')
@@ -49,7 +50,7 @@ class Asked {
       arrivedValueBytes: () => this.arrivedBytes,
       isConnected: (peer) => peer === OTHER
     }
-    this.#outbox = new Outbox(transport, {
+    this.#outbox = new Outbox(fake(transport), {
       ask: (effect) => {
         if (effect.kind !== 'send') return
         this.targets.push(effect.peer)
@@ -57,7 +58,7 @@ class Asked {
       }
     })
     this.gateway = new Gateway(
-      {
+      fakeContext({
         outbox: this.#outbox,
         transport,
         cluster: {
@@ -67,10 +68,10 @@ class Asked {
           isAccepted: () => this.isAccepted
         },
         replicas: { queueAt: () => queue },
-        locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
-      },
-      { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity },
-      0
+        options: { peer: SELF, tuning: { requestsMax: 10, unroutedBytesMax: Infinity } },
+        boot: { generation: toGeneration(generation) }
+      }),
+      { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
     )
   }
 

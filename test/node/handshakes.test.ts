@@ -1,10 +1,11 @@
 import { toBatchNumber, toEpoch, toGeneration, toNodeName } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { Handshakes } from '../../src/node/connections/handshakes.js'
-import type { Hello } from '../../src/node/connections/handshakes.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
+import type { Hello } from '../../src/node/connections/link.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 
 const clusterId = clusterIdOf(1)
 const [self, node3] = [peerOf(1), peerOf(3)]
@@ -16,12 +17,12 @@ class HandshakeNode {
   readonly hungUp: PeerId[] = []
   readonly handshakes = new Handshakes(
     {
-      outbox: {
+      outbox: fake({
         cluster: (peer, message) => {
           this.said.push([peer, message])
         }
-      },
-      transport: { self, multiaddrs: () => [] },
+      }),
+      transport: fake({ self, multiaddrs: () => [] }),
       effects: {
         ask: (effect) => {
           if (effect.kind === 'hang-up') this.hungUp.push(effect.peer)
@@ -45,11 +46,11 @@ class HandshakeNode {
         memberMarked() {},
         peerRefused() {}
       },
-      turn: {
+      turn: fake({
         fatal(reason) {
           throw new Error(reason)
         }
-      }
+      })
     },
     { name: toNodeName('node1'), http: '' },
     new Map()

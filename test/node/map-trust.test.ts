@@ -1,7 +1,7 @@
 import { MapTrust } from '../../src/node/cluster/map-trust.js'
-import type { SystemPartition } from '../../src/node/replicas/system-partition.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 
 const STRANGER = peerOf('stranger')
 
@@ -10,9 +10,9 @@ suite('a stranger that claims to have a newer map', ({ test }) => {
     let isAmongMembers = false
     const cluster = { map: undefined, memberOf: () => undefined, hasOthers: true, isAmongMembers: () => isAmongMembers }
     const trust = new MapTrust(
-      cluster,
-      { isMajorityPresent: () => false },
-      { coordinatorMap: undefined } as unknown as SystemPartition,
+      fake(cluster),
+      fake({ isMajorityPresent: () => false }),
+      fake({ coordinatorMap: undefined }),
       0
     )
     /** The stranger claims at `nowMs` to have a newer cluster map. Returns whether operators are told about it. */

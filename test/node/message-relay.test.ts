@@ -4,6 +4,7 @@ import { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterMap, ClusterMessage, ForwardableMessage } from '../../protocols/cluster/index.js'
 import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCount: 8 }
 
@@ -28,7 +29,7 @@ class Net {
       this.#nodes.set(
         number,
         new MessageRelay(
-          {
+          fakeContext({
             outbox: {
               cluster: (to, message) => {
                 this.#deliver(number, to, message)
@@ -43,9 +44,9 @@ class Net {
             health: {
               isPresent: (member) => !this.gone.has(member),
               isConnected: (member) => this.#isConnected(number, member)
-            }
-          },
-          peerOf(number),
+            },
+            options: { peer: peerOf(number) }
+          }),
           new Prng(`${number}`)
         )
       )
@@ -112,7 +113,7 @@ suite('messages that a third member forwards', ({ test }) => {
     const peers = Array.from({ length: 40 }, (_, index) => peerOf(index + 1))
     const numberOf = (peer: PeerId): MemberId => toMemberId(peers.indexOf(peer) + 1)
     const relay = new MessageRelay(
-      {
+      fakeContext({
         outbox: {
           cluster: (_to, message) => {
             sent.push(message)
@@ -124,9 +125,9 @@ suite('messages that a third member forwards', ({ test }) => {
           memberOf: numberOf,
           isAccepted: (peer) => peer === peerOf(2)
         },
-        health: { isPresent: () => true, isConnected: () => isConnected }
-      },
-      peerOf(1),
+        health: { isPresent: () => true, isConnected: () => isConnected },
+        options: { peer: peerOf(1) }
+      }),
       new Prng('many')
     )
     expect.ok(relay.send(peers, QUESTION))

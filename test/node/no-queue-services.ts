@@ -1,11 +1,12 @@
-import type { QueueServices } from '../../src/node/replicas/queue-services.js'
+import type { QueueServices } from '../../src/node/replicas/pending-request.js'
 
 const unexpected = (): never => {
   throw new Error('this test sends no requests to its replicas')
 }
 
 /** For tests that run a `ReplicaSet` without the rest of a node. */
-export const noQueueServices: QueueServices = {
+export const noQueueServices: QueueServices & { readonly changes: undefined } = {
+  changes: undefined,
   time: { isKnown: false, timeMs: unexpected },
   nowMs: 0,
   revokedEpoch: 0,

@@ -1,6 +1,6 @@
 import { Prng, toBucket, toRevision } from '../../src/base/index.js'
 import { dataKey, encodeValueRecord } from '../../src/core/disk-format/index.js'
-import type { KvWrite } from '../../src/core/kv/index.js'
+import type { KvWrite, ValueOverlay } from '../../src/core/kv/index.js'
 import { RangeReader } from '../../src/node/persistence/range-reader.js'
 import type { BucketRead, BucketResult, RangeOutcome } from '../../src/node/persistence/range-reader.js'
 import { DiskError } from '../../src/ports/index.js'
@@ -8,6 +8,7 @@ import type { Completion, KeyRange } from '../../src/ports/index.js'
 import { VirtualDisk } from '../../sim/disk/virtual-disk.js'
 import { expect, suite } from '../harness.js'
 import { diskEffects } from './disk-effects.js'
+import { fakeContext } from './fake-context.js'
 
 const BUCKET = toBucket(7)
 const ALL: BucketRead = {
@@ -32,20 +33,22 @@ class Bench {
   readonly #completed = (completion: Completion): void => {
     if (completion.kind === 'ranges-read') this.reader.completed(completion)
   }
-  readonly reader: RangeReader = new RangeReader({
-    effects: diskEffects(this.disk, { completed: this.#completed }),
-    disk: this.disk,
-    sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
-    overlay: this,
-    turn: {
-      input: (input) => {
-        if (input.kind === 'work-done')
-          this.#steps.push(() => {
-            this.#completed(input.completion)
-          })
+  readonly reader: RangeReader = new RangeReader(
+    fakeContext({
+      effects: diskEffects(this.disk, { completed: this.#completed }),
+      disk: this.disk,
+      sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
+      overlay: this as Pick<ValueOverlay, 'unflushed'>,
+      turn: {
+        input: (input) => {
+          if (input.kind === 'work-done')
+            this.#steps.push(() => {
+              this.#completed(input.completion)
+            })
+        }
       }
-    }
-  })
+    })
+  )
 
   store(key: string, value: string, bucket = BUCKET): void {
     const stored = dataKey(bucket, Buffer.from(key), true)

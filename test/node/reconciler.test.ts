@@ -1,4 +1,4 @@
-import { silentLogger, toLogIndex, toMemberId, toPartitionId } from '../../src/base/index.js'
+import { toLogIndex, toMemberId, toPartitionId } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { foundMap } from '../../src/core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement } from '../../protocols/cluster/index.js'
@@ -10,6 +10,7 @@ import { Reconciler } from '../../src/node/coordinator/reconciler.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 /**
  * The map of a cluster with three members and one partition.
@@ -60,8 +61,7 @@ function reconcilerWith(
   send: (reports: readonly GroupPlacement[]) => void
 ): Reconciler {
   return new Reconciler(
-    {
-      log: silentLogger,
+    fakeContext({
       replicas: {
         retire: (_, index) => {
           retire(index)
@@ -69,9 +69,9 @@ function reconcilerWith(
         recoveredGroups: { mayHaveLastKeys: () => false }
       },
       health: { isPresent: () => true, isSuspect: () => false, isConnected: () => true },
-      reports: { send }
-    },
-    { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS }
+      options: { tuning: { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS } }
+    }),
+    fake({ send })
   )
 }
 

@@ -14,6 +14,7 @@ import { Recovery } from '../../src/node/coordinator/recovery.js'
 import type { ClusterMap, GroupCopy, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 const mapOf = (partitionCount: number): ClusterMap =>
   foundMap({
@@ -61,17 +62,17 @@ function decidedOn(
   ...copies: ReadonlyArray<readonly GroupCopy[]>
 ): unknown[] {
   const recovery = new Recovery(
-    {
+    fakeContext({
       cluster: { map, selfMember: undefined, mayLackNewerMap: false },
       replicas: { all: [], recoverMap: () => {} },
-      health: { isPresent: (member) => !gone.has(member), isRunning: () => true },
-      relay: {
-        send: (_, message) => {
-          if (message.kind === 'copies-request') id = message.id
-          return true
-        }
+      health: { isPresent: (member) => !gone.has(member), isRunning: () => true }
+    }),
+    fake({
+      send: (_, message) => {
+        if (message.kind === 'copies-request') id = message.id
+        return true
       }
-    },
+    }),
     new Prng('recovery')
   )
   const gone = new Set<MemberId>()
@@ -209,17 +210,17 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     let id = 0
     const present = new Set([1, 2, 3, 4].map(toMemberId))
     const recovery = new Recovery(
-      {
+      fakeContext({
         cluster: { map: MAP, selfMember: undefined, mayLackNewerMap: false },
         replicas: { all: [], recoverMap: () => {} },
-        health: { isPresent: (member) => present.has(member), isRunning: (member) => member !== toMemberId(4) },
-        relay: {
-          send: (_, message) => {
-            if (message.kind === 'copies-request') id = message.id
-            return true
-          }
+        health: { isPresent: (member) => present.has(member), isRunning: (member) => member !== toMemberId(4) }
+      }),
+      fake({
+        send: (_, message) => {
+          if (message.kind === 'copies-request') id = message.id
+          return true
         }
-      },
+      }),
       new Prng('old reports')
     )
     const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost: [toMemberId(4)], groups: [] }

@@ -1,7 +1,6 @@
 import {
   emptySlice,
   Prng,
-  silentLogger,
   SYSTEM_PARTITION,
   toBatchNumber,
   toBucket,
@@ -26,6 +25,7 @@ import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { diskEffects } from './disk-effects.js'
+import { fakeContext } from './fake-context.js'
 import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
@@ -109,14 +109,14 @@ class Started {
     }
     this.#commit = commit
     this.replicas = new ReplicaSet(
-      {
+      fakeContext({
         commit,
         disk,
         effects,
         sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
         overlay: new ValueOverlay(),
-        log: silentLogger
-      },
+        events: owner
+      }),
       owner,
       { tuning: defaultTuning, promisedMs: 0 },
       new Prng('recovered groups')

@@ -6,6 +6,7 @@ import type { MemberId } from '../../src/base/index.js'
 import { Recovery } from '../../src/node/coordinator/recovery.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
+import { fake, fakeContext } from './fake-context.js'
 import { agree, leave, recover, recoveryLife, takesWrites } from './recovery-life.js'
 import { ask, complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 
@@ -311,7 +312,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
       let questionId = 0
       let count = 0
       const recovery = new Recovery(
-        {
+        fakeContext({
           cluster: { map, selfMember: self, mayLackNewerMap: false },
           replicas: {
             all: [],
@@ -319,14 +320,14 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
               count++
             }
           },
-          health: { isPresent: (member) => member !== lost, isRunning: (member) => member !== lost },
-          relay: {
-            send: (_peers, message) => {
-              if (message.kind === 'copies-request') questionId = message.id
-              return true
-            }
+          health: { isPresent: (member) => member !== lost, isRunning: (member) => member !== lost }
+        }),
+        fake({
+          send: (_peers, message) => {
+            if (message.kind === 'copies-request') questionId = message.id
+            return true
           }
-        },
+        }),
         new Prng('older map')
       )
       const command = { kind: 'recover', lost: [lost], groups: [] } as const

@@ -5,6 +5,7 @@ import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import type { Effects, KeyRange } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 /** Completes every deletion immediately, and adds its range to `cleared`. */
 const clearingAtOnce = (retired: () => RetiredReplicas, cleared: KeyRange[]): Effects => ({
@@ -23,21 +24,23 @@ suite('replicas that were removed from this node', ({ test }) => {
     const cleared: KeyRange[] = []
     const owners = new BucketOwners()
     let flushed = (): void => {}
-    const former: RetiredReplicas = new RetiredReplicas({
-      commit: {
-        put: (key: Uint8Array, value: Uint8Array) => {
-          records.push({ key, value })
-        },
-        afterUrgentFlush: (call: () => void) => {
-          flushed = call
-        }
-      } as unknown as GroupCommit,
-      effects: clearingAtOnce(() => former, cleared),
-      sides: { now: ALL_FRONT },
-      buckets: owners,
-      owner: { replicasMayStart() {} },
-      isPlacedHere: () => false
-    })
+    const former: RetiredReplicas = new RetiredReplicas(
+      fakeContext({
+        commit: {
+          put: (key: Uint8Array, value: Uint8Array) => {
+            records.push({ key, value })
+          },
+          afterUrgentFlush: (call: () => void) => {
+            flushed = call
+          }
+        } as unknown as GroupCommit,
+        effects: clearingAtOnce(() => former, cleared),
+        sides: { now: ALL_FRONT },
+        events: { replicasMayStart() {} }
+      }),
+      owners,
+      () => false
+    )
     const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     former.retire(partition, toLogIndex(17), hardState, range)
     expect.is(
@@ -66,23 +69,25 @@ suite('replicas that were removed from this node', ({ test }) => {
     const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     const flushes: Array<() => void> = []
     let startCount = 0
-    const former: RetiredReplicas = new RetiredReplicas({
-      commit: {
-        put() {},
-        afterUrgentFlush: (call: () => void) => {
-          flushes.push(call)
+    const former: RetiredReplicas = new RetiredReplicas(
+      fakeContext({
+        commit: {
+          put() {},
+          afterUrgentFlush: (call: () => void) => {
+            flushes.push(call)
+          }
+        } as unknown as GroupCommit,
+        effects: clearingAtOnce(() => former, []),
+        sides: { now: ALL_FRONT },
+        events: {
+          replicasMayStart() {
+            startCount++
+          }
         }
-      } as unknown as GroupCommit,
-      effects: clearingAtOnce(() => former, []),
-      sides: { now: ALL_FRONT },
-      buckets: new BucketOwners(),
-      owner: {
-        replicasMayStart() {
-          startCount++
-        }
-      },
-      isPlacedHere: () => false
-    })
+      }),
+      new BucketOwners(),
+      () => false
+    )
     former.retire(partition, toLogIndex(0), hardState, undefined)
     former.retire(partition, toLogIndex(0), hardState, { first: toBucket(0), last: toBucket(511) })
     flushes.shift()?.()
@@ -96,23 +101,25 @@ suite('replicas that were removed from this node', ({ test }) => {
   test('are deleted without pauses if a new replica of the same partition has to wait for that', () => {
     const [moved, damaged] = [toPartitionId(3), toPartitionId(4)]
     const awaited: boolean[] = []
-    const former: RetiredReplicas = new RetiredReplicas({
-      commit: {
-        put() {},
-        afterUrgentFlush: (call: () => void) => {
-          call()
-        }
-      } as unknown as GroupCommit,
-      effects: {
-        ask(effect) {
-          if (effect.kind === 'clear-range') awaited.push(effect.isAwaited())
-        }
-      },
-      sides: { now: ALL_FRONT },
-      buckets: new BucketOwners(),
-      owner: { replicasMayStart() {} },
-      isPlacedHere: (partition) => partition === damaged
-    })
+    const former: RetiredReplicas = new RetiredReplicas(
+      fakeContext({
+        commit: {
+          put() {},
+          afterUrgentFlush: (call: () => void) => {
+            call()
+          }
+        } as unknown as GroupCommit,
+        effects: {
+          ask(effect) {
+            if (effect.kind === 'clear-range') awaited.push(effect.isAwaited())
+          }
+        },
+        sides: { now: ALL_FRONT },
+        events: { replicasMayStart() {} }
+      }),
+      new BucketOwners(),
+      (partition) => partition === damaged
+    )
     for (const partition of [moved, damaged])
       former.retire(
         partition,

@@ -15,6 +15,7 @@ import type {
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { scalingMap } from '../protocols/samples.js'
+import { fake } from './fake-context.js'
 
 const members = (...ids: number[]): MemberId[] => ids.map(toMemberId)
 
@@ -123,7 +124,7 @@ suite('a plan that waits', ({ test }) => {
     const isAwaited = (_map: unknown, member: MemberId): boolean => isPresent(member)
     const scaling = new Scaling(
       {
-        reports: {
+        reports: fake({
           of: (partition) => ({
             partition,
             term: toTerm(1),
@@ -136,9 +137,9 @@ suite('a plan that waits', ({ test }) => {
             receivedMs: 0
           }),
           isSettled: () => false
-        },
-        attendance: { isPresent, isAwaited },
-        problems: { isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' },
+        }),
+        attendance: fake({ isPresent, isAwaited }),
+        problems: fake({ isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' }),
         placement: {
           candidates: () => others,
           placeCopies: () => [],
@@ -184,7 +185,7 @@ suite('a merge', ({ test }) => {
     let map = begun
     const scaling = new Scaling(
       {
-        reports: {
+        reports: fake({
           of: (partition) => {
             const { range, merge } = map.partitions.find(({ id }) => id === partition) ?? {}
             const seal = merge && {
@@ -207,9 +208,9 @@ suite('a merge', ({ test }) => {
             )
           },
           isSettled: ({ merge }) => merge === undefined
-        },
-        attendance: { isPresent: () => true, isAwaited: () => true },
-        problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+        }),
+        attendance: fake({ isPresent: () => true, isAwaited: () => true }),
+        problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
         placement: {
           candidates: () => [first, second],
           placeCopies: () => [],
@@ -239,7 +240,7 @@ suite('a merge', ({ test }) => {
     let map = begun
     const scaling = new Scaling(
       {
-        reports: {
+        reports: fake({
           of: (partition) => {
             const range = map.partitions.find(({ id }) => id === partition)?.range
             return (
@@ -258,9 +259,9 @@ suite('a merge', ({ test }) => {
             )
           },
           isSettled: () => true
-        },
-        attendance: { isPresent: () => true, isAwaited: () => true },
-        problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+        }),
+        attendance: fake({ isPresent: () => true, isAwaited: () => true }),
+        problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
         placement: {
           candidates: () => [first, second],
           placeCopies: () => [],
@@ -291,13 +292,13 @@ suite('a merge', ({ test }) => {
       }
       const scaling = new Scaling(
         {
-          reports: {
+          reports: fake({
             of: (partition) =>
               partition === report.partition ? { ...report, master: toMemberId(1), receivedMs: 0 } : undefined,
             isSettled: () => true
-          },
-          attendance: { isPresent: () => true, isAwaited: () => true },
-          problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+          }),
+          attendance: fake({ isPresent: () => true, isAwaited: () => true }),
+          problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
           placement: {
             candidates: () => [],
             placeCopies: () => [],

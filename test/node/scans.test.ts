@@ -3,8 +3,8 @@ import type { Bucket } from '../../src/base/index.js'
 import { Listings } from '../../src/node/operations/listings.js'
 import { Clearing } from '../../src/node/operations/clear.js'
 import { count as countKeys } from '../../src/node/operations/count.js'
+import type { StoreContext } from '../../src/node/operations/bucket-requests.js'
 import type { Scans } from '../../src/node/operations/scans.js'
-import type { StoreParts } from '../../src/node/operations/store-parts.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
@@ -18,6 +18,7 @@ import type {
 import type { CountQuery, Expiry, LoggedWrite, Operation, QueryResult, StoreResult } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
@@ -591,9 +592,9 @@ suite('a clear', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
       gateway: { command },
-      listings: new Listings({ map: undefined }),
+      listings: new Listings(fake({ map: undefined })),
       turn: { nowMs: 0 }
-    } as unknown as StoreParts
+    } as unknown as StoreContext
     const answer = await new Promise((resolve) => {
       new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 })
     })
@@ -609,7 +610,7 @@ suite('a clear', ({ test }) => {
     const page: Scans['page'] = (_request, { options }) => {
       asked.push(options?.consistency ?? 'linearizable')
     }
-    const parts = { cluster: { map: {}, level: 2 }, turn: { nowMs: 0 } } as unknown as StoreParts
+    const parts = { cluster: { map: {}, level: 2 }, turn: { nowMs: 0 } } as unknown as StoreContext
     new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({
       database: 0,
       prefix: bytes('k')
@@ -647,9 +648,9 @@ suite('a count', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
       gateway: { query },
-      listings: new Listings({ map: undefined }),
+      listings: new Listings(fake({ map: undefined })),
       turn: { nowMs: 0 }
-    } as unknown as StoreParts
+    } as unknown as StoreContext
     expect.equal(
       await new Promise((resolve) => {
         countKeys(parts, 0, { timeoutMs: 1000 }, resolve)

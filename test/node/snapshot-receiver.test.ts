@@ -1,6 +1,5 @@
 import {
   DecodeError,
-  silentLogger,
   SYSTEM_PARTITION,
   toLogIndex,
   toMemberId,
@@ -16,9 +15,9 @@ import type { Replica } from '../../src/node/replicas/replica.js'
 import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.js'
 import { encodeSnapshotFrame } from '../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../protocols/snapshot/index.js'
-import { defaultTuning } from '../../src/ports/index.js'
 import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 const MEBIBYTE = 1024 * 1024
 
@@ -80,7 +79,7 @@ class Receiving {
       }
     } as unknown as Replica
     this.receiver = new SnapshotReceiver(
-      {
+      fakeContext({
         commit: {
           ...disk,
           put: (...bytes: Uint8Array[]) => this.written.push(...bytes),
@@ -95,7 +94,6 @@ class Receiving {
             this.#carryOut(effect)
           }
         },
-        log: silentLogger,
         cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted },
         replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets() {}, keepSplitOff: () => [] },
         turn: {
@@ -103,8 +101,7 @@ class Receiving {
             if (input.kind === 'work-done') this.#turns.push(input.completion as InstallCompletion)
           }
         }
-      },
-      defaultTuning
+      })
     )
     this.receiver.opened(1, peerOf(2))
     this.frame({ kind: 'header', header })

@@ -1,6 +1,5 @@
 import {
   Prng,
-  silentLogger,
   SYSTEM_PARTITION,
   toBatchNumber,
   toClusterId,
@@ -30,6 +29,7 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { diskEffects } from './disk-effects.js'
+import { fakeContext } from './fake-context.js'
 import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
@@ -86,14 +86,14 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
     isMajorityPresent: () => true
   }
   const replicas = new ReplicaSet(
-    {
+    fakeContext({
       commit,
       disk,
       effects,
       sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
       overlay: new ValueOverlay(),
-      log: silentLogger
-    },
+      events: owner
+    }),
     owner,
     { tuning: defaultTuning, promisedMs: 0 },
     new Prng('system replica')

@@ -8,6 +8,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 import { grown, mapOn } from './scaling-world.js'
 
 suite('the number of nodes that may be lost', ({ test }) => {
@@ -187,14 +188,18 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('is requested again each time it is needed, and old answers expire', () => {
     let asked = 0
-    const reported = new ReportedTolerance({
-      ask: (_partitionCount, _timeoutMs, _nowMs, answer) => {
-        asked++
-        answer(
-          asked === 3 ? undefined : { plan: undefined as never, map: undefined as never, missing: 0, tolerance: asked }
-        )
-      }
-    })
+    const reported = new ReportedTolerance(
+      fake({
+        ask: (_partitionCount, _timeoutMs, _nowMs, answer) => {
+          asked++
+          answer(
+            asked === 3
+              ? undefined
+              : { plan: undefined as never, map: undefined as never, missing: 0, tolerance: asked }
+          )
+        }
+      })
+    )
     const at = (nowMs: number): number | undefined => {
       const known = reported.at(nowMs)
       reported.tick(nowMs)

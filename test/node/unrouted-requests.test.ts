@@ -3,9 +3,9 @@ import { Outbox } from '../../src/node/connections/outbox.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
-import { defaultTuning } from '../../src/ports/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 
 const SELF = peerOf('self')
 const OTHER = peerOf('other')
@@ -35,8 +35,8 @@ class Halved {
   constructor(requestsMax: number) {
     const transport = { isConnected: () => true, arrivedValueBytes: () => 0 }
     this.#gateway = new Gateway(
-      {
-        outbox: new Outbox(transport, { ask() {} }),
+      fakeContext({
+        outbox: new Outbox(fake(transport), { ask() {} }),
         transport,
         cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER, isAccepted: () => false },
         replicas: {
@@ -45,14 +45,14 @@ class Halved {
             return undefined
           }
         },
-        locations: {
-          peersOf: (partition) => (partition === LOST && !this.isFound ? [] : [OTHER]),
-          positionOf: (partition) => partition,
-          absentNamesOf: () => []
-        }
-      },
-      { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax },
-      0
+        options: { peer: SELF, tuning: { requestsMax } },
+        boot: { generation: toGeneration(1) }
+      }),
+      {
+        peersOf: (partition) => (partition === LOST && !this.isFound ? [] : [OTHER]),
+        positionOf: (partition) => partition,
+        absentNamesOf: () => []
+      }
     )
   }
 

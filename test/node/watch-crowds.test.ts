@@ -1,12 +1,13 @@
 import { toBucket, toGeneration, toRevision } from '../../src/base/index.js'
+import type { Change } from '../../protocols/kv/index.js'
 import { NumberedPlaces, parseNumberedPlace } from '../../src/node/operations/numbered-places.js'
 import type { NumberedPlacesParts } from '../../src/node/operations/numbered-places.js'
 import { ALL_BUCKETS } from '../../src/core/disk-format/index.js'
 import { HistoryServer } from '../../src/node/watches/history-server.js'
-import type { HistoryServerParts } from '../../src/node/watches/history-server.js'
 import { mapTuning, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { fake, fakeContext } from './fake-context.js'
 import { grown, mapOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 
@@ -148,16 +149,16 @@ suite("watches that get in each other's way", ({ test }) => {
     }
     let answerCount = 0
     const server = new HistoryServer(
-      {
+      fakeContext({
         cluster: { map: mapOn(world, 'a') },
         replicas: { queueAt: () => undefined },
-        history: { read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change] }) },
-        watched: { renew: () => false },
-        send: () => {
-          answerCount++
-        }
-      } as unknown as HistoryServerParts,
-      1000
+        options: { tuning: { electionTimeoutMsMin: 1000 } }
+      }),
+      fake({ read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change as Change] }) }),
+      fake({ renew: () => false }),
+      () => {
+        answerCount++
+      }
     )
     for (let id = 1; id <= 2000; id++)
       server.pull(

@@ -1,18 +1,23 @@
-import { silentLogger, toBucket, toPartitionId, toRevision } from '../../src/base/index.js'
+import { toBucket, toPartitionId, toRevision } from '../../src/base/index.js'
 import { HistoryBoot } from '../../src/node/persistence/history-boot.js'
 import { History } from '../../src/node/watches/history.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
 import { expect, suite } from '../harness.js'
+import { fakeContext } from './fake-context.js'
 
 const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
 function emptyHistory(room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
   const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, room }
-  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), {
-    historyBytes: 1 << 20,
-    historyMemoryBytesMax
-  })
+  return new History(
+    fakeContext({
+      commit,
+      disk: { get: () => undefined },
+      options: { tuning: { historyBytes: 1 << 20, historyMemoryBytesMax } }
+    }),
+    new HistoryBoot()
+  )
 }
 
 /** The replica applies the change with this revision. */

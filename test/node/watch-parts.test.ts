@@ -22,6 +22,7 @@ import { defaultTuning } from '../../src/ports/index.js'
 import type { KeyChange, WatchEvent, WatchReader } from '../../src/ports/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
+import { fake } from './fake-context.js'
 import { grown, mapOn } from './scaling-world.js'
 import { oneKey, prefix, text as textOf } from './watch-client.js'
 import { watchLife } from './watch-life.js'
@@ -226,10 +227,10 @@ async function revisionsOfNewWatch(other: string, lowHead: number): Promise<numb
   const reads: Array<() => void> = []
   const watches = new Watches(
     {
-      pulls: {
+      pulls: fake({
         start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
         cancel: (pull) => pulls.delete(pull)
-      },
+      }),
       readHead: (bucket, done) => {
         reads.push(() => {
           done({
@@ -302,17 +303,14 @@ suite('the live feed', ({ test }) => {
     const pulls = new Set<Pull>()
     const arrived: string[] = []
     const start = (wanted: Wanted, done: Pull['done']): Pull => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull
-    const feed: LiveFeed = new LiveFeed(
-      { start, cancel: (pull) => pulls.delete(pull) },
-      {
-        watching: () => {},
-        interrupted: () => {},
-        arrived: ({ range, upTo }) => {
-          arrived.push(`${range.first}-${range.last} up to ${upTo}`)
-          feed.position.raise(range, upTo)
-        }
+    const feed: LiveFeed = new LiveFeed(fake({ start, cancel: (pull) => pulls.delete(pull) }), {
+      watching: () => {},
+      interrupted: () => {},
+      arrived: ({ range, upTo }) => {
+        arrived.push(`${range.first}-${range.last} up to ${upTo}`)
+        feed.position.raise(range, upTo)
       }
-    )
+    })
     const wanted = (): string[] =>
       [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
     const answerNewest = (first: number, last: number, upTo: number): void => {
@@ -345,10 +343,10 @@ suite('a watch after a reset', ({ test }) => {
     const reads: Array<(answer: HeadAnswer) => void> = []
     const watches = new Watches(
       {
-        pulls: {
+        pulls: fake({
           start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
           cancel: (pull) => pulls.delete(pull)
-        },
+        }),
         store: {
           scan: (_request, _options, answer) => {
             answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined })

@@ -1,16 +1,7 @@
 import type { MemberId, PeerId, Prng } from '../../base/index.js'
 import { FORWARD_MEMBER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMessage, ForwardableMessage } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { MemberHealth } from '../peers/member-health.js'
-
-/** The parts of the node that the relay works with. */
-export interface MessageRelayParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'memberOf' | 'peerOf' | 'isAccepted'>
-  readonly health: Pick<MemberHealth, 'isPresent' | 'isConnected'>
-  readonly outbox: Pick<Outbox, 'cluster'>
-}
+import type { ClusterContext } from '../peers/cluster-context.js'
 
 type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
 
@@ -23,13 +14,13 @@ type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
  * that arrives before the handshake, so the sender has to retry in this case too.
  */
 export class MessageRelay {
-  readonly #parts: MessageRelayParts
+  readonly #node: ClusterContext
   readonly #self: PeerId
   readonly #random: Prng
 
-  constructor(parts: MessageRelayParts, self: PeerId, random: Prng) {
-    this.#parts = parts
-    this.#self = self
+  constructor(node: ClusterContext, random: Prng) {
+    this.#node = node
+    this.#self = node.options.peer
     this.#random = random
   }
 
@@ -39,7 +30,7 @@ export class MessageRelay {
    * @returns whether the message was sent to at least one of them, or to a helper
    */
   sendToVoters(message: ForwardableMessage): boolean {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     return this.send(
       (cluster.map?.systemVoters ?? []).flatMap((voter) => cluster.peerOf(voter) ?? []),
       message
@@ -51,7 +42,7 @@ export class MessageRelay {
    * @returns whether it was sent to at least one of them, or to a helper
    */
   send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
-    const { outbox, cluster, health } = this.#parts
+    const { outbox, cluster, health } = this.#node
     const unreached: MemberId[] = []
     let isSent = false
     for (const peer of peers) {
@@ -82,7 +73,7 @@ export class MessageRelay {
     sender: PeerId,
     { to, from, message }: Forward
   ): { readonly from: PeerId; readonly message: ForwardableMessage } | undefined {
-    const { outbox, cluster } = this.#parts
+    const { outbox, cluster } = this.#node
     const origin = cluster.peerOf(from)
     if (origin === undefined) return undefined
     if (origin === sender) {
@@ -98,13 +89,13 @@ export class MessageRelay {
 
   /** A random connected member that can pass messages on. */
   #helper(): PeerId | undefined {
-    const helpers = (this.#parts.cluster.map?.members ?? [])
+    const helpers = (this.#node.cluster.map?.members ?? [])
       .flatMap(({ peer }) => peer ?? [])
       .filter((peer) => this.#isReached(peer))
     return helpers.length === 0 ? undefined : helpers[this.#random.below(helpers.length)]
   }
 
   #isReached(peer: PeerId): boolean {
-    return peer !== this.#self && this.#parts.cluster.isAccepted(peer)
+    return peer !== this.#self && this.#node.cluster.isAccepted(peer)
   }
 }

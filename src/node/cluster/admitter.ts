@@ -1,23 +1,35 @@
 import type { NodeName, PeerId } from '../../base/index.js'
 import { memberByPeer } from '../../core/cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
-import type { ClusterOwner } from './cluster-owner.js'
-import type { ClusterView } from './cluster-view.js'
+import type { Admission, Joining } from './admission.js'
 import type { EntryCheck } from './entry-check.js'
 import type { Levels } from './levels.js'
 import type { MapExchange } from './map-exchange.js'
 
+/** The coordinator's part in an admission. `EventRouter` implements it. */
+export interface Admissions {
+  /** Called on the coordinator: decides whether a peer that asks for admission becomes a member. */
+  admissionOf(map: ClusterMap, joining: Joining): Admission
+  /**
+   * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it
+   * probably cannot reach the coordinator itself.
+   */
+  passAdmission(joining: Joining): void
+}
+
 /** The parts of the node that are needed to admit a peer. */
 export interface AdmitterParts {
   readonly cluster: ClusterView
-  readonly owner: ClusterOwner
+  readonly admissions: Admissions
   readonly system: SystemPartition
   readonly handshakes: Handshakes
   readonly exchange: MapExchange
   readonly levels: Levels
-  readonly entry: Pick<EntryCheck, 'inviteOf'>
+  readonly entry: EntryCheck
 }
 
 /**
@@ -25,7 +37,7 @@ export interface AdmitterParts {
  * peer has waited too long.
  */
 export function admit(
-  { cluster, owner, system, handshakes, exchange, levels, entry }: AdmitterParts,
+  { cluster, admissions, system, handshakes, exchange, levels, entry }: AdmitterParts,
   peer: PeerId,
   name: NodeName,
   nowMs: number
@@ -40,13 +52,13 @@ export function admit(
   }
   const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
   const joining = { name, peer, ...(invite === undefined ? {} : { invite }) }
-  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(joining)
+  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) admissions.passAdmission(joining)
   if (map === undefined) return
   if (memberByPeer(map, peer) !== undefined) {
     exchange.offer(peer, hello?.epoch)
     return
   }
-  const admission = owner.admissionOf(map, joining)
+  const admission = admissions.admissionOf(map, joining)
   if (admission.kind === 'refuse') handshakes.refuse(peer, admission.code, admission.reason)
   else if (admission.kind === 'propose') system.proposeMap(admission.command)
 }

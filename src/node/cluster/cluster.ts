@@ -21,7 +21,6 @@ import {
 } from '../../core/cluster-map/index.js'
 import type { FoundingSetup } from '../../core/cluster-map/index.js'
 import { mapKey, withChecksum } from '../../core/disk-format/index.js'
-import type { NodeRecord } from '../../core/disk-format/index.js'
 import { promiseMsOf } from '../../core/replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type {
@@ -33,16 +32,18 @@ import type {
 } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
+import type { EntryVerdict, HandshakesOwner, SelfIntroduction } from '../connections/handshakes.js'
+import type { Hello } from '../connections/link.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
 import { admit } from './admitter.js'
-import type { ClusterOwner } from './cluster-owner.js'
-import type { ClusterParts } from './cluster-parts.js'
-import type { BootState } from '../persistence/boot.js'
-import type { ClusterView } from './cluster-view.js'
+import type { Admissions } from './admitter.js'
+import type { ClusterTime } from './cluster-time.js'
 import { EntryCheck } from './entry-check.js'
 import { Founder, type FounderOwner } from './founder.js'
 import { foundingSetup } from './founding-setup.js'
 import { Handshakes, levelKnownBy } from '../connections/handshakes.js'
-import type { EntryVerdict, HandshakesOwner, Hello, SelfIntroduction } from '../connections/handshakes-owner.js'
 import { Identity, type IdentityOwner } from './identity.js'
 import { Levels } from './levels.js'
 import { MapCopy } from './map-copy.js'
@@ -65,8 +66,10 @@ const MAP_PUSH_PEERS_MAX = 32
  * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
  */
 export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, FounderOwner {
-  readonly #parts: ClusterParts
-  readonly #owner: ClusterOwner
+  readonly #node: NodeContext
+  readonly #system: SystemPartition
+  readonly #time: ClusterTime
+  readonly #admissions: Admissions
   readonly #options: NodeOptions
   readonly #setup: FoundingSetup
   readonly #record: OwnNodeRecord
@@ -83,24 +86,21 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   #nowMs: number
   readonly #trust: MapTrust
 
-  constructor(
-    parts: ClusterParts,
-    owner: ClusterOwner,
-    options: NodeOptions,
-    boot: BootState & { readonly node: NodeRecord },
-    nowMs: number
-  ) {
-    const { system, commit, outbox, transport, effects, log, turn } = parts
-    this.#parts = parts
-    this.#owner = owner
+  constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: Admissions) {
+    const { options, boot, commit, outbox, transport, effects, log, turn } = node
+    const { nowMs } = turn
+    this.#node = node
+    this.#system = system
+    this.#time = time
+    this.#admissions = admissions
     this.#options = options
     this.#nowMs = nowMs
     this.#clusterId = boot.node.clusterId
     this.#setup = foundingSetup(options)
     this.notices = new Notices(log, options.origin, nowMs)
     this.#record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
-    this.#trust = new MapTrust(this, owner, system, nowMs)
-    this.entry = new EntryCheck({ ...parts, cluster: this, believes: (peer) => this.#believes(peer) }, options.invite)
+    this.#trust = new MapTrust(this, node.events, system, nowMs)
+    this.entry = new EntryCheck(node, (peer) => this.#believes(peer), options.invite)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
     this.#admission = new OwnAdmission(this, outbox, options.name)
     this.#copy = new MapCopy(commit, (map) => {
@@ -108,27 +108,21 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
     this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
-    this.levels = new Levels(
-      { cluster: this, owner, handshakes: this.#handshakes, commit },
-      { known: options.commandLevel ?? COMMAND_LEVEL_KNOWN, stored: boot.level }
-    )
+    this.levels = new Levels(node, this.#handshakes, {
+      known: options.commandLevel ?? COMMAND_LEVEL_KNOWN,
+      stored: boot.level
+    })
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
-    this.#founder = new Founder(
-      { cluster: this, exchange: this.#exchange, commit, outbox },
-      this.#setup,
-      boot,
-      boot.node.clusterId,
-      nowMs
-    )
+    this.#founder = new Founder(node, this, this.#exchange, this.#setup)
   }
 
   /** Starts founding a cluster or asking for admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
     this.#nowMs = nowMs
     this.#founder.begin(nowMs)
-    if (this.entry.isRevoked(this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT)
+    if (this.entry.isRevoked(this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
     else if (this.map !== undefined) {
-      this.#owner.mapStored(this.map)
+      this.#node.events.mapStored(this.map)
       this.#admission.begin(nowMs)
     }
   }
@@ -233,7 +227,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       connected: this.#handshakes.linkCount,
       knownDisks: this.knownDisks.size,
       askedForChanges: this.#exchange.askedCount,
-      clocks: this.#parts.time.readingCount
+      clocks: this.#time.readingCount
     }
   }
 
@@ -256,7 +250,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /** What is known about the disks of peers, to recognise copies and older states of them. */
-  get disks(): Pick<Handshakes, 'heardBatch' | 'markOf' | 'rolledBackOf'> {
+  get disks(): Handshakes {
     return this.#handshakes
   }
 
@@ -288,7 +282,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const levels = { version: this.level, ...(this.levels.known > 1 ? { level: this.levels.known } : {}) }
     return {
       ...levels,
-      ...this.#parts.time.question(this.#parts.turn.nowMs),
+      ...this.#time.question(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
       clusterId: this.#clusterId,
       generation: this.#record.now.generation,
@@ -303,7 +297,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   welcomeFor({ askedMs }: Hello): ClusterMessage {
-    return { kind: 'welcome', ...this.#parts.time.answer(askedMs, this.#parts.turn.nowMs) }
+    return { kind: 'welcome', ...this.#time.answer(askedMs, this.#node.turn.nowMs) }
   }
 
   introduceAgain(): void {
@@ -319,7 +313,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
       // the first process is not accepted yet either: both connections are closed, and both processes may try again
       refuse(encodeClusterFrame([this.#handshakes.introduction(peer)]))
-      this.#parts.effects.ask({ kind: 'hang-up', peer })
+      this.#node.effects.ask({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
@@ -330,7 +324,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }
       ])
     )
-    this.#parts.outbox.cluster(peer, { kind: 'doubled', multiaddr: remote })
+    this.#node.outbox.cluster(peer, { kind: 'doubled', multiaddr: remote })
   }
 
   /**
@@ -358,7 +352,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   disconnected(peer: PeerId): void {
     this.#handshakes.disconnected(peer)
     this.#exchange.disconnected(peer)
-    this.#parts.time.disconnected(peer)
+    this.#time.disconnected(peer)
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
@@ -412,7 +406,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    */
   compare(peer: PeerId, epoch: Epoch): void {
     if (epoch > this.epoch && this.#believes(peer))
-      this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#parts.turn.nowMs)
+      this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#node.turn.nowMs)
     else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
   }
 
@@ -454,7 +448,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         )
         return
       case 'welcome':
-        if (isAccepted && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
+        if (isAccepted && message.clock !== undefined) this.#time.heard(from, message.clock, nowMs)
         this.#handshakes.welcomed(from)
         this.#noteWelcome()
         return
@@ -500,7 +494,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         return
       case 'map-changes':
         if (isAccepted && this.#believes(from)) {
-          this.#owner.changesHeard(message.after, message.commands)
+          this.#node.events.changesHeard(message.after, message.commands)
           for (const { map, command } of this.#exchange.follow(from, message, nowMs)) this.takeMap(map, command)
         }
         return
@@ -509,8 +503,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
           admit(
             {
               cluster: this,
-              owner: this.#owner,
-              system: this.#parts.system,
+              admissions: this.#admissions,
+              system: this.#system,
               handshakes: this.#handshakes,
               exchange: this.#exchange,
               levels: this.levels,
@@ -525,10 +519,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'plan-request':
       case 'survey-request':
       case 'settings-request':
-        if (isAccepted && this.entry.isTrusted(from)) this.#owner.rebalancingMessage(from, message)
+        if (isAccepted && this.entry.isTrusted(from)) this.#node.events.rebalancingMessage(from, message)
         return
       default: // all other messages are only taken from members
-        if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
+        if (isAccepted && this.memberOf(from) !== undefined) this.#node.events.rebalancingMessage(from, message)
     }
   }
 
@@ -555,11 +549,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   peerAccepted(peer: PeerId, hello: Hello): void {
     if (this.map !== undefined && this.selfMember === undefined) this.#admission.askSoon(this.#nowMs)
     this.#noteWelcome()
-    this.#owner.peerAccepted(peer, hello)
+    this.#node.events.peerAccepted(peer, hello)
   }
 
   memberMarked(peer: PeerId): void {
-    this.#owner.memberMarked(peer)
+    this.#node.events.memberMarked(peer)
   }
 
   #noteWelcome(): void {
@@ -582,11 +576,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
     const text = `${name} refused this node: ${reason}`
     if (isFatal)
-      this.#parts.turn.fatal(
+      this.#node.turn.fatal(
         code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name)
       )
     else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch))
-      this.#parts.turn.fatal(
+      this.#node.turn.fatal(
         this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`
       )
     else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
@@ -597,7 +591,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * together, and take effect only then.
    */
   belong(map: ClusterMap): void {
-    const { commit, log } = this.#parts
+    const { commit, log } = this.#node
     const memberId = memberByPeer(map, this.#options.peer)?.id
     this.#record.belong({ clusterId: map.clusterId, memberId })
     this.levels.promise(levelOf(map))
@@ -612,19 +606,19 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       this.#copy.begin(map)
       this.#handshakes.refuseOlder(levelOf(map), this.#nowMs)
       this.notices.clearObstacle()
-      this.#owner.mapStored(map)
+      this.#node.events.mapStored(map)
       this.#admission.begin(this.#nowMs)
       this.#handshakes.repeatAll(this.#nowMs)
     })
   }
 
   /**
-   * Makes a map the current one if it is newer. `ClusterOwner.mapStored` is called once it is durable.
+   * Makes a map the current one if it is newer. `NodeEvents.mapStored` is called once it is durable.
    * @param command the change that leads from the current map to this one, or undefined if it is not known or there are
    * several
    */
   takeMap(map: ClusterMap, command: MapCommand | undefined): void {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
     if (levelOf(map) > this.levels.known) return // no correct member sends it: they refuse this node first
     const [before, levelBefore, old = map] = [this.selfMember, this.level, this.map]
@@ -633,10 +627,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     for (const member of this.entry.mapTaken(old, map))
       if (member !== before)
         commit.afterUrgentFlush(() => {
-          this.#owner.memberRevoked(member)
+          this.#node.events.memberRevoked(member)
         })
     if (this.level > levelBefore) {
-      this.#parts.log.info(
+      this.#node.log.info(
         'the level of the cluster has risen: new operations are available, and older versions can no longer run in it',
         { level: this.level }
       )
@@ -650,24 +644,24 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (memberId === undefined && before !== undefined) {
       this.#admission.hasLeft = true
       commit.afterUrgentFlush(() => {
-        if (isRevoked(map, this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT)
-        else this.#owner.departed()
+        if (isRevoked(map, this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
+        else this.#node.events.departed()
       })
     }
     if (map.admission !== old.admission) this.#handshakes.checkEntries(this.#nowMs)
-    if (this.#parts.system.coordinatorMap !== undefined && this.#handshakes.linkCount <= MAP_PUSH_PEERS_MAX) {
+    if (this.#system.coordinatorMap !== undefined && this.#handshakes.linkCount <= MAP_PUSH_PEERS_MAX) {
       for (const peer of this.#handshakes.accepted()) this.#exchange.offer(peer, toEpoch(map.epoch - 1))
     }
   }
 
   #mapStored(map: ClusterMap): void {
-    this.#parts.log.info('a newer cluster map', {
+    this.#node.log.info('a newer cluster map', {
       epoch: map.epoch,
       members: map.members.length,
       admitted: this.selfMember !== undefined
     })
     this.#handshakes.mapChanged(this.#nowMs)
     this.#noteWelcome()
-    this.#owner.mapStored(map)
+    this.#node.events.mapStored(map)
   }
 }

@@ -1,4 +1,4 @@
-import type { MemberId, PeerId, Signatures } from '../../base/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
 import {
   inviteProblem,
   isClosed,
@@ -10,10 +10,10 @@ import {
 } from '../../core/cluster-map/index.js'
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
-import type { OwnInvite, Turn } from '../../ports/index.js'
-import type { EntryVerdict, Hello } from '../connections/handshakes-owner.js'
-import type { ClusterTime } from './cluster-time.js'
-import type { ClusterView } from './cluster-view.js'
+import type { OwnInvite } from '../../ports/index.js'
+import type { EntryVerdict } from '../connections/handshakes.js'
+import type { Hello } from '../connections/link.js'
+import type { NodeContext } from '../context/node-context.js'
 
 /**
  * A member that has left keeps its rights for this many ms. It has to learn that it has left, and to finish its
@@ -22,16 +22,6 @@ import type { ClusterView } from './cluster-view.js'
 const LEAVER_MS = 60_000
 /** How often the accepted peers are checked again, in ms. Invites expire, and so do the rights of former members. */
 const CHECK_EVERY_MS = 1000
-
-/** The parts of the node that `EntryCheck` works with. */
-export interface EntryCheckParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'selfMember' | 'memberOf'>
-  readonly time: Pick<ClusterTime, 'timeMs'>
-  readonly signatures: Pick<Signatures, 'verify'>
-  readonly turn: Pick<Turn, 'nowMs'>
-  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
-  believes(peer: PeerId): boolean
-}
 
 const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
 
@@ -43,25 +33,28 @@ const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', rea
  * and gossip, and only members get keys and may ask for changes.
  */
 export class EntryCheck {
-  readonly #parts: EntryCheckParts
+  readonly #node: NodeContext
+  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
+  readonly #believes: (peer: PeerId) => boolean
   readonly #invite: OwnInvite | undefined
   /** The time until which each former member keeps its rights. */
   readonly #leavers = new Map<PeerId, number>()
   #checkAtMs = 0
 
   /** @param invite the one with which this node was started */
-  constructor(parts: EntryCheckParts, invite: OwnInvite | undefined) {
-    this.#parts = parts
+  constructor(node: NodeContext, believes: (peer: PeerId) => boolean, invite: OwnInvite | undefined) {
+    this.#node = node
+    this.#believes = believes
     this.#invite = invite
   }
 
   /** The epoch of the last revocation of a token or a node, or 0 if there was none. */
   get revokedEpoch(): number {
-    return this.#parts.cluster.map?.revokedEpoch ?? 0
+    return this.#node.cluster.map?.revokedEpoch ?? 0
   }
 
   isRevoked(peer: PeerId): boolean {
-    return isRevoked(this.#parts.cluster.map, peer)
+    return isRevoked(this.#node.cluster.map, peer)
   }
 
   /** Whether a peer may read and write keys, and ask for reports and changes, once its handshake is accepted. */
@@ -69,7 +62,7 @@ export class EntryCheck {
     const {
       cluster: { map },
       turn
-    } = this.#parts
+    } = this.#node
     if (map?.admission === undefined) return true
     if (isRevoked(map, peer)) return false
     return (
@@ -80,7 +73,7 @@ export class EntryCheck {
   /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
   mapTaken(before: ClusterMap, map: ClusterMap): MemberId[] {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
-    const { nowMs } = this.#parts.turn
+    const { nowMs } = this.#node.turn
     for (const [peer, untilMs] of this.#leavers) if (untilMs <= nowMs) this.#leavers.delete(peer)
     // Members that a recovery has removed have no requests to finish, and may have been stolen.
     const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
@@ -93,14 +86,14 @@ export class EntryCheck {
 
   /** Whether it is time to ask for the verdicts on the accepted peers again. True once in each interval. */
   isCheckDue(): boolean {
-    const { nowMs } = this.#parts.turn
+    const { nowMs } = this.#node.turn
     if (nowMs < this.#checkAtMs) return false
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     return true
   }
 
   verdict(peer: PeerId, hello: Hello): EntryVerdict {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
     const problem = this.#problemOf(map, peer, hello.invite)
@@ -114,7 +107,7 @@ export class EntryCheck {
       proof.certificate.epoch > map.epoch &&
       map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
     if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(problem)
-    return this.#parts.believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
+    return this.#believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
   }
 
   /**
@@ -122,7 +115,7 @@ export class EntryCheck {
    * its invite.
    */
   inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     if (map === undefined || !isClosed(map)) return undefined
     return this.isTrusted(peer) && this.#problemOf(map, peer, hello?.invite) !== undefined
       ? undefined
@@ -135,13 +128,13 @@ export class EntryCheck {
     const { key, expiresAtMs } = proof.certificate
     // The certificate's time only serves the message: the map forgets invites that have expired.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
-    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs))
+    if (known.state === 'unused' && known.expiresAtMs <= this.#node.time.timeMs(this.#node.turn.nowMs))
       return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
     return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
   }
 
   #isHolder({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
-    return this.#parts.signatures.verify(certificate.key, proofStatement(clusterId, peer), signature)
+    return this.#node.signatures.verify(certificate.key, proofStatement(clusterId, peer), signature)
   }
 
   /**
@@ -149,7 +142,7 @@ export class EntryCheck {
    * newer map, this is the only way to tell a node that joined in the meantime from an outsider.
    */
   #byIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
-    const { cluster, signatures } = this.#parts
+    const { cluster, signatures } = this.#node
     const { certificate } = proof
     if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
     const isSigned = signatures.verify(
@@ -173,7 +166,7 @@ export class EntryCheck {
    * @param epoch of the refusing peer's map
    */
   isFinal(from: PeerId, code: RefusalCode, epoch: number): boolean {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     const isJudge =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isJudge || code !== 'not_invited') return isJudge && code === 'revoked'

@@ -1,11 +1,9 @@
-import type { BatchNumber, ClusterId, PeerId } from '../../base/index.js'
+import type { BatchNumber, PeerId } from '../../base/index.js'
 import { describeFounding, startFounding, stepFounding } from '../../core/cluster-map/index.js'
 import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../core/cluster-map/index.js'
 import { encodeFoundingRecord, foundingKey } from '../../core/disk-format/index.js'
 import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { BootState } from '../persistence/boot.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { MapExchange } from './map-exchange.js'
 
 /** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
@@ -19,14 +17,6 @@ export interface FounderOwner {
   peerRefused(peer: PeerId, code: RefusalCode, reason: string): void
 }
 
-/** The parts of the node that founding works with. */
-export interface FounderParts {
-  readonly cluster: FounderOwner
-  readonly exchange: MapExchange
-  readonly commit: GroupCommit
-  readonly outbox: Outbox
-}
-
 /**
  * Founds a cluster, or joins one. Functions without I/O (`src/core/cluster-map/founding.ts`) make the decisions and
  * return effects, which this class carries out. A message is sent only when everything that earlier effects wrote to
@@ -34,7 +24,9 @@ export interface FounderParts {
  * a proposed cluster id.
  */
 export class Founder {
-  readonly #parts: FounderParts
+  readonly #node: NodeContext
+  readonly #cluster: FounderOwner
+  readonly #exchange: MapExchange
   #setup: FoundingSetup
   #state: FoundingState
   /** The effects that `startFounding` returned. `begin` carries them out, once the rest of the node exists. */
@@ -42,17 +34,18 @@ export class Founder {
   #promiseBatch: BatchNumber
   #wakeAtMs = Infinity
 
-  constructor(
-    parts: FounderParts,
-    setup: FoundingSetup,
-    boot: Pick<BootState, 'founding'>,
-    clusterId: ClusterId | undefined,
-    nowMs: number
-  ) {
-    this.#parts = parts
+  constructor(node: NodeContext, cluster: FounderOwner, exchange: MapExchange, setup: FoundingSetup) {
+    const { boot, turn } = node
+    this.#node = node
+    this.#cluster = cluster
+    this.#exchange = exchange
     this.#setup = setup
-    this.#promiseBatch = parts.commit.durable
-    const { state, effects } = startFounding(setup, { record: boot.founding, clusterId }, nowMs)
+    this.#promiseBatch = node.commit.durable
+    const { state, effects } = startFounding(
+      setup,
+      { record: boot.founding, clusterId: boot.node.clusterId },
+      turn.nowMs
+    )
     this.#state = state
     this.#firstEffects = effects
   }
@@ -93,7 +86,7 @@ export class Founder {
   }
 
   #carryOut(effects: readonly FoundingEffect[]): void {
-    const { commit, outbox } = this.#parts
+    const { commit, outbox } = this.#node
     for (const effect of effects) {
       switch (effect.kind) {
         case 'persist':
@@ -102,19 +95,19 @@ export class Founder {
           break
         case 'found':
         case 'adopt':
-          this.#parts.cluster.belong(effect.map)
+          this.#cluster.belong(effect.map)
           this.#promiseBatch = commit.gathering
           break
         case 'send':
           if (effect.message.kind === 'refuse')
-            this.#parts.cluster.peerRefused(effect.peer, effect.message.code, effect.message.reason)
+            this.#cluster.peerRefused(effect.peer, effect.message.code, effect.message.reason)
           commit.afterBatch(this.#promiseBatch, () => {
             outbox.cluster(effect.peer, effect.message)
           })
           break
         case 'offer-map':
           commit.afterBatch(this.#promiseBatch, () => {
-            this.#parts.exchange.offer(effect.peer, undefined)
+            this.#exchange.offer(effect.peer, undefined)
           })
           break
         case 'wake':

@@ -4,20 +4,10 @@ import { encodeLevel, levelKey } from '../../core/disk-format/index.js'
 import type { LevelHolder, LevelReport } from '../../ports/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import type { ClusterOwner } from './cluster-owner.js'
-import type { ClusterView } from './cluster-view.js'
+import type { NodeContext } from '../context/node-context.js'
 
 /** At most this many members are named in one sentence. */
 const NAMES_MAX = 8
-
-/** The parts of the node that `Levels` works with. */
-export interface LevelsParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'peerOf'>
-  readonly owner: Pick<ClusterOwner, 'isPresent'>
-  readonly handshakes: Pick<Handshakes, 'helloOf'>
-  readonly commit: GroupCommit
-}
 
 /**
  * Which level of commands this node knows, which one its disk requires, and which members keep the cluster from a
@@ -26,13 +16,15 @@ export interface LevelsParts {
 export class Levels {
   /** The highest level that this version knows. */
   readonly known: number
-  readonly #parts: LevelsParts
+  readonly #node: NodeContext
+  readonly #handshakes: Handshakes
   #required: number
   #promised: number
 
   /** @param levels `stored` is the level that the disk required when the process started */
-  constructor(parts: LevelsParts, levels: { readonly known: number; readonly stored: number }) {
-    this.#parts = parts
+  constructor(node: NodeContext, handshakes: Handshakes, levels: { readonly known: number; readonly stored: number }) {
+    this.#node = node
+    this.#handshakes = handshakes
     this.known = levels.known
     this.#required = levels.stored
     this.#promised = levels.stored
@@ -58,7 +50,7 @@ export class Levels {
    */
   promise(level: number): boolean {
     if (level <= this.#required || level > this.known) return false
-    const { commit } = this.#parts
+    const { commit } = this.#node
     this.#required = level
     commit.put(levelKey(), encodeLevel(level))
     commit.afterUrgentFlush(() => {
@@ -72,16 +64,16 @@ export class Levels {
    * connected.
    */
   knownBy(member: MemberId): number | undefined {
-    const { cluster, handshakes } = this.#parts
+    const { cluster } = this.#node
     if (member === cluster.selfMember) return this.known
     const peer = cluster.peerOf(member)
-    const hello = peer === undefined ? undefined : handshakes.helloOf(peer)
+    const hello = peer === undefined ? undefined : this.#handshakes.helloOf(peer)
     return hello === undefined ? undefined : levelKnownBy(hello)
   }
 
   get report(): LevelReport {
-    const cluster = levelOf(this.#parts.cluster.map)
-    const isLow = cluster < this.known && this.#parts.cluster.map !== undefined
+    const cluster = levelOf(this.#node.cluster.map)
+    const isLow = cluster < this.known && this.#node.cluster.map !== undefined
     return {
       cluster,
       known: this.known,
@@ -92,7 +84,7 @@ export class Levels {
 
   /** Which members keep the cluster from its next level, and what to do about them. For operators and clients. */
   #whyLow(): string {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     if (map === undefined) return 'this node does not belong to a cluster yet'
     const holders = this.#holders(levelOf(map) + 1)
     const say = (reason: LevelHolder['reason'], one: string, many: string): string[] => {
@@ -128,13 +120,13 @@ export class Levels {
   #holders(level: number): LevelHolder[] {
     const {
       cluster: { map },
-      owner
-    } = this.#parts
+      events
+    } = this.#node
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): LevelHolder[] => {
       // A name without a node holds no data, and its node will be checked when it comes.
       const known = peer === undefined ? level : this.knownBy(id)
       if (known !== undefined) return known < level ? [{ name, reason: 'older' }] : []
-      return [{ name, reason: owner.isPresent(id) ? 'unconnected' : 'absent' }]
+      return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]
     })
     const certain = holders.filter(({ reason }) => reason !== 'unconnected')
     return certain.length > 0 ? certain : holders

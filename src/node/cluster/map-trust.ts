@@ -1,7 +1,7 @@
 import type { PeerId } from '../../base/index.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { NodeEvents } from '../context/node-events.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
-import type { ClusterOwner } from './cluster-owner.js'
-import type { ClusterView } from './cluster-view.js'
 import type { MemberContacts } from './member-contacts.js'
 
 /**
@@ -32,8 +32,8 @@ const CONTRADICTED_MS = 10_000
  * node learns it.
  */
 export class MapTrust {
-  readonly #cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>
-  readonly #owner: Pick<ClusterOwner, 'isMajorityPresent'>
+  readonly #cluster: MemberContacts & ClusterView
+  readonly #events: NodeEvents
   readonly #system: SystemPartition
   /**
    * The last time at which this node's map had a quorum, or the node had no map. Initially the start time of this
@@ -46,14 +46,9 @@ export class MapTrust {
   /** The time since which this node has been rejecting claims of a newer map while no other member is connected. */
   #contradictedSinceMs = Infinity
 
-  constructor(
-    cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>,
-    owner: Pick<ClusterOwner, 'isMajorityPresent'>,
-    system: SystemPartition,
-    nowMs: number
-  ) {
+  constructor(cluster: MemberContacts & ClusterView, events: NodeEvents, system: SystemPartition, nowMs: number) {
     this.#cluster = cluster
-    this.#owner = owner
+    this.#events = events
     this.#system = system
     this.#quorumSeenMs = nowMs
     this.#checkAtMs = nowMs
@@ -99,7 +94,7 @@ export class MapTrust {
   /** Whether most of the members that decide on changes of this node's map are present. */
   get #hasQuorum(): boolean {
     const { map } = this.#cluster
-    return map === undefined || this.#owner.isMajorityPresent(map.systemVoters)
+    return map === undefined || this.#events.isMajorityPresent(map.systemVoters)
   }
 
   /**

@@ -1,6 +1,6 @@
 import type { NodeName, PeerId } from '../../base/index.js'
 import type { Outbox } from '../connections/outbox.js'
-import type { ClusterView } from './cluster-view.js'
+import type { ClusterView } from '../context/cluster-view.js'
 
 /** Milliseconds between two requests to be admitted. */
 const ASK_EVERY_MS = 1000

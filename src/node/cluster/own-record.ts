@@ -1,8 +1,8 @@
 import type { ClusterId, MemberId } from '../../base/index.js'
 import { encodeNodeRecord, nodeKey } from '../../core/disk-format/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { ClusterView } from './cluster-view.js'
 
 /**
  * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells
@@ -10,19 +10,13 @@ import type { ClusterView } from './cluster-view.js'
  */
 export class OwnNodeRecord {
   readonly #commit: GroupCommit
-  readonly #cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>
+  readonly #cluster: ClusterView
   readonly #startedMs: number
   /** The longest lease promise that a replica can make in the current process, in ms. */
   readonly #promiseMs: number
   #record: NodeRecord
 
-  constructor(
-    commit: GroupCommit,
-    record: NodeRecord,
-    cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>,
-    promiseMs: number,
-    nowMs: number
-  ) {
+  constructor(commit: GroupCommit, record: NodeRecord, cluster: ClusterView, promiseMs: number, nowMs: number) {
     this.#commit = commit
     this.#record = record
     this.#cluster = cluster

@@ -1,5 +1,7 @@
 import type { BatchNumber, LineageMark } from '../../base/index.js'
-import type { Hello } from './handshakes-owner.js'
+import type { ClusterMessage } from '../../../protocols/cluster/index.js'
+
+export type Hello = ClusterMessage & { readonly kind: 'hello' }
 
 /** A connection to a peer, as `Handshakes` sees it. */
 export interface Link {

@@ -69,7 +69,7 @@ class PeerBox {
  * peer and channel, or several if the messages are too large for one.
  */
 export class Outbox {
-  readonly #transport: Pick<TransportReader, 'isConnected'>
+  readonly #transport: TransportReader
   readonly #effects: Effects
   readonly #sent: (to: PeerId, isAnswer: boolean) => void
   readonly #audience: () => Audience
@@ -80,7 +80,7 @@ export class Outbox {
    * answers to the peer's probes
    */
   constructor(
-    transport: Pick<TransportReader, 'isConnected'>,
+    transport: TransportReader,
     effects: Effects,
     sent: (to: PeerId, isAnswer: boolean) => void = () => {},
     audience = (): Audience => EVERYBODY

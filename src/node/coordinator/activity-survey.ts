@@ -21,7 +21,7 @@ const FORGET_AFTER_MS = 30_000
 const CLIENTS_MAX = 256
 
 export interface ActivitySurveyParts extends Pick<SurveysParts, 'cluster' | 'health' | 'relay'> {
-  readonly meter: Pick<RequestMeter, 'activity'>
+  readonly meter: RequestMeter
 }
 
 /**

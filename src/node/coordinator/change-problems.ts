@@ -23,21 +23,16 @@ interface RecentCopies {
  * or by absent members.
  */
 export class ChangeProblems {
-  readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>
-  readonly #attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
+  readonly #reports: MasterReports
+  readonly #attendance: Attendance
   readonly #unusable: RecentCopies
-  readonly #fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
+  readonly #fullDisks: FullDisks
 
   /**
    * @param unusable copies of partitions that were recently reported as unusable (for example, unreadable) although
    * their members were running
    */
-  constructor(
-    reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>,
-    attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>,
-    unusable: RecentCopies,
-    fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
-  ) {
+  constructor(reports: MasterReports, attendance: Attendance, unusable: RecentCopies, fullDisks: FullDisks) {
     this.#fullDisks = fullDisks
     this.#unusable = unusable
     this.#reports = reports

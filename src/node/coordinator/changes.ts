@@ -1,4 +1,4 @@
-import type { KvErrorDetail, NodeName, PeerId, Prng } from '../../base/index.js'
+import type { KvErrorDetail, PeerId, Prng } from '../../base/index.js'
 import { applyMapCommand, memberByPeer, recordScale } from '../../core/cluster-map/index.js'
 import type {
   ChangeOutcome,
@@ -8,11 +8,9 @@ import type {
   SettingRequest
 } from '../../../protocols/cluster/index.js'
 import type { CallOptions, Requester } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import { OpenQuestions, WAITING_MAX } from '../calls/open-questions.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 
 /**
  * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
@@ -86,17 +84,6 @@ export interface ChangeReview {
   recorded(map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
-/** The parts of the node that changes pass through. */
-export interface ChangesParts {
-  readonly cluster: Pick<ClusterView, 'map'>
-  readonly system: SystemPartition
-  readonly relay: Pick<MessageRelay, 'send' | 'sendToVoters'>
-  readonly health: Pick<MemberHealth, 'absentMapVoters'>
-  readonly review: ChangeReview
-  /** This node's name. */
-  readonly self: NodeName
-}
-
 interface Asked {
   readonly command: MapCommand
   readonly requester: Requester | undefined
@@ -124,7 +111,9 @@ interface Proposed {
  * is an answer.
  */
 export class Changes {
-  readonly #parts: ChangesParts
+  readonly #node: ClusterContext
+  readonly #relay: MessageRelay
+  readonly #review: ChangeReview
   readonly #asked: OpenQuestions<Asked, ChangeAnswer>
   /**
    * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
@@ -132,8 +121,10 @@ export class Changes {
    */
   #proposed: Proposed[] = []
 
-  constructor(parts: ChangesParts, random: Prng) {
-    this.#parts = parts
+  constructor(node: ClusterContext, relay: MessageRelay, review: ChangeReview, random: Prng) {
+    this.#node = node
+    this.#relay = relay
+    this.#review = review
     this.#asked = new OpenQuestions(random, this.#attempt.bind(this), this.#settle.bind(this))
   }
 
@@ -176,7 +167,7 @@ export class Changes {
   ): void {
     // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it
     // repeats the request.
-    if ((revokedEpoch ?? 0) < (this.#parts.cluster.map?.revokedEpoch ?? 0)) return
+    if ((revokedEpoch ?? 0) < (this.#node.cluster.map?.revokedEpoch ?? 0)) return
     const outcome = this.#consider(from, id, command, nowMs)
     if (outcome !== undefined) this.#reply(from, id, outcome)
   }
@@ -197,7 +188,7 @@ export class Changes {
       isOverdue ||
       (nowMs >= asked.sinceMs + UNDECIDABLE_MS &&
         asked.command.kind !== 'recover' &&
-        this.#parts.health.absentMapVoters.length > 0)
+        this.#node.health.absentMapVoters.length > 0)
     ) {
       // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
       this.#asked.settle(id, { kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
@@ -211,7 +202,7 @@ export class Changes {
 
   /** An administrator may revoke its own token. The new map then arrives before the coordinator's answer. */
   #afterLapse({ command, isSent }: Asked, detail: KvErrorDetail): ChangeAnswer {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     if (!isSent || map === undefined) return { kind: 'lapsed', detail }
     const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
     if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
@@ -222,7 +213,7 @@ export class Changes {
   }
 
   #askVoters(id: number, asked: Asked): void {
-    const { cluster, relay } = this.#parts
+    const { cluster } = this.#node
     const revokedEpoch = cluster.map?.revokedEpoch
     const message = {
       kind: 'change-request' as const,
@@ -233,11 +224,11 @@ export class Changes {
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent =
       asked.command.kind === 'recover'
-        ? relay.send(
+        ? this.#relay.send(
             (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
             message
           )
-        : relay.sendToVoters(message)
+        : this.#relay.sendToVoters(message)
     if (isSent) asked.isSent = true
   }
 
@@ -246,9 +237,9 @@ export class Changes {
    * not known yet.
    */
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
-    const map = this.#parts.system.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     if (map === undefined) {
-      const problem = command.kind === 'recover' ? this.#parts.review.recoverMap(command, nowMs) : undefined
+      const problem = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
       return peer === undefined && problem !== undefined
         ? { kind: 'refused', code: 'placement_impossible', reason: problem }
         : { kind: 'not-coordinator' }
@@ -260,27 +251,32 @@ export class Changes {
       return { kind: 'refused', code: 'outdated', reason: `clients may not ask for "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
-    if (command.kind === 'recover' ? this.#parts.system.isMapChanging : this.#parts.system.isMapOutdated)
+    if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)
       return undefined
-    if (this.#parts.review.isOpen(map, command, nowMs)) return undefined
-    const complete = this.#parts.review.complete(map, command, nowMs)
+    if (this.#review.isOpen(map, command, nowMs)) return undefined
+    const complete = this.#review.complete(map, command, nowMs)
     if (complete.kind === 'refused') return complete
     const { outcome } = applyMapCommand(map, complete)
     if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
-    const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
+    const objection = outcome === 'changed' ? this.#review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
     // may earlier have asked for another number by editing a node's configuration file. If that edit has not taken
     // effect yet, the recorded command overrules it.
     const requests =
       command.kind === 'scale'
-        ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete)
+        ? recordScale(
+            map,
+            peer === undefined ? this.#node.options.name : memberByPeer(map, peer)?.name,
+            command,
+            complete
+          )
         : undefined
     if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
-    if (requests !== undefined && this.#parts.system.isMapChanging) return undefined
-    if (this.#proposed.length >= WAITING_MAX || !this.#parts.system.proposeMap(complete, requests))
+    if (requests !== undefined && this.#node.replicas.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.proposeMap(complete, requests))
       return { kind: 'not-coordinator' }
-    if (requests !== undefined) this.#parts.review.recorded(map, requests)
+    if (requests !== undefined) this.#review.recorded(map, requests)
     this.#proposed.push({
       peer,
       id,
@@ -297,10 +293,10 @@ export class Changes {
    * a proposed change was made.
    */
   #settle(nowMs: number): void {
-    const map = this.#parts.system.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     this.#proposed = this.#proposed.filter((proposed) => {
       if (map === undefined || nowMs >= proposed.forgetAtMs) return false
-      if (proposed.isOnlyRecorded && this.#parts.system.isMapChanging) return true
+      if (proposed.isOnlyRecorded && this.#node.replicas.isMapChanging) return true
       const { outcome } = applyMapCommand(map, proposed.command)
       if (outcome === 'changed') return true
       this.#reply(
@@ -317,6 +313,6 @@ export class Changes {
   #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
     const message = { kind: 'change-reply' as const, id, outcome }
     if (peer === undefined) this.reply(message)
-    else this.#parts.relay.send([peer], message)
+    else this.#relay.send([peer], message)
   }
 }

@@ -4,10 +4,7 @@ import { memberById } from '../../core/cluster-map/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
 import type { Joining } from '../cluster/admission.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ChangeAnswer, Changes } from './changes.js'
 import { planReport } from './plan-report.js'
 import type { PlanAnswer, PlanQuestions } from './plan-questions.js'
@@ -32,29 +29,23 @@ const NOT_BY_TOKEN: KvErrorDetail = {
 
 const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport(plan, map))
 
-/** The parts of the node that `CoordinatorClient` works with. */
-export interface CoordinatorClientParts {
-  readonly cluster: ClusterView
-  readonly health: MemberHealth
-  readonly changes: Changes
-  readonly questions: PlanQuestions
-  readonly outbox: Outbox
-  readonly replicas: Pick<ReplicaSet, 'get'>
-}
-
 /**
  * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
  * replicates the cluster map). A request either changes the cluster, or asks about a plan (a change of the number of
  * partitions).
  */
 export class CoordinatorClient {
-  readonly #parts: CoordinatorClientParts
+  readonly #node: ClusterContext
+  readonly #changes: Changes
+  readonly #questions: PlanQuestions
   readonly #generation: Generation
 
   /** @param generation the number of times that this node has been started */
-  constructor(parts: CoordinatorClientParts, generation: Generation) {
-    this.#parts = parts
-    this.#generation = generation
+  constructor(node: ClusterContext, changes: Changes, questions: PlanQuestions) {
+    this.#node = node
+    this.#changes = changes
+    this.#questions = questions
+    this.#generation = node.boot.generation
   }
 
   /** Requests that a member leaves, or that a leaving member stays (`NodeApi.changeMember`). */
@@ -65,7 +56,7 @@ export class CoordinatorClient {
     nowMs: number,
     answer: ChangeCallback
   ): void {
-    const { map, selfMember: self } = this.#parts.cluster
+    const { map, selfMember: self } = this.#node.cluster
     if (map === undefined) {
       answer(NO_CLUSTER)
       return
@@ -88,7 +79,7 @@ export class CoordinatorClient {
       change === 'leave' && options.whileRunning === true
         ? { kind: change, member: member.id, generation: this.#generation }
         : { kind: change, member: member.id }
-    this.#parts.changes.ask(command, options, nowMs, (given) => {
+    this.#changes.ask(command, options, nowMs, (given) => {
       answer(this.#failureOf(given, member))
     })
   }
@@ -98,7 +89,7 @@ export class CoordinatorClient {
    * (`NodeApi.recover`).
    */
   recover(names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
     const unknown = names.find((_name, index) => lost[index] === undefined)
     if (map === undefined) answer(NO_CLUSTER)
@@ -110,7 +101,7 @@ export class CoordinatorClient {
     )
       answer(NOT_BY_TOKEN)
     else {
-      this.#parts.changes.ask(
+      this.#changes.ask(
         { kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] },
         options,
         nowMs,
@@ -153,9 +144,9 @@ export class CoordinatorClient {
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
   passAdmission(joining: Joining, nowMs: number): void {
-    const { changes, cluster, outbox } = this.#parts
-    if (changes.count >= ADMISSIONS_MAX) return
-    changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
+    const { cluster, outbox } = this.#node
+    if (this.#changes.count >= ADMISSIONS_MAX) return
+    this.#changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
       if (answer.kind === 'refused')
         outbox.cluster(joining.peer, {
           kind: 'refuse',
@@ -168,9 +159,9 @@ export class CoordinatorClient {
 
   /** Requests any change that clients may ask for. */
   change(command: MapCommand, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
-    if (this.#parts.cluster.map === undefined) answer(NO_CLUSTER)
+    if (this.#node.cluster.map === undefined) answer(NO_CLUSTER)
     else
-      this.#parts.changes.ask(command, options, nowMs, (given) => {
+      this.#changes.ask(command, options, nowMs, (given) => {
         answer(this.#failureOf(given))
       })
   }
@@ -183,9 +174,9 @@ export class CoordinatorClient {
     const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
     if (problem !== undefined)
       answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })
-    else if (this.#parts.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
+    else if (this.#node.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
     else {
-      this.#parts.questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
+      this.#questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
         if (found === undefined)
           answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
         else answer({ kind: 'plan', plan: reportOf(found) })
@@ -220,13 +211,13 @@ export class CoordinatorClient {
     const {
       cluster: { map, selfMember },
       health
-    } = this.#parts
+    } = this.#node
     return selfMember === undefined && map?.members.every(({ id }) => !health.isPresent(id)) === true
   }
 
   /** Why the coordinator has not answered, as text for operators. */
   #noAnswerReason(member: MapMember | undefined): string {
-    const { health } = this.#parts
+    const { health } = this.#node
     const absent = health.absentMapVoters
     if (absent.length > 0) {
       const isOne = absent.length === 1
@@ -237,7 +228,7 @@ export class CoordinatorClient {
     }
     if (member !== undefined && !health.isRunning(member.id) && health.isPresent(member.id))
       return `${member.name} does not answer, but other nodes have not confirmed yet that it is gone: try again in a few seconds`
-    const replica = this.#parts.replicas.get(SYSTEM_PARTITION)
+    const replica = this.#node.replicas.get(SYSTEM_PARTITION)
     return replica !== undefined && replica.master === undefined
       ? 'no coordinator is elected, although enough members run: some of them may not reach each other ("gokeydb members" on each shows which)'
       : 'the coordinator did not answer in time'

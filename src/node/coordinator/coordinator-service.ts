@@ -1,27 +1,16 @@
-import type { Logger, MemberId } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
 import { isRevoked } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 import { admissionOf } from '../cluster/admission.js'
 import type { Admission, Joining, Presence } from '../cluster/admission.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ChangeReview, Refused } from './changes.js'
 import type { PlanAnswer, PlanSource } from './plan-questions.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Coordinator } from './coordinator.js'
 import type { PlacementReports } from './placement-reports.js'
 import type { Recovery } from './recovery.js'
 import { logReplaced } from './settings-service.js'
 import { failureTolerance } from './tolerance.js'
-
-/** The parts of the node that the coordinator's answers come from. */
-export interface CoordinatorServiceParts {
-  readonly coordinator: Coordinator
-  readonly recovery: Recovery
-  readonly reports: PlacementReports
-  readonly health: MemberHealth
-  readonly replicas: ReplicaSet
-  readonly log: Logger
-}
 
 /**
  * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is
@@ -29,7 +18,10 @@ export interface CoordinatorServiceParts {
  * is the leader of the Raft group that replicates the cluster map.
  */
 export class CoordinatorService implements ChangeReview, PlanSource {
-  readonly #parts: CoordinatorServiceParts
+  readonly #node: ClusterContext
+  readonly #coordinator: Coordinator
+  readonly #recovery: Recovery
+  readonly #reports: PlacementReports
   readonly #replaceAfterMs: number
   #answered = {
     atMs: -Infinity,
@@ -38,15 +30,18 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   }
 
   /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
-  constructor(parts: CoordinatorServiceParts, replaceAfterMs: number) {
-    this.#parts = parts
-    this.#replaceAfterMs = replaceAfterMs
+  constructor(node: ClusterContext, coordinator: Coordinator, recovery: Recovery, reports: PlacementReports) {
+    this.#node = node
+    this.#coordinator = coordinator
+    this.#recovery = recovery
+    this.#reports = reports
+    this.#replaceAfterMs = node.options.tuning.replaceAfterMs
   }
 
   /** Whether the decision about a change has to wait for facts that will be known in a moment. */
   isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
-    const { recovery, health } = this.#parts
-    if (command.kind === 'recover') return recovery.isOpen(map, command, nowMs)
+    const { health } = this.#node
+    if (command.kind === 'recover') return this.#recovery.isOpen(map, command, nowMs)
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
@@ -61,28 +56,27 @@ export class CoordinatorService implements ChangeReview, PlanSource {
    * quorum. In both cases, the failure detector will know within seconds.
    */
   #isLossUncertain(map: ClusterMap, member: MemberId, nowMs: number): boolean {
-    const { coordinator, health } = this.#parts
+    const { health } = this.#node
     const hasReturned =
       health.isConnected(member) === true && !health.isHanging(member) && !health.isSilent(member, nowMs)
-    return hasReturned || coordinator.problems.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
+    return hasReturned || this.#coordinator.problems.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
   }
 
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
-    return this.#parts.recovery.recoverMap(command, nowMs)
+    return this.#recovery.recoverMap(command, nowMs)
   }
 
   objection(map: ClusterMap, command: MapCommand): string | undefined {
-    const { coordinator, recovery } = this.#parts
-    if (command.kind === 'scale') return coordinator.problems.ofScale(map)
-    if (command.kind === 'recover') return recovery.problem(map, command)
+    if (command.kind === 'scale') return this.#coordinator.problems.ofScale(map)
+    if (command.kind === 'recover') return this.#recovery.problem(map, command)
     return command.kind === 'leave' || command.kind === 'lose'
-      ? coordinator.problems.ofLeave(map, command.member)
+      ? this.#coordinator.problems.ofLeave(map, command.member)
       : undefined
   }
 
   /** Completes a command with details that only the coordinator knows, or refuses the command. */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused {
-    const { coordinator, recovery, health } = this.#parts
+    const { health } = this.#node
     switch (command.kind) {
       case 'admit': {
         const admission = this.admissionOf(map, command, nowMs)
@@ -93,9 +87,9 @@ export class CoordinatorService implements ChangeReview, PlanSource {
             : command
       }
       case 'scale':
-        return { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
+        return { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
       case 'recover':
-        return recovery.complete(map, command)
+        return this.#recovery.complete(map, command)
       case 'revoke-token': {
         const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true
         return isOther
@@ -109,7 +103,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
       case 'revoke-node': {
         const problem = isRevoked(map, command.peer)
           ? undefined
-          : coordinator.problems.ofRevocation(
+          : this.#coordinator.problems.ofRevocation(
               map,
               command.peer,
               (voter) => health.isRunning(voter) && !health.isHanging(voter)
@@ -135,7 +129,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   }
 
   recorded(map: ClusterMap, requests: readonly SettingRequest[]): void {
-    logReplaced(this.#parts.log, map, requests)
+    logReplaced(this.#node.log, map, requests)
   }
 
   /** How to answer a peer that asks to be admitted. */
@@ -148,16 +142,16 @@ export class CoordinatorService implements ChangeReview, PlanSource {
    * reason why it cannot be declared lost.
    */
   #presenceOf(map: ClusterMap, member: MemberId, nowMs: number): Presence {
-    const { coordinator, health } = this.#parts
+    const { health } = this.#node
     if (health.isRunning(member)) return { kind: 'running' }
-    if (coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
+    if (this.#coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
       return { kind: 'awaited' }
-    return { kind: 'gone', needed: coordinator.problems.ofLeave(map, member) }
+    return { kind: 'gone', needed: this.#coordinator.problems.ofLeave(map, member) }
   }
 
   /** All who ask in one turn get the same answer. */
   planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
-    const map = this.#parts.replicas.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     if (nowMs !== this.#answered.atMs || map !== this.#answered.map)
       this.#answered = { atMs: nowMs, map, byCount: new Map() }
     const { byCount } = this.#answered
@@ -166,12 +160,17 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   }
 
   #newPlanAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
-    const { coordinator, replicas } = this.#parts
+    const { replicas } = this.#node
     const map = replicas.coordinatorMap
-    const plan = coordinator.plan(partitionCount, nowMs)
+    const plan = this.#coordinator.plan(partitionCount, nowMs)
     return map === undefined || plan === undefined
       ? undefined
-      : { plan, map, missing: coordinator.missingCopies(map, nowMs), tolerance: this.#toleranceOf(map, nowMs) ?? 0 }
+      : {
+          plan,
+          map,
+          missing: this.#coordinator.missingCopies(map, nowMs),
+          tolerance: this.#toleranceOf(map, nowMs) ?? 0
+        }
   }
 
   /**
@@ -179,12 +178,12 @@ export class CoordinatorService implements ChangeReview, PlanSource {
    * to the coordinator.
    */
   #toleranceOf(map: ClusterMap, nowMs: number): number | undefined {
-    const { replicas, reports, health } = this.#parts
+    const { replicas, health } = this.#node
     return failureTolerance({
       nowMs,
       map,
       replicas: replicas.all,
-      reportOf: (partition) => reports.of(partition),
+      reportOf: (partition) => this.#reports.of(partition),
       isRunning: (member: MemberId) => health.isRunning(member) && !health.isHanging(member),
       isPresent: (member: MemberId) => health.isPresent(member),
       reported: () => 0

@@ -12,11 +12,8 @@ import {
 import { chooseVoters } from '../../core/placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
-import type { NodeTuning } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import { Attendance } from '../peers/attendance.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { BrokenLinks } from './broken-links.js'
 import { ChangeProblems } from './change-problems.js'
 import { CopyPlacer } from './copy-placer.js'
@@ -59,23 +56,6 @@ const LEAVING_PAUSE_MS = 1000
  */
 const REPORT_WAIT_MS = 5000
 
-/** The parts of the node that the coordinator works with. */
-export interface CoordinatorParts {
-  readonly system: SystemPartition
-  readonly cluster: Pick<ClusterView, 'map'>
-  readonly health: Pick<
-    MemberHealth,
-    | 'goneSinceMs'
-    | 'generationOf'
-    | 'hasEnded'
-    | 'isSuspect'
-    | 'isRunning'
-    | 'isConnected'
-    | 'reachesMost'
-    | 'isOwnDiskHanging'
-  >
-}
-
 /**
  * Decides which members should hold each partition's replicas: the desired placement in the cluster map
  * (`../DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
@@ -94,7 +74,7 @@ export interface CoordinatorParts {
 export class Coordinator {
   /** Tells which changes of the cluster are impossible now. */
   readonly problems: ChangeProblems
-  readonly #parts: CoordinatorParts
+  readonly #node: ClusterContext
   readonly #replaceAfterMs: number
   readonly #reports: MasterReports
   readonly #placer: CopyPlacer
@@ -127,15 +107,9 @@ export class Coordinator {
    */
   readonly #presentSinceMs = new Map<MemberId, number>()
 
-  constructor(
-    parts: CoordinatorParts,
-    {
-      replaceAfterMs,
-      planStallMsMax,
-      smallPartitionBytes
-    }: Pick<NodeTuning, 'replaceAfterMs' | 'planStallMsMax' | 'smallPartitionBytes'>
-  ) {
-    this.#parts = parts
+  constructor(node: ClusterContext) {
+    const { replaceAfterMs, planStallMsMax, smallPartitionBytes } = node.options.tuning
+    this.#node = node
     this.#reports = new MasterReports(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
     this.#links = new BrokenLinks(replaceAfterMs)
@@ -143,7 +117,7 @@ export class Coordinator {
       (one, other) => one.partition === other.partition && one.member === other.member,
       replaceAfterMs
     )
-    this.#attendance = new Attendance(parts.health, replaceAfterMs)
+    this.#attendance = new Attendance(node.health, replaceAfterMs)
     this.#fullDisks = new FullDisks(replaceAfterMs)
     this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable, this.#fullDisks)
     this.#placer = new CopyPlacer({
@@ -214,14 +188,14 @@ export class Coordinator {
    * `CHECK_EVERY_MS` after the last check.
    */
   checkSoon(): void {
-    const map = this.#parts.system.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     this.#checkBy(map !== undefined && runningPlan(map) !== undefined ? 0 : this.#checkedMs + CHECK_EVERY_MS)
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs < this.#checkAtMs) return
-    const map = this.#parts.system.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
       // `clear` allocates a table each time, and this runs in every main-loop pass.
@@ -229,9 +203,9 @@ export class Coordinator {
       this.#trackAbsences(nowMs)
       return
     }
-    if (this.#parts.health.isOwnDiskHanging) this.#attendance.pause()
+    if (this.#node.health.isOwnDiskHanging) this.#attendance.pause()
     else this.#attendance.watch(this.#members, nowMs)
-    if (this.#parts.system.isMapChanging) {
+    if (this.#node.replicas.isMapChanging) {
       this.#checkAtMs = nowMs + RECHECK_MS
       return
     }
@@ -243,7 +217,7 @@ export class Coordinator {
         ? CHECK_EVERY_MS
         : CHECK_AT_REST_EVERY_MS)
     for (const command of commands)
-      if (command.kind !== 'remove' || this.#mayRemove(map, command.member)) this.#parts.system.proposeMap(command)
+      if (command.kind !== 'remove' || this.#mayRemove(map, command.member)) this.#node.replicas.proposeMap(command)
   }
 
   /**
@@ -252,14 +226,14 @@ export class Coordinator {
    * the member stays (`Departures`).
    */
   #mayRemove(map: ClusterMap, member: MemberId): boolean {
-    const { health } = this.#parts
+    const { health } = this.#node
     const generation = memberById(map, member)?.leavingProcess
     return generation === undefined || (health.isRunning(member) && !health.hasEnded(member, generation))
   }
 
   /** All members in this node's map, which may be older than the coordinator's map. */
   get #members(): readonly MemberId[] {
-    return (this.#parts.cluster.map?.members ?? []).map(({ id }) => id)
+    return (this.#node.cluster.map?.members ?? []).map(({ id }) => id)
   }
 
   /**
@@ -272,7 +246,7 @@ export class Coordinator {
     this.#trackedMs = nowMs
     this.#fullDisks.tick(nowMs)
     this.#trackPresence(nowMs)
-    if (this.#parts.health.reachesMost && !this.#parts.health.isOwnDiskHanging)
+    if (this.#node.health.reachesMost && !this.#node.health.isOwnDiskHanging)
       this.#attendance.watch(this.#members, nowMs)
     else this.#attendance.pause()
   }
@@ -382,7 +356,7 @@ export class Coordinator {
     const unreachable = this.#links.unreachableFrom(placement.master)
     const isReached = (member: MemberId): boolean =>
       !this.#isUseless(placement, member) &&
-      (seated.includes(member) || (this.#parts.health.isConnected(member) ?? !unreachable.includes(member)))
+      (seated.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
     const voters = chooseVoters({
       seated,
       desired,
@@ -413,7 +387,7 @@ export class Coordinator {
     const staying = stayingMembers(map)
     return (
       Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT &&
-      staying.some(({ id }) => !isPresent(id) || this.#parts.health.isSuspect(id)) &&
+      staying.some(({ id }) => !isPresent(id) || this.#node.health.isSuspect(id)) &&
       seated.some((member) => isPresent(member) && memberById(map, member)?.leaving === true)
     )
   }
@@ -443,7 +417,7 @@ export class Coordinator {
     // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
     // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
     const wouldHaveReported =
-      this.#parts.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
+      this.#node.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.#reports.of(partition)
       if (placement === undefined) return !mustReport && wouldHaveReported
@@ -465,7 +439,7 @@ export class Coordinator {
    * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
    */
   plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
-    const map = this.#parts.system.coordinatorMap
+    const map = this.#node.replicas.coordinatorMap
     if (map === undefined) return undefined
     return partitionCount === undefined
       ? this.#scaling.view(map, nowMs)

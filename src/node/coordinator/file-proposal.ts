@@ -1,12 +1,9 @@
-import type { Logger, NodeName } from '../../base/index.js'
+import type { NodeName } from '../../base/index.js'
 import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
 import type { SettingValues } from '../../core/cluster-map/index.js'
 import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
-import type { NodeRecord } from '../../core/disk-format/index.js'
-import type { NodeOptions } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
-import type { MemberHealth } from '../peers/member-health.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { editOutcome } from './edit-outcome.js'
 import type { EditOutcome } from './edit-outcome.js'
 import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
@@ -36,21 +33,14 @@ const MESSAGES = {
 
 const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
 
-/** The parts of the node that a proposal needs. */
-export interface FileProposalParts {
-  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'storeEdits'>
-  readonly health: Pick<MemberHealth, 'isPresent'>
-  readonly questions: Pick<SettingsQuestions, 'ask'>
-  readonly log: Logger
-}
-
 /**
  * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
  * the cluster map), and logs the outcome of each (`src/core/cluster-map/DESIGN.md`, "Files and commands"). An edit
  * stays open, even across restarts, until its plan is completed or the edit is dropped.
  */
 export class FileProposal {
-  readonly #parts: FileProposalParts
+  readonly #node: ClusterContext
+  readonly #questions: SettingsQuestions
   readonly #self: NodeName
   /** Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
@@ -69,18 +59,15 @@ export class FileProposal {
   #checkAtMs: number
 
   /** @param record this node's record on disk, which has the open edits */
-  constructor(
-    parts: FileProposalParts,
-    { name, origin, clusterName }: Pick<NodeOptions, 'name' | 'origin' | 'clusterName'>,
-    record: Pick<NodeRecord, 'edits'>,
-    nowMs: number
-  ) {
+  constructor(node: ClusterContext, questions: SettingsQuestions) {
+    const { name, origin, clusterName } = node.options
     const file = configuredSettings(origin)
-    this.#parts = parts
+    this.#node = node
+    this.#questions = questions
     this.#self = name
     this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
-    this.#edits = file === undefined ? [] : (record.edits ?? [])
-    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs
+    this.#edits = file === undefined ? [] : (node.boot.node.edits ?? [])
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : node.turn.nowMs
     if (file !== undefined) this.#reportName(clusterName)
   }
 
@@ -89,10 +76,10 @@ export class FileProposal {
    * cannot join with that file.
    */
   #reportName(value: string): void {
-    const kept = this.#parts.cluster.map?.clusterName
+    const kept = this.#node.cluster.map?.clusterName
     if (kept === undefined || kept === value) return
     const detail = `a cluster keeps the name with which it was founded; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
-    this.#parts.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
+    this.#node.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
   }
 
   get nextDeadlineMs(): number {
@@ -104,7 +91,7 @@ export class FileProposal {
    * cluster applies the edits, or if the coordinator has not answered yet.
    */
   get refusal(): string | undefined {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))
     return [...this.#outcomes].find(
       ([setting, { outcome }]) => outcome !== 'accepted' && present?.[setting] !== this.#file?.values[setting]
@@ -115,12 +102,12 @@ export class FileProposal {
     const file = this.#file
     if (nowMs < this.#checkAtMs || file === undefined) return
     this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
-    const { map, selfMember } = this.#parts.cluster
+    const { map, selfMember } = this.#node.cluster
     if (selfMember === undefined || map === undefined || map.epoch < this.#answeredEpoch) return
     if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
     this.#checkAtMs = Infinity
     this.#askedMs = nowMs
-    this.#parts.questions.ask(
+    this.#questions.ask(
       { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits },
       PATIENCE_MS,
       nowMs,
@@ -128,7 +115,7 @@ export class FileProposal {
         this.#checkAtMs = nowMs + CHECK_EVERY_MS
         if (answer !== undefined) this.#answered(answer, file.values)
         else if (!this.#isSilenceLogged)
-          this.#parts.log.warn('an edit of the configuration file is not answered yet, and is proposed again', {
+          this.#node.log.warn('an edit of the configuration file is not answered yet, and is proposed again', {
             reason: NO_ANSWER
           })
         this.#isSilenceLogged = answer === undefined
@@ -141,7 +128,7 @@ export class FileProposal {
    * others again now.
    */
   #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {
-    const { health, log } = this.#parts
+    const { health, log } = this.#node
     if (runningPlan(map) !== undefined) return false
     const present = valuesOf(namedShapeOf(map))
     const completed = this.#edits.filter(
@@ -190,16 +177,11 @@ export class FileProposal {
     const { outcome, detail, isWarning } = found
     if (this.#outcomes.get(setting)?.detail === detail) return
     this.#outcomes.set(setting, found)
-    this.#parts.log[isWarning ? 'warn' : 'info'](MESSAGES[outcome], {
-      setting,
-      value: values[setting],
-      outcome,
-      detail
-    })
+    this.#node.log[isWarning ? 'warn' : 'info'](MESSAGES[outcome], { setting, value: values[setting], outcome, detail })
   }
 
   #keep(edits: readonly SettingEdit[]): void {
     this.#edits = edits
-    this.#parts.cluster.storeEdits(edits)
+    this.#node.cluster.storeEdits(edits)
   }
 }

@@ -11,7 +11,7 @@ import type { MasterReports } from './master-reports.js'
  * that entry.
  */
 export class Laggards {
-  readonly #reports: Pick<MasterReports, 'of'>
+  readonly #reports: MasterReports
   /** When each lagging member began to lag. */
   readonly #sinceMs = new Map<MemberId, number>()
   /**
@@ -22,7 +22,7 @@ export class Laggards {
   /** Members that did not store the last seal in time. */
   readonly #missed = new Set<MemberId>()
 
-  constructor(reports: Pick<MasterReports, 'of'>) {
+  constructor(reports: MasterReports) {
     this.#reports = reports
   }
 

@@ -1,12 +1,9 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { levelOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { Levels } from '../cluster/levels.js'
 import type { MessageRelay } from '../calls/message-relay.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** How often the coordinator checks whether the level can rise, and repeats its questions, in ms. */
 const CHECK_EVERY_MS = 500
@@ -18,16 +15,6 @@ const ASKED_MAX = 16
 
 type LevelReply = Extract<ClusterMessage, { readonly kind: 'level-reply' }>
 
-/** The parts of the node that `LevelRaiser` works with. */
-export interface LevelRaiserParts {
-  readonly cluster: ClusterView
-  readonly levels: Levels
-  readonly system: SystemPartition
-  readonly health: MemberHealth
-  readonly relay: MessageRelay
-  readonly commit: GroupCommit
-}
-
 /**
  * Raises the cluster's level of commands, if this node is the coordinator, and answers the coordinator otherwise
  * (`src/core/cluster-map/DESIGN.md`, "Levels"). There are three steps: all members run a version that knows the next
@@ -35,7 +22,9 @@ export interface LevelRaiserParts {
  * cluster has the level that this version knows.
  */
 export class LevelRaiser {
-  readonly #parts: LevelRaiserParts
+  readonly #node: ClusterContext
+  readonly #relay: MessageRelay
+  readonly #levels: Levels
   /**
    * The last answer of each member. A promise holds for good, but what a member knows holds only for the process that
    * said it.
@@ -43,8 +32,10 @@ export class LevelRaiser {
   readonly #answers = new Map<PeerId, LevelReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
 
-  constructor(parts: LevelRaiserParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext, relay: MessageRelay) {
+    this.#node = node
+    this.#relay = relay
+    this.#levels = node.cluster.levels
   }
 
   get nextDeadlineMs(): number {
@@ -53,22 +44,22 @@ export class LevelRaiser {
 
   /** Answers a member's question, after the promise that it asks for is durable. */
   request(from: PeerId, promise: number): void {
-    const { levels, relay, commit } = this.#parts
+    const { commit } = this.#node
     const answer = (): void => {
-      relay.send([from], { kind: 'level-reply', known: levels.known, promised: levels.promised })
+      this.#relay.send([from], { kind: 'level-reply', known: this.#levels.known, promised: this.#levels.promised })
     }
-    if (levels.promise(promise)) commit.afterUrgentFlush(answer)
+    if (this.#levels.promise(promise)) commit.afterUrgentFlush(answer)
     else answer()
   }
 
   reply(from: PeerId, member: MemberId, reply: LevelReply): void {
     if (this.#checkAtMs !== Infinity)
-      this.#answers.set(from, { ...reply, generation: this.#parts.health.generationOf(member) })
+      this.#answers.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
   }
 
   tick(nowMs: number): void {
-    const { cluster, levels, system } = this.#parts
-    const map = cluster.level < levels.known ? system.coordinatorMap : undefined
+    const { cluster, replicas } = this.#node
+    const map = cluster.level < this.#levels.known ? replicas.coordinatorMap : undefined
     if (map === undefined) {
       if (this.#checkAtMs !== Infinity) this.#answers.clear()
       this.#checkAtMs = Infinity
@@ -79,7 +70,7 @@ export class LevelRaiser {
   }
 
   #check(map: ClusterMap, level: number): void {
-    const { cluster, levels, system, health, relay } = this.#parts
+    const { cluster, replicas, health } = this.#node
     for (const peer of this.#answers.keys()) if (cluster.memberOf(peer) === undefined) this.#answers.delete(peer)
     const lacking = map.members.flatMap(({ id, peer }) =>
       peer === undefined || id === cluster.selfMember || (this.#answers.get(peer)?.promised ?? 0) >= level
@@ -87,7 +78,7 @@ export class LevelRaiser {
         : { id, peer }
     )
     const ask = (members: typeof lacking, promise: number): void => {
-      relay.send(
+      this.#relay.send(
         members.slice(0, ASKED_MAX).map(({ peer }) => peer),
         { kind: 'level-request', promise }
       )
@@ -95,13 +86,13 @@ export class LevelRaiser {
     // A promise cannot be taken back. So none is asked for while the upgrade may still be given up.
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < level)
     if (doubtful.length > 0) {
-      if (doubtful.every(({ id }) => health.isRunning(id) && levels.knownBy(id) === undefined)) ask(doubtful, 0)
+      if (doubtful.every(({ id }) => health.isRunning(id) && this.#levels.knownBy(id) === undefined)) ask(doubtful, 0)
       return
     }
-    levels.promise(level)
+    this.#levels.promise(level)
     if (lacking.length > 0) ask(lacking, level)
-    else if (levels.promised >= level && !system.isMapChanging)
-      system.proposeMap({ kind: 'raise', level, epoch: map.epoch })
+    else if (this.#levels.promised >= level && !replicas.isMapChanging)
+      replicas.proposeMap({ kind: 'raise', level, epoch: map.epoch })
   }
 
   /**
@@ -109,9 +100,9 @@ export class LevelRaiser {
    * neither, or is not running.
    */
   #knownBy(member: MemberId, peer: PeerId): number | undefined {
-    const { levels, health } = this.#parts
+    const { health } = this.#node
     const answer = this.#answers.get(peer)
     const isCurrent = health.isRunning(member) && answer?.generation === health.generationOf(member)
-    return levels.knownBy(member) ?? (isCurrent ? answer?.known : undefined)
+    return this.#levels.knownBy(member) ?? (isCurrent ? answer?.known : undefined)
   }
 }

@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from '../calls/message-relay.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { Coordinator } from './coordinator.js'
 import type { ReportedPlacement } from './master-reports.js'
 

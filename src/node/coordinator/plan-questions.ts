@@ -1,8 +1,8 @@
 import type { PeerId, Prng } from '../../base/index.js'
 import type { ClusterMap, ClusterMessage, PlanView } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import { OpenQuestions } from '../calls/open-questions.js'
+import type { ClusterView } from '../context/cluster-view.js'
 
 /**
  * Answers questions about a plan (a change of the number of partitions), if this node is the coordinator.
@@ -34,12 +34,12 @@ export type PlanAnswer =
  * partitions.
  */
 export class PlanQuestions {
-  readonly #cluster: Pick<ClusterView, 'map'>
+  readonly #cluster: ClusterView
   readonly #relay: MessageRelay
   readonly #source: PlanSource
   readonly #open: OpenQuestions<number | undefined, PlanAnswer>
 
-  constructor(cluster: Pick<ClusterView, 'map'>, relay: MessageRelay, source: PlanSource, random: Prng) {
+  constructor(cluster: ClusterView, relay: MessageRelay, source: PlanSource, random: Prng) {
     this.#cluster = cluster
     this.#relay = relay
     this.#source = source

@@ -1,10 +1,7 @@
 import { Prng } from '../../base/index.js'
-import type { Logger, MemberId, PeerId } from '../../base/index.js'
-import type { NodeRecord } from '../../core/disk-format/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap, RebalancingMessage } from '../../../protocols/cluster/index.js'
-import type { NodeOptions } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { Outbox } from '../connections/outbox.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { ActivitySurvey } from './activity-survey.js'
 import { Changes } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
@@ -16,12 +13,7 @@ import { ReportedTolerance } from './reported-tolerance.js'
 import { SettingsQuestions } from './settings-questions.js'
 import { Surveys } from './survey.js'
 import type { SurveySource } from './survey.js'
-import type { BootState } from '../persistence/boot.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import { HangingDisks } from '../peers/hanging-disks.js'
-import { MemberHealth } from '../peers/member-health.js'
-import type { PeerHealth } from '../peers/peer-health.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { MemberHealth } from '../peers/member-health.js'
 import type { RequestMeter } from '../requests/request-meter.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
@@ -31,18 +23,6 @@ import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
 import { SettingsService } from './settings-service.js'
-
-/** The parts of the node that the rebalancer works with. */
-export interface RebalancerParts {
-  readonly cluster: Cluster
-  readonly replicas: ReplicaSet
-  readonly peers: PeerHealth
-  readonly commit: GroupCommit
-  readonly outbox: Outbox
-  readonly log: Logger
-  readonly source: SurveySource
-  readonly meter: RequestMeter
-}
 
 /**
  * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
@@ -65,7 +45,7 @@ export class Rebalancer {
   /** Asks the coordinator about the cluster's settings. */
   readonly settings: SettingsQuestions
   readonly #settingsService: SettingsService
-  readonly #parts: RebalancerParts
+  readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #departures: Departures
   readonly #levelRaiser: LevelRaiser
@@ -77,7 +57,6 @@ export class Rebalancer {
   readonly #tolerance: ReportedTolerance
   readonly #file: FileProposal
   readonly #relay: MessageRelay
-  readonly #hanging = new HangingDisks()
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
    * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
@@ -86,66 +65,38 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor(
-    parts: RebalancerParts,
-    { peer: self, name, origin, clusterName, tuning, seed }: NodeOptions,
-    boot: BootState & { readonly node: NodeRecord },
-    random: Prng,
-    nowMs: number
-  ) {
-    this.#parts = parts
-    const { cluster, replicas, outbox, log } = parts
-    const health = new MemberHealth(self, cluster, parts.peers, this.#hanging)
-    const relay = new MessageRelay({ cluster, health, outbox }, self, random)
-    const coordinator = new Coordinator({ system: replicas, cluster, health }, tuning)
+  constructor(node: ClusterContext, source: SurveySource, meter: RequestMeter, random: Prng) {
+    const { cluster, replicas, health, log } = node
+    const { name, seed } = node.options
+    const relay = new MessageRelay(node, random)
+    const coordinator = new Coordinator(node)
     const reports = new PlacementReports(cluster, relay, coordinator)
-    const recovery = new Recovery({ cluster, replicas, health, relay }, random)
-    const service = new CoordinatorService(
-      { coordinator, recovery, reports, health, replicas, log },
-      tuning.replaceAfterMs
-    )
+    const recovery = new Recovery(node, relay, random)
+    const service = new CoordinatorService(node, coordinator, recovery, reports)
+    this.#node = node
     this.service = service
     this.health = health
     this.reports = reports
-    this.surveys = new Surveys({ cluster, health, relay, reports, source: parts.source }, new Prng(`${seed}/surveys`))
-    this.activity = new ActivitySurvey(
-      { cluster, health, relay, meter: parts.meter },
-      name,
-      new Prng(`${seed}/activity`)
-    )
+    this.surveys = new Surveys({ cluster, health, relay, reports, source }, new Prng(`${seed}/surveys`))
+    this.activity = new ActivitySurvey({ cluster, health, relay, meter }, name, new Prng(`${seed}/activity`))
     this.#relay = relay
     this.#coordinator = coordinator
     this.#recovery = recovery
     this.#departures = new Departures(replicas, health, coordinator, log)
-    this.#levelRaiser = new LevelRaiser({
-      cluster,
-      levels: cluster.levels,
-      system: replicas,
-      health,
-      relay,
-      commit: parts.commit
-    })
-    this.#reconciler = new Reconciler({ replicas, health, reports, log }, tuning)
-    this.#changes = new Changes({ cluster, system: replicas, relay, health, review: service, self: name }, random)
+    this.#levelRaiser = new LevelRaiser(node, relay)
+    this.#reconciler = new Reconciler(node, reports)
+    this.#changes = new Changes(node, relay, service, random)
     this.#questions = new PlanQuestions(cluster, relay, service, random)
     this.#newcomer = new Newcomer(cluster, replicas, this.#questions)
     this.#tolerance = new ReportedTolerance(this.#questions)
-    this.#settingsService = new SettingsService({ system: replicas, coordinator, log })
+    this.#settingsService = new SettingsService(node, coordinator)
     this.settings = new SettingsQuestions(
       { cluster, relay, source: this.#settingsService },
       name,
       new Prng(`${seed}/settings`)
     )
-    this.#file = new FileProposal(
-      { cluster, health, questions: this.settings, log },
-      { name, origin, clusterName },
-      boot.node,
-      nowMs
-    )
-    this.client = new CoordinatorClient(
-      { cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas },
-      boot.generation
-    )
+    this.#file = new FileProposal(node, this.settings)
+    this.client = new CoordinatorClient(node, this.#changes, this.#questions)
   }
 
   /**
@@ -182,7 +133,7 @@ export class Rebalancer {
   /** A member of the cluster has connected. */
   memberConnected(member: MemberId): void {
     this.#reconciler.memberConnected(member)
-    const { selfMember: self } = this.#parts.cluster
+    const { selfMember: self } = this.#node.cluster
     if (self !== undefined) this.#coordinator.memberConnected(member, self)
   }
 
@@ -218,12 +169,12 @@ export class Rebalancer {
       cluster: { map, selfMember: self },
       replicas,
       commit
-    } = this.#parts
+    } = this.#node
     this.#isPlaced = map !== undefined && self !== undefined
     if (map !== undefined && map !== this.#map) this.#coordinator.forgetMerged(map)
     this.#map = map
     const lateMs = Math.max(0, nowMs - commit.flushDueMs)
-    if (this.#hanging.tick(lateMs, nowMs)) this.reports.send([], lateMs)
+    if (this.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined)
       this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
     this.#settingsService.tick(nowMs)
@@ -242,7 +193,7 @@ export class Rebalancer {
 
   /** Handles a message from a connected peer that belongs to this cluster. */
   step(from: PeerId, message: RebalancingMessage, nowMs: number): void {
-    const member = this.#parts.cluster.memberOf(from)
+    const member = this.#node.cluster.memberOf(from)
     switch (message.kind) {
       case 'forward': {
         const own = this.#relay.step(from, message)
@@ -251,7 +202,7 @@ export class Rebalancer {
       }
       case 'placement-report': {
         if (member === undefined) return
-        if (message.diskHangsMs !== undefined) this.#hanging.heard(member, message.diskHangsMs, nowMs)
+        if (message.diskHangsMs !== undefined) this.health.disks.heard(member, message.diskHangsMs, nowMs)
         this.#coordinator.report(message.placements, member)
         return
       }

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
-import type { Epoch, Logger, MemberId, PartitionId } from '../../base/index.js'
+import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
   hasSameRoles,
   isMergedAway,
@@ -14,10 +14,7 @@ import type { GroupRoles } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, SealReport, SliceReport } from '../../../protocols/cluster/index.js'
 import { encodeSliceCommand } from '../../../protocols/kv/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
-import type { NodeTuning } from '../../ports/index.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { RecoveredGroups } from '../replicas/recovered-groups.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { AppliedPosition } from '../replicas/machine.js'
 import { nextStep } from './replica-steps.js'
 import { listenersOf } from './placement-reports.js'
@@ -76,14 +73,6 @@ const UNHEARD_TIMEOUTS = 2
  */
 const JUST_ANSWERED_SHARE = 0.6
 
-/** The parts of the node that the reconciler works with. */
-export interface ReconcilerParts {
-  readonly replicas: Pick<ReplicaSet, 'retire'> & { readonly recoveredGroups: Pick<RecoveredGroups, 'mayHaveLastKeys'> }
-  readonly health: Pick<MemberHealth, 'isPresent' | 'isSuspect' | 'isConnected'>
-  readonly reports: Pick<PlacementReports, 'send'>
-  readonly log: Logger
-}
-
 /** The state of one group whose master is this node, as of its last report. */
 interface Progress {
   readonly term: number
@@ -106,7 +95,8 @@ interface Progress {
  * step at a time, and reports the groups' state to the coordinator.
  */
 export class Reconciler {
-  readonly #parts: ReconcilerParts
+  readonly #node: ClusterContext
+  readonly #reports: PlacementReports
   /** Milliseconds of silence after which a member counts as absent. */
   readonly #silenceMsMax: number
   /** Milliseconds of silence after which a member's replica should move to another member. */
@@ -136,11 +126,10 @@ export class Reconciler {
   /** Whether a running plan or a leaving member is waiting for reports from every master. */
   #areReportsAwaited = false
 
-  constructor(
-    parts: ReconcilerParts,
-    { electionTimeoutMsMin, replaceAfterMs }: Pick<NodeTuning, 'electionTimeoutMsMin' | 'replaceAfterMs'>
-  ) {
-    this.#parts = parts
+  constructor(node: ClusterContext, reports: PlacementReports) {
+    const { electionTimeoutMsMin, replaceAfterMs } = node.options.tuning
+    this.#node = node
+    this.#reports = reports
     this.#silenceMsMax = electionTimeoutMsMin
     this.#replaceAfterMs = replaceAfterMs
   }
@@ -209,7 +198,7 @@ export class Reconciler {
       const report = this.#reconcile(replica, map, desired, self, nowMs)
       if (report !== undefined) reports.push(report)
     }
-    if (reports.length > 0) this.#parts.reports.send(reports)
+    if (reports.length > 0) this.#reports.send(reports)
   }
 
   /** Drops the state of partitions that were merged into others: such a partition never comes back. */
@@ -394,12 +383,12 @@ export class Reconciler {
    * group.
    */
   #isReached(member: MemberId): boolean {
-    return this.#parts.health.isConnected(member) === true && this.#isAlive(member)
+    return this.#node.health.isConnected(member) === true && this.#isAlive(member)
   }
 
   /** Whether a member is alive, according to the failure detector. */
   #isAlive(member: MemberId): boolean {
-    const { health } = this.#parts
+    const { health } = this.#node
     return health.isPresent(member) && !health.isSuspect(member)
   }
 
@@ -423,9 +412,9 @@ export class Reconciler {
       if (replica.isReceiving) return // deleted when the stream has ended
       // An unapplied entry may be a split, and the new partition needs its replica here.
       if (!isInstalling && appliedIndex < commitIndex) return
-      if (this.#parts.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
+      if (this.#node.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
       this.#askAgainAtMs.delete(replica.partition)
-      this.#parts.replicas.retire(replica, retiredIndex)
+      this.#node.replicas.retire(replica, retiredIndex)
       return
     }
     if (
@@ -534,7 +523,7 @@ export class Reconciler {
     if (step === undefined) return
     if (step.kind === 'hand-over') {
       if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs))
-        this.#parts.log.info('handing a mastership over to a member of the desired placement', {
+        this.#node.log.info('handing a mastership over to a member of the desired placement', {
           partition: replica.partition,
           to: step.to
         })
@@ -543,14 +532,14 @@ export class Reconciler {
     const proposal = replica.changeConfiguration(step, nowMs)
     const reason = proposal.kind === 'refused' ? proposal.reason : undefined
     if (reason === undefined)
-      this.#parts.log.info('a replica set changes', {
+      this.#node.log.info('a replica set changes', {
         partition: replica.partition,
         step: step.kind,
         member: step.member,
         voters: configuration.voters.length
       })
     else if (reason === 'invalid')
-      this.#parts.log.warn('a replica set did not change', {
+      this.#node.log.warn('a replica set did not change', {
         partition: replica.partition,
         step: step.kind,
         member: step.member,

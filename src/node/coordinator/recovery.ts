@@ -3,10 +3,8 @@ import type { Epoch, MemberId, PeerId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap, ClusterMessage, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from '../calls/message-relay.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { RemainingCopies } from './remaining-copies.js'
 
 /**
@@ -35,14 +33,6 @@ const ELECTING_ANSWER_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
 
-/** The parts of the node that a recovery works with. */
-export interface RecoveryParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'mayLackNewerMap'>
-  readonly replicas: Pick<ReplicaSet, 'all' | 'recoverMap'>
-  readonly health: Pick<MemberHealth, 'isPresent' | 'isRunning'>
-  readonly relay: Pick<MessageRelay, 'send'>
-}
-
 /** The copies that one member has. */
 interface Answer {
   readonly heardMs: number
@@ -58,7 +48,8 @@ interface Answer {
  * coordinator (the node that manages the map).
  */
 export class Recovery {
-  readonly #parts: RecoveryParts
+  readonly #node: ClusterContext
+  readonly #relay: MessageRelay
   readonly #answers = new Map<MemberId, Answer>()
   /** Identifies the requests of this process. Answers to requests from before a restart are ignored. */
   readonly #id: number
@@ -75,14 +66,15 @@ export class Recovery {
   #members: ClusterMap['members'] = []
   #sinceEpoch = toEpoch(0)
 
-  constructor(parts: RecoveryParts, random: Prng) {
-    this.#parts = parts
+  constructor(node: ClusterContext, relay: MessageRelay, random: Prng) {
+    this.#node = node
+    this.#relay = relay
     this.#id = random.uint32()
   }
 
   /** Tells another node which copies this node has. */
   request(from: PeerId, id: number): void {
-    this.#parts.relay.send([from], { kind: 'copies-reply', id, ...this.#own })
+    this.#relay.send([from], { kind: 'copies-reply', id, ...this.#own })
   }
 
   reply(
@@ -97,7 +89,7 @@ export class Recovery {
     // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them. One that
     // has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode
     // the entry.
-    const counted = this.#parts.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
+    const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const copies = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
         partition,
@@ -112,7 +104,7 @@ export class Recovery {
         mapEpoch: slice?.mapEpoch
       })
     )
-    return { epoch: this.#parts.cluster.map?.epoch ?? toEpoch(0), copies }
+    return { epoch: this.#node.cluster.map?.epoch ?? toEpoch(0), copies }
   }
 
   /**
@@ -121,7 +113,7 @@ export class Recovery {
    * copies.
    */
   isOpen(map: ClusterMap, command: Recover, nowMs: number): boolean {
-    const { health } = this.#parts
+    const { health } = this.#node
     const waitedMs = nowMs - this.#requestedSince(command, nowMs)
     const suspects = command.lost.filter((member) => health.isPresent(member) && !health.isRunning(member))
     const areGone = waitedMs >= SUSPECT_MS_MAX
@@ -152,7 +144,7 @@ export class Recovery {
    * recently.
    */
   #haveAllAnswered(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
-    const { cluster, relay, health } = this.#parts
+    const { cluster, health } = this.#node
     if (map.members !== this.#members) {
       this.#members = map.members
       this.#sinceEpoch = map.epoch
@@ -166,7 +158,7 @@ export class Recovery {
     )
     if (silent.length > 0 && nowMs >= this.#askAtMs) {
       this.#askAtMs = nowMs + ASK_EVERY_MS
-      relay.send(silent, { kind: 'copies-request', id: this.#id })
+      this.#relay.send(silent, { kind: 'copies-request', id: this.#id })
     }
     return silent.length === 0
   }
@@ -176,7 +168,7 @@ export class Recovery {
    * absent member that is not declared lost: it may have the only copy of some keys.
    */
   problem(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
-    const { cluster, health } = this.#parts
+    const { cluster, health } = this.#node
     const names = (members: readonly MemberId[]): string =>
       members.map((member) => memberById(map, member)?.name ?? `member ${member}`).join(', ')
     const running = lost.filter((member) => health.isPresent(member) && health.isRunning(member))
@@ -213,7 +205,7 @@ export class Recovery {
     const {
       cluster: { map, selfMember },
       replicas
-    } = this.#parts
+    } = this.#node
     if (map === undefined || selfMember === undefined || this.isOpen(map, command, nowMs)) return undefined
     const problem = this.problem(map, command)
     if (

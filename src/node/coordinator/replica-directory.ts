@@ -1,9 +1,9 @@
 import type { MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { partitionById } from '../../core/cluster-map/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import { absentNames } from '../peers/member-health.js'
 import type { PeerHealth } from '../peers/peer-health.js'
-import type { ReplicaLocations } from '../requests/gateway-parts.js'
+import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { PlacementReports } from './placement-reports.js'
 
 /**

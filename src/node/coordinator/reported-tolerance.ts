@@ -19,12 +19,12 @@ const TRUSTED_MS = 70_000
  * an otherwise unused connection open.
  */
 export class ReportedTolerance {
-  readonly #questions: Pick<PlanQuestions, 'ask'>
+  readonly #questions: PlanQuestions
   #isWanted = false
   #askAtMs = -Infinity
   #reported: { readonly tolerance: number; readonly untilMs: number } | undefined
 
-  constructor(questions: Pick<PlanQuestions, 'ask'>) {
+  constructor(questions: PlanQuestions) {
     this.#questions = questions
   }
 

@@ -105,9 +105,9 @@ export interface CopyPlacement {
 /** The parts of the coordinator that scaling works with. */
 export interface ScalingParts {
   readonly placement: CopyPlacement
-  readonly reports: Pick<MasterReports, 'of' | 'isSettled'>
-  readonly attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
-  readonly problems: Pick<ChangeProblems, 'isWithoutQuorum' | 'ofQuorum'>
+  readonly reports: MasterReports
+  readonly attendance: Attendance
+  readonly problems: ChangeProblems
 }
 
 /** An attempt to merge two adjacent partitions. */

@@ -12,11 +12,11 @@ import type { CoordinatorClient } from './coordinator-client.js'
 const CONFIRMING_COUNT_MAX = 64
 
 export interface SeenChangeParts {
-  readonly cluster: Pick<Cluster, 'map'>
+  readonly cluster: Cluster
   readonly client: CoordinatorClient
   readonly watches: MapWatches
-  readonly gateway: Pick<Gateway, 'command'>
-  readonly turn: Pick<Turn, 'nowMs'>
+  readonly gateway: Gateway
+  readonly turn: Turn
 }
 
 /** A change of who may use the cluster. */

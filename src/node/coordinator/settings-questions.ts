@@ -1,9 +1,9 @@
 import type { NodeName, PeerId, Prng } from '../../base/index.js'
 import { memberByPeer } from '../../core/cluster-map/index.js'
 import type { FileSettings, SettingsReply, SettingsRequest } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import { OpenQuestions } from '../calls/open-questions.js'
+import type { ClusterView } from '../context/cluster-view.js'
 
 /**
  * What the coordinator (the node that manages the cluster map) says about the cluster's settings: the number of
@@ -28,8 +28,8 @@ export interface SettingsSource {
 
 /** The parts of the node that the questions pass through. */
 export interface SettingsQuestionsParts {
-  readonly cluster: Pick<ClusterView, 'map'>
-  readonly relay: Pick<MessageRelay, 'send' | 'sendToVoters'>
+  readonly cluster: ClusterView
+  readonly relay: MessageRelay
   readonly source: SettingsSource
 }
 

@@ -8,8 +8,8 @@ import {
   SETTING_NAMES
 } from '../../core/cluster-map/index.js'
 import type { ClusterMap, FileSettings, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { SettingsAnswer, SettingsSource } from './settings-questions.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Coordinator } from './coordinator.js'
 
 /** How often to check whether a proposed decision is committed, in ms. */
@@ -22,13 +22,6 @@ const RECHECK_MS = 20
  */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
-/** The parts of the node that decisions about settings need. */
-export interface SettingsServiceParts {
-  readonly system: SystemPartition
-  readonly coordinator: Pick<Coordinator, 'problems' | 'estimate'>
-  readonly log: Logger
-}
-
 /**
  * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
  * node's configuration file changes the cluster's settings (`src/core/cluster-map/DESIGN.md`, "Files and commands").
@@ -37,13 +30,15 @@ export interface SettingsServiceParts {
  * entry.
  */
 export class SettingsService implements SettingsSource {
-  readonly #parts: SettingsServiceParts
+  readonly #node: ClusterContext
+  readonly #coordinator: Coordinator
   /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
   #proposed: { readonly refusal: string; readonly answer: (answer: SettingsAnswer) => void } | undefined
   #nowMs = 0
 
-  constructor(parts: SettingsServiceParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext, coordinator: Coordinator) {
+    this.#node = node
+    this.#coordinator = coordinator
   }
 
   get nextDeadlineMs(): number {
@@ -54,7 +49,7 @@ export class SettingsService implements SettingsSource {
     this.#nowMs = nowMs
     const proposed = this.#proposed
     if (proposed === undefined) return
-    const { coordinatorMap: map, isMapChanging } = this.#parts.system
+    const { coordinatorMap: map, isMapChanging } = this.#node.replicas
     if (map !== undefined && isMapChanging) return
     this.#proposed = undefined
     if (map !== undefined) proposed.answer(answerOf(map, proposed.refusal))
@@ -66,17 +61,19 @@ export class SettingsService implements SettingsSource {
     nowMs: number,
     answer: (answer: SettingsAnswer) => void
   ): void {
-    const { system, coordinator } = this.#parts
-    const map = system.coordinatorMap
-    if (map === undefined || system.isMapOutdated) return
+    const { replicas } = this.#node
+    const map = replicas.coordinatorMap
+    if (map === undefined || replicas.isMapOutdated) return
     if (file === undefined) return answer(answerOf(map, ''))
-    if (node === undefined || system.isMapChanging || this.#proposed !== undefined) return
-    const { requests, command, refusal } = decideOnFile(map, node, file, coordinator.problems.ofScale(map))
+    if (node === undefined || replicas.isMapChanging || this.#proposed !== undefined) return
+    const { requests, command, refusal } = decideOnFile(map, node, file, this.#coordinator.problems.ofScale(map))
     if (requests === undefined) return answer(answerOf(map, refusal))
     const complete =
-      command === undefined ? NO_CHANGE : { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
-    if (!system.proposeMap(complete, requests)) return
-    logReplaced(this.#parts.log, map, requests)
+      command === undefined
+        ? NO_CHANGE
+        : { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
+    if (!replicas.proposeMap(complete, requests)) return
+    logReplaced(this.#node.log, map, requests)
     this.#proposed = { refusal, answer }
   }
 }

@@ -6,7 +6,7 @@ import type {
   SurveyReply,
   SurveyRequest
 } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 

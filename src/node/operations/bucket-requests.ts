@@ -9,7 +9,24 @@ import { databaseBucket, tagBucket } from '../../core/placement/index.js'
 import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
-import type { StoreParts } from './store-parts.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { DeferredAnswers } from '../requests/deferred-answers.js'
+import type { Gateway } from '../requests/gateway.js'
+import type { Listings } from './listings.js'
+import type { NumberedPlaces } from './numbered-places.js'
+
+/** The context in which clients' calls are carried out. */
+export interface StoreContext extends ClusterContext {
+  readonly gateway: Gateway
+  readonly answers: DeferredAnswers
+  readonly places: NumberedPlaces
+  readonly listings: Listings
+}
+
+/** Why a node without a map takes no call. */
+export const mapProblem = ({ map }: ClusterView): KvErrorDetail | undefined =>
+  map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -34,7 +51,7 @@ export function bucketsOf(database: number | 'all', prefix?: Uint8Array): Bucket
  * Divides buckets as this node's map does. If the map is outdated, a partition answers for the beginning of a piece
  * only (`restOf`).
  */
-export function piecesOf({ cluster: { map } }: StoreParts, buckets: BucketRange): BucketRange[] {
+export function piecesOf({ cluster: { map } }: StoreContext, buckets: BucketRange): BucketRange[] {
   const pieces: Array<{ readonly first: Bucket; last: Bucket }> = []
   for (let at: number = buckets.first; at <= buckets.last; at++) {
     const [bucket, piece] = [toBucket(at), pieces.at(-1)]
@@ -60,19 +77,19 @@ export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDeta
 
 /** The time by which all requests of one call have to be answered. */
 export class Deadline {
-  readonly #parts: StoreParts
+  readonly #node: StoreContext
   readonly #options: StoreOptions
   readonly atMs: number
 
-  constructor(parts: StoreParts, options: StoreOptions) {
-    this.#parts = parts
+  constructor(node: StoreContext, options: StoreOptions) {
+    this.#node = node
     this.#options = options
-    this.atMs = parts.turn.nowMs + options.timeoutMs
+    this.atMs = node.turn.nowMs + options.timeoutMs
   }
 
   /** The options for a request that is made now, or undefined if no time is left. */
   get options(): StoreOptions | undefined {
-    const timeoutMs = Math.round(this.atMs - this.#parts.turn.nowMs)
+    const timeoutMs = Math.round(this.atMs - this.#node.turn.nowMs)
     return timeoutMs > 0 ? { ...this.#options, timeoutMs } : undefined
   }
 
@@ -81,7 +98,7 @@ export class Deadline {
   }
 
   get isHalfOver(): boolean {
-    return this.#parts.turn.nowMs >= this.atMs - this.#options.timeoutMs / 2
+    return this.#node.turn.nowMs >= this.atMs - this.#options.timeoutMs / 2
   }
 
   /** Asks the partition that has the first of the query's buckets. `done` may be called before this returns. */
@@ -94,7 +111,7 @@ export class Deadline {
       done(failure({ code: 'read_timeout', reason: 'the deadline passed' }))
       return
     }
-    this.#parts.gateway.query(
+    this.#node.gateway.query(
       query.buckets.first,
       query,
       options,
@@ -106,7 +123,7 @@ export class Deadline {
         const problem = coverageProblem(query.buckets, (answer.result as { readonly last: Bucket }).last)
         done(problem === undefined ? answer.result : failure(problem))
       },
-      this.#parts.turn.nowMs
+      this.#node.turn.nowMs
     )
   }
 }

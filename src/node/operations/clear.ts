@@ -12,15 +12,14 @@ import {
   Deadline,
   failure,
   inParallel,
+  mapProblem,
   piecesOf,
   restOf
 } from './bucket-requests.js'
-import type { StepDone } from './bucket-requests.js'
+import type { StepDone, StoreContext } from './bucket-requests.js'
 import type { PageRequest } from './scan-page.js'
 import { firstPageOf } from './scans.js'
 import type { Scans } from './scans.js'
-import { mapProblem } from './store-parts.js'
-import type { StoreParts } from './store-parts.js'
 
 /**
  * How many commands of one clear are under way at a time. The answers to this many full transactions fit into a
@@ -32,19 +31,19 @@ const PAGE_KEY_COUNT = 2000
 
 /** One call of `StoreApi.clear` (`../DESIGN.md`, "Clears and counts"). */
 export class Clearing {
-  readonly #parts: StoreParts
+  readonly #node: StoreContext
   readonly #scans: Scans
   readonly #options: StoreOptions
   readonly #answer: (answer: ClearAnswer) => void
   #keyCount = 0
 
   constructor(
-    parts: StoreParts,
+    node: StoreContext,
     scans: Scans,
     { timeoutMs, requester }: StoreOptions,
     answer: (answer: ClearAnswer) => void
   ) {
-    this.#parts = parts
+    this.#node = node
     this.#scans = scans
     this.#options = { timeoutMs, requester } // a stale read would miss keys
     this.#answer = answer
@@ -55,7 +54,7 @@ export class Clearing {
       (request.database === 'all'
         ? undefined
         : (databaseProblem(request.database) ?? boundProblem('prefix', request.prefix))) ??
-      mapProblem(this.#parts.cluster)
+      mapProblem(this.#node.cluster)
     if (problem !== undefined) this.#answer(failure(problem))
     else if (request.database === 'all' || request.prefix === undefined || request.prefix.length === 0)
       this.#clearDatabase(request.database)
@@ -78,8 +77,8 @@ export class Clearing {
    * bucket is cleared twice, and none is left out.
    */
   #clearDatabase(database: number | 'all'): void {
-    const deadline = new Deadline(this.#parts, this.#options)
-    this.#parts.listings.run<readonly KvErrorDetail[]>(
+    const deadline = new Deadline(this.#node, this.#options)
+    this.#node.listings.run<readonly KvErrorDetail[]>(
       deadline,
       { buckets: bucketsOf(database), keyCount: 0 },
       (ended) => {
@@ -96,7 +95,7 @@ export class Clearing {
     deadline: Deadline,
     ended: (problems: readonly KvErrorDetail[]) => void
   ): void {
-    const pieces = piecesOf(this.#parts, bucketsOf(database))
+    const pieces = piecesOf(this.#node, bucketsOf(database))
     inParallel(
       pieces,
       COMMAND_COUNT_MAX,
@@ -115,14 +114,14 @@ export class Clearing {
 
   /** Each page has the whole timeout, because the number of pages has no limit. */
   #deletePage(request: PageRequest): void {
-    const deadline = new Deadline(this.#parts, this.#options)
+    const deadline = new Deadline(this.#node, this.#options)
     const { database } = request.subject
     this.#scans.page(request, deadline, (page) => {
       if (page.kind === 'failed') {
         this.#finish([page.detail])
         return
       }
-      const deleting = new Deadline(this.#parts, this.#options)
+      const deleting = new Deadline(this.#node, this.#options)
       inParallel(
         deletionsOf(page.keys, database),
         COMMAND_COUNT_MAX,
@@ -160,14 +159,14 @@ export class Clearing {
     if (options === undefined)
       done({ code: 'overloaded', reason: 'the deadline passed before all partitions were asked', retryAfterSeconds: 1 })
     else
-      this.#parts.gateway.command(
+      this.#node.gateway.command(
         bucket,
         write,
         options,
         (answer) => {
           done(answer.kind === 'failed' ? answer.detail : take(answer.result))
         },
-        this.#parts.turn.nowMs
+        this.#node.turn.nowMs
       )
   }
 

@@ -1,8 +1,7 @@
 import { databaseProblem } from '../../ports/index.js'
 import type { CountAnswer, StoreOptions } from '../../ports/index.js'
-import { bucketsOf, Deadline, failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
-import { mapProblem } from './store-parts.js'
-import type { StoreParts } from './store-parts.js'
+import { bucketsOf, Deadline, failure, inParallel, mapProblem, piecesOf, restOf } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
 
 /**
  * How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits.
@@ -14,24 +13,24 @@ const QUERY_COUNT_MAX = 64
  * own.
  */
 export function count(
-  parts: StoreParts,
+  node: StoreContext,
   database: number,
   options: StoreOptions,
   answer: (answer: CountAnswer) => void
 ): void {
-  const problem = databaseProblem(database) ?? mapProblem(parts.cluster)
+  const problem = databaseProblem(database) ?? mapProblem(node.cluster)
   if (problem !== undefined) {
     answer(failure(problem))
     return
   }
-  const deadline = new Deadline(parts, options)
-  parts.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => {
-    addUp(parts, database, deadline, done)
+  const deadline = new Deadline(node, options)
+  node.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => {
+    addUp(node, database, deadline, done)
   })
 }
 
-function addUp(parts: StoreParts, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
-  const pieces = piecesOf(parts, bucketsOf(database))
+function addUp(node: StoreContext, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
+  const pieces = piecesOf(node, bucketsOf(database))
   const sum = { kind: 'count' as const, keyCount: 0, sizeBytes: 0 }
   inParallel(
     pieces,

@@ -3,19 +3,16 @@
  * (`src/client/backup/DESIGN.md`).
  */
 import { toBucket } from '../../base/index.js'
-import type { Bucket, BucketRange, Generation } from '../../base/index.js'
+import type { Bucket, BucketRange } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
 import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END } from '../../core/kv/index.js'
 import { encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult, SavedKey } from '../../../protocols/kv/index.js'
-import type { Turn } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { watchFilling } from '../persistence/filling-disk.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import type { BucketRead, BucketResult, FrozenState, RangeReader } from '../persistence/range-reader.js'
+import type { BucketRead, BucketResult, FrozenState } from '../persistence/range-reader.js'
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 
 /** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs one at a time. */
@@ -37,14 +34,6 @@ const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
 const CURSOR_HEAD_BYTES = 8
 const NOTHING = new Uint8Array(0)
-
-export interface HeldSnapshotsParts {
-  readonly cluster: Pick<ClusterView, 'selfMember'>
-  readonly ranges: Pick<RangeReader, 'read' | 'freeze'>
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly commit: Pick<GroupCommit, 'freeBytes' | 'room'>
-  readonly turn: Pick<Turn, 'nowMs'>
-}
 
 interface Held {
   readonly state: FrozenState
@@ -83,13 +72,13 @@ function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResu
  * or the process ends.
  */
 export class HeldSnapshots {
-  readonly #parts: HeldSnapshotsParts
+  readonly #node: ClusterContext
   readonly #held = new Map<number, Held>()
   #lastNumber: number
 
-  constructor(parts: HeldSnapshotsParts, generation: Generation) {
-    this.#parts = parts
-    this.#lastNumber = (generation % GENERATIONS) * NUMBERS_PER_GENERATION
+  constructor(node: ClusterContext) {
+    this.#node = node
+    this.#lastNumber = (node.boot.generation % GENERATIONS) * NUMBERS_PER_GENERATION
   }
 
   /** Keeps the replica's applied state, from the bucket of `work` on, and settles `work`. @throws {DiskError} */
@@ -100,7 +89,7 @@ export class HeldSnapshots {
       replicas,
       commit,
       turn
-    } = this.#parts
+    } = this.#node
     if (selfMember === undefined) return work.settle(failed('misrouted', 'this node is not a member'))
     if (this.#held.size >= HELD_COUNT_MAX)
       return work.settle(failed('overloaded', `${HELD_COUNT_MAX} snapshots are held for backups already`))
@@ -142,7 +131,7 @@ export class HeldSnapshots {
    * more.
    */
   answer({ snapshot, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
-    const { ranges, turn } = this.#parts
+    const { ranges, turn } = this.#node
     const held = this.#held.get(snapshot)
     const end = (result: RequestResult): void => {
       this.#release(snapshot)

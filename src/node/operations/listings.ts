@@ -39,13 +39,13 @@ export interface Extent {
 
 /** Shares the node among the calls that concern many keys: pages of scans, counts and clears. */
 export class Listings {
-  readonly #cluster: Pick<Cluster, 'map'>
+  readonly #cluster: Cluster
   readonly #slots = new Slots(RUNNING_MAX)
   readonly #budget = new Budget(RESOURCES.listings, COUNT_MAX)
   readonly #own = ownHolder()
   #expireAtMs = 0
 
-  constructor(cluster: Pick<Cluster, 'map'>) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster
   }
 

@@ -9,8 +9,8 @@ import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Holder, Turn } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
 import type { Outbox } from '../connections/outbox.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { Gateway } from '../requests/gateway.js'
 import { checksumOfSubject } from './scan-cursor.js'
 import type { ScanPlace, ScanSubject } from './scan-cursor.js'
@@ -36,10 +36,10 @@ const ASK_MS_MAX = 1000
 const ASKED_COUNT_MAX = 4096
 
 export interface NumberedPlacesParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'selfMember'>
-  readonly gateway: Pick<Gateway, 'nextId'>
-  readonly outbox: Pick<Outbox, 'kv'>
-  readonly turn: Pick<Turn, 'nowMs'>
+  readonly cluster: ClusterView
+  readonly gateway: Gateway
+  readonly outbox: Outbox
+  readonly turn: Turn
 }
 
 interface Asked {

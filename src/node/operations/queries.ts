@@ -1,13 +1,13 @@
 import { toBucket } from '../../base/index.js'
 import { valueBytesOf } from '../../core/kv/index.js'
 import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/pending-request.js'
-import type { PendingRead } from '../replicas/pending-request.js'
-import type { ReadMoment } from '../replicas/queue-services.js'
+import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import type { HeldSnapshots } from './held-snapshots.js'
+import type { ListingCache } from './listing-cache.js'
 import { ReplicaScans } from './replica-scans.js'
-import type { ReplicaScansParts } from './replica-scans.js'
 
 /**
  * Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
@@ -16,9 +16,9 @@ export class Queries {
   readonly scans: ReplicaScans
   readonly #held: HeldSnapshots
 
-  constructor(parts: ReplicaScansParts, held: HeldSnapshots) {
+  constructor(node: ClusterContext, listings: ListingCache, held: HeldSnapshots) {
     this.#held = held
-    this.scans = new ReplicaScans(parts)
+    this.scans = new ReplicaScans(node, listings)
   }
 
   /**

@@ -2,10 +2,9 @@ import { DecodeError } from '../../base/index.js'
 import { encodeCommandEntry, ENTRY_REMOVAL_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { Removal } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
-import type { Turn } from '../../ports/index.js'
-import type { BucketResult, RangeOutcome, RangeReader } from '../persistence/range-reader.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { BucketResult, RangeOutcome } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import type { RequestQueues } from '../replicas/request-queues.js'
 import { DeadRecords } from './dead-records.js'
 import type { Round } from './dead-records.js'
 
@@ -71,27 +70,21 @@ const progressOf = (
   atMs: number
 ): Progress => ({ atMs, expiryBytes, clearedCount })
 
-export interface ReaperParts {
-  readonly queues: Pick<RequestQueues, 'all' | 'lastWriteMs'>
-  readonly ranges: Pick<RangeReader, 'read'>
-  readonly turn: Pick<Turn, 'nowMs'>
-}
-
 /**
  * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs
  * the time wherever something is due, which makes those keys invisible all at once. Then it logs their names, round by
  * round, and also those of cleared databases' keys.
  */
 export class Reaper {
-  readonly #parts: ReaperParts
+  readonly #node: ClusterContext
   #jobs = new Map<RequestQueue, Job>()
   /** The jobs that may have something to remove, in the order in which they get their next round. */
   readonly #active = new Set<Job>()
   #lookAtMs = 0
   #stepAtMs = 0
 
-  constructor(parts: ReaperParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext) {
+    this.#node = node
   }
 
   /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
@@ -109,7 +102,7 @@ export class Reaper {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS
     const before = this.#jobs
     this.#jobs = new Map()
-    for (const queue of this.#parts.queues.all()) {
+    for (const queue of this.#node.replicas.queues.all()) {
       const { machine, replica } = queue
       if ((machine.counts.expiryBytes === 0 && machine.counts.clearedCount === 0) || !mayRemove(queue)) continue
       const known = before.get(queue)
@@ -133,7 +126,7 @@ export class Reaper {
     for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
     const ready = [...this.#active].filter((job) => !isUnderWay(job) && !job.queue.replica.holdsWrites(nowMs))
     const rounds = Math.min(ROUNDS_MAX, this.#active.size)
-    const isQuiet = nowMs >= this.#parts.queues.lastWriteMs + QUIET_AFTER_MS
+    const isQuiet = nowMs >= this.#node.replicas.queues.lastWriteMs + QUIET_AFTER_MS
     let reading = [...this.#active].filter(({ isReading }) => isReading).length
     for (const job of ready) {
       if (job.beganMs !== undefined)
@@ -151,8 +144,8 @@ export class Reaper {
     if (round === undefined) return
     this.#active.add(job) // behind the others
     job.isReading = true
-    job.beganMs = this.#parts.turn.nowMs
-    this.#parts.ranges.read(
+    job.beganMs = this.#node.turn.nowMs
+    this.#node.ranges.read(
       () => (isCurrent(job) ? round.reads : []),
       (outcome) => {
         job.isReading = false
@@ -173,7 +166,7 @@ export class Reaper {
       const removals = round.removals(outcome.results)
       // No other replica could repair the only voter, so it logs nothing that it may be unable to apply.
       if (replica.voterCount === 1) for (const { bucket, record } of removals) machine.peekRecord(bucket, record)
-      if (removals.length > 0) this.#propose(job, removals, this.#parts.turn.nowMs)
+      if (removals.length > 0) this.#propose(job, removals, this.#node.turn.nowMs)
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
       this.#end(job)

@@ -3,12 +3,10 @@ import type { Bucket } from '../../base/index.js'
 import { hasEnded, valueRecordRange } from '../../core/kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
-import type { Turn } from '../../ports/index.js'
-import type { BucketRead, BucketResult, RangeReader } from '../persistence/range-reader.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import { failed, MOVED } from '../replicas/pending-request.js'
-import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
-import type { ReadMoment } from '../replicas/queue-services.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { PendingRead, ReadMoment, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { BucketWalk } from './bucket-walk.js'
 import { spanAfter } from './key-spans.js'
@@ -45,13 +43,6 @@ const AHEAD_COUNT_MAX = 10_000
  */
 const LARGE_PAGE_BYTES = 256 * 1024
 
-export interface ReplicaScansParts {
-  readonly ranges: Pick<RangeReader, 'read'>
-  readonly listings: ListingCache
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly turn: Pick<Turn, 'nowMs' | 'input'>
-}
-
 /** A query that has reached a replica. */
 interface Asked {
   readonly queue: RequestQueue
@@ -62,13 +53,15 @@ interface Asked {
 
 /** Answers the scan queries that reach this node's replicas. */
 export class ReplicaScans {
-  readonly #parts: ReplicaScansParts
+  readonly #node: ClusterContext
+  readonly #listings: ListingCache
   readonly #slots = new Slots(SLOTS.runningMax)
   /** Each answers a large page. They keep their slots until then. */
   readonly #largePages: Array<() => void> = []
 
-  constructor(parts: ReplicaScansParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext, listings: ListingCache) {
+    this.#node = node
+    this.#listings = listings
   }
 
   /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
@@ -77,7 +70,7 @@ export class ReplicaScans {
     if (this.#slots.waitingCount >= SLOTS.waitingMax)
       return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
     const work = (leave: () => void): void => {
-      new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
+      new ReplicaScan(this.#node, this.#listings, asked, sliceVersion, (result) => {
         const answer = (): void => {
           if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result)))
             asked.work.settle(result)
@@ -97,7 +90,7 @@ export class ReplicaScans {
   }
 
   #inNextTurn(): void {
-    this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
+    this.#node.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
   }
 }
 
@@ -114,7 +107,8 @@ function firstEndMs(answer: RequestResult): number {
 
 /** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
 class ReplicaScan {
-  readonly #parts: ReplicaScansParts
+  readonly #node: ClusterContext
+  readonly #listings: ListingCache
   readonly #asked: Asked
   readonly #sliceVersion: number
   readonly #done: (result: RequestResult) => void
@@ -125,8 +119,15 @@ class ReplicaScan {
   readonly #endedCounts = new Map<Bucket, number>()
   #roundCount = 0
 
-  constructor(parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
-    this.#parts = parts
+  constructor(
+    node: ClusterContext,
+    listings: ListingCache,
+    asked: Asked,
+    sliceVersion: number,
+    done: (result: RequestResult) => void
+  ) {
+    this.#node = node
+    this.#listings = listings
     this.#asked = asked
     this.#sliceVersion = sliceVersion
     this.#done = done
@@ -147,7 +148,7 @@ class ReplicaScan {
             query,
             buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
           )
-    this.#pauseAtMs = parts.turn.nowMs + (work.deadlineMs - parts.turn.nowMs) / 4
+    this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
   }
 
   /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
@@ -160,7 +161,7 @@ class ReplicaScan {
       }
     } = this.#asked
     return (
-      this.#parts.replicas.queueAt(first) === queue &&
+      this.#node.replicas.queueAt(first) === queue &&
       replica.serves &&
       machine.sliceVersion === this.#sliceVersion &&
       machine.owns(first)
@@ -173,7 +174,7 @@ class ReplicaScan {
       work,
       moment: { ageMsMax }
     } = this.#asked
-    const { nowMs } = this.#parts.turn
+    const { nowMs } = this.#node.turn
     if (!this.#isValid) {
       this.#done(failed('misrouted', MOVED))
       return
@@ -208,7 +209,7 @@ class ReplicaScan {
   #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
     const { queue, query } = this.#asked
     if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
-    const part = this.#parts.listings.get(this.#bucketRead(read, 0), query.withValues)
+    const part = this.#listings.get(this.#bucketRead(read, 0), query.withValues)
     if (part === undefined) return false
     queue.countRead(part.keys.reduce((sum, found) => sum + foundBytes(found), 0))
     this.#roundCount++
@@ -252,7 +253,7 @@ class ReplicaScan {
   }
 
   #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
-    const { ranges, listings } = this.#parts
+    const { ranges } = this.#node
     const { withValues } = this.#asked.query
     let timeMs = 0
     let listing: Listing | undefined
@@ -261,13 +262,13 @@ class ReplicaScan {
         if (!this.#isValid) return []
         timeMs = this.#timeMs
         const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
-        if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
+        if (planned[0] !== undefined && this.#mayCache) listing = this.#listings.begin(planned[0], withValues)
         this.#roundCount++
         return planned
       },
       (outcome) => {
         const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
-        if (listing !== undefined) listings.end(listing, parts[0])
+        if (listing !== undefined) this.#listings.end(listing, parts[0])
         for (const [at, part] of parts.entries())
           if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
         if (outcome.kind === 'read' || !this.#isValid) {

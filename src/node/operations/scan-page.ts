@@ -6,10 +6,9 @@ import { foundBytes, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
 import { failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
-import type { Deadline } from './bucket-requests.js'
+import type { Deadline, StoreContext } from './bucket-requests.js'
 import { countOfFullPage, PageMerge } from './page-merge.js'
 import type { ScanPlace, ScanSubject } from './scan-cursor.js'
-import type { StoreParts } from './store-parts.js'
 
 /**
  * How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the
@@ -39,15 +38,15 @@ export type Page =
  * had to wait, as for an election, is completed.
  */
 export class PageGathering {
-  readonly #parts: StoreParts
+  readonly #node: StoreContext
   readonly #request: PageRequest
   readonly #deadline: Deadline
   readonly #done: (page: Page) => void
   #roundCount = 0
   #isSlow = false
 
-  constructor(parts: StoreParts, request: PageRequest, deadline: Deadline, done: (page: Page) => void) {
-    this.#parts = parts
+  constructor(node: StoreContext, request: PageRequest, deadline: Deadline, done: (page: Page) => void) {
+    this.#node = node
     this.#request = request
     this.#deadline = deadline
     this.#done = done
@@ -65,7 +64,7 @@ export class PageGathering {
       this.#merge(
         new PageMerge(
           { span, reverse, after: place.after, countMax: limit + 1, bytesMax: SCAN_BYTES_MAX },
-          piecesOf(this.#parts, buckets)
+          piecesOf(this.#node, buckets)
         )
       )
   }

@@ -1,29 +1,28 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { databaseProblem, SCAN_LIMIT_MAX } from '../../ports/index.js'
 import type { ScanAnswer, ScanRequest, StoreOptions } from '../../ports/index.js'
-import { boundProblem, bucketsOf, Deadline, failure } from './bucket-requests.js'
+import { boundProblem, bucketsOf, Deadline, failure, mapProblem } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
 import { isEmptySpan, sharedPrefixOf, spanOf } from './key-spans.js'
 import { parseNumberedPlace } from './numbered-places.js'
 import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scan-cursor.js'
 import type { ScanPlace } from './scan-cursor.js'
 import { PageGathering } from './scan-page.js'
 import type { Page, PageRequest } from './scan-page.js'
-import { mapProblem } from './store-parts.js'
-import type { StoreParts } from './store-parts.js'
 
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
 /** Carries out `StoreApi.scan` (`../DESIGN.md`, "Scans"). */
 export class Scans {
-  readonly #parts: StoreParts
+  readonly #node: StoreContext
 
-  constructor(parts: StoreParts) {
-    this.#parts = parts
+  constructor(node: StoreContext) {
+    this.#node = node
   }
 
   scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
-    const { cluster, places } = this.#parts
+    const { cluster, places } = this.#node
     const { clusterId } = cluster
     const problem = requestProblem(request) ?? mapProblem(cluster)
     if (problem !== undefined || clusterId === undefined) {
@@ -33,7 +32,7 @@ export class Scans {
     const first = firstPageOf(request)
     const { subject, buckets } = first
     const { cursor, hasNumericCursor = false } = request
-    const deadline = new Deadline(this.#parts, options)
+    const deadline = new Deadline(this.#node, options)
     const cursorOf = (next: ScanPlace): string =>
       hasNumericCursor
         ? places.cursorOf(subject, next, options.requester?.client)
@@ -68,14 +67,9 @@ export class Scans {
       done({ kind: 'page', keys: [], next: undefined })
       return
     }
-    this.#parts.listings.run<Page>(
-      deadline,
-      { buckets: request.buckets, keyCount: request.limit },
-      done,
-      (gathered) => {
-        new PageGathering(this.#parts, request, deadline, gathered).begin()
-      }
-    )
+    this.#node.listings.run<Page>(deadline, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
+      new PageGathering(this.#node, request, deadline, gathered).begin()
+    })
   }
 }
 

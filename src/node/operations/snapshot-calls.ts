@@ -3,19 +3,17 @@
  * Keeps nothing between calls.
  */
 import { toBucket } from '../../base/index.js'
-import type { PeerId } from '../../base/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { HELD_CURSOR_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvResponseMessage } from '../../../protocols/kv/index.js'
 import type { SnapshotAnswer, SnapshotRequest, StoreOptions, TimeEstimate, Turn } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
+import type { ClusterView } from '../context/cluster-view.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
-import { failure } from './bucket-requests.js'
+import { failure, mapProblem } from './bucket-requests.js'
 import type { HeldSnapshots } from './held-snapshots.js'
-import { mapProblem } from './store-parts.js'
-import type { StoreParts } from './store-parts.js'
 
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
@@ -26,13 +24,13 @@ const FETCHING_COUNT_MAX = 16
 const SNAPSHOT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 
 export interface SnapshotCallsParts {
-  readonly cluster: StoreParts['cluster'] & Pick<Cluster, 'epoch'>
-  readonly gateway: Pick<Gateway, 'query' | 'nextId'>
-  readonly held: Pick<HeldSnapshots, 'answer'>
-  readonly peers: { isPresent(member: NonNullable<Cluster['selfMember']>): boolean }
-  readonly outbox: Pick<Outbox, 'kv'>
+  readonly cluster: ClusterView
+  readonly gateway: Gateway
+  readonly held: HeldSnapshots
+  readonly peers: { isPresent(member: MemberId): boolean }
+  readonly outbox: Outbox
   readonly time: TimeEstimate
-  readonly turn: Pick<Turn, 'nowMs'>
+  readonly turn: Turn
 }
 
 type Tell = (answer: SnapshotAnswer) => void

@@ -1,35 +1,35 @@
 import { refuseCall } from '../../ports/index.js'
 import type { StoreCall } from '../../ports/index.js'
+import type { StoreContext } from './bucket-requests.js'
 import { Clearing } from './clear.js'
 import { count } from './count.js'
 import { Scans } from './scans.js'
-import type { StoreParts } from './store-parts.js'
 import { transact } from './transact.js'
 
 /** Passes each call of `StoreApi` to the part that carries it out. */
 export class StoreCalls {
-  readonly #parts: StoreParts
+  readonly #node: StoreContext
   readonly #scans: Scans
 
-  constructor(parts: StoreParts) {
-    this.#parts = parts
-    this.#scans = new Scans(parts)
+  constructor(node: StoreContext) {
+    this.#node = node
+    this.#scans = new Scans(node)
   }
 
   take(call: StoreCall): void {
-    const parts = this.#parts
+    const node = this.#node
     switch (call.call) {
       case 'transact':
-        transact(parts, call.transaction, call.options, parts.answers.deferred(call.answer, call))
+        transact(node, call.transaction, call.options, node.answers.deferred(call.answer, call))
         return
       case 'scan':
-        this.#scans.scan(call.request, call.options, parts.answers.deferred(call.answer, call))
+        this.#scans.scan(call.request, call.options, node.answers.deferred(call.answer, call))
         return
       case 'clear':
-        new Clearing(parts, this.#scans, call.options, parts.answers.deferred(call.answer, call)).begin(call.request)
+        new Clearing(node, this.#scans, call.options, node.answers.deferred(call.answer, call)).begin(call.request)
         return
       case 'count':
-        count(parts, call.database, call.options, parts.answers.deferred(call.answer, call))
+        count(node, call.database, call.options, node.answers.deferred(call.answer, call))
         return
       default:
         refuseCall(call, { code: 'not_implemented', feature: call.call })

@@ -7,8 +7,8 @@ import { readableKey, transactionProblem } from '../../ports/index.js'
 import type { StoreOptions, TransactionAnswer } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
-import { mapProblem } from './store-parts.js'
-import type { StoreParts } from './store-parts.js'
+import type { StoreContext } from './bucket-requests.js'
+import { mapProblem } from './bucket-requests.js'
 
 /**
  * How long a client should wait if a partition has no room for its idempotency key. Records end all the time, each
@@ -18,7 +18,7 @@ const IDEMPOTENCY_RETRY_SECONDS = 10
 
 /** Carries out `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
 export function transact(
-  parts: StoreParts,
+  node: StoreContext,
   transaction: Transaction,
   given: StoreOptions,
   answer: (answer: TransactionAnswer) => void
@@ -27,7 +27,7 @@ export function transact(
     cluster,
     gateway,
     turn: { nowMs }
-  } = parts
+  } = node
   const problem = transactionProblem(transaction) ?? mapProblem(cluster)
   const bucket = problem === undefined ? transactionBucket(transaction, bucketOf) : undefined
   if (bucket === undefined) {
@@ -35,7 +35,7 @@ export function transact(
     return
   }
   const options: RequestOptions =
-    given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(parts, given.onTrace) }
+    given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(node, given.onTrace) }
   if (isReadOnly(transaction)) {
     gateway.query(
       bucket,

@@ -16,14 +16,14 @@ import type { MemberHealth } from './member-health.js'
  * safe even then.
  */
 export class Attendance {
-  readonly #health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>
+  readonly #health: MemberHealth
   readonly #replaceAfterMs: number
   readonly #absences: Absences
   /** When this node began to watch the members. Undefined while it is cut off or its disk hangs. */
   #watchingSinceMs: number | undefined
 
   /** @param replaceAfterMs how long a member can be absent before it is no longer awaited, in ms */
-  constructor(health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>, replaceAfterMs: number) {
+  constructor(health: MemberHealth, replaceAfterMs: number) {
     this.#health = health
     this.#replaceAfterMs = replaceAfterMs
     this.#absences = new Absences(replaceAfterMs)

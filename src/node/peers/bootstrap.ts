@@ -3,8 +3,8 @@ import type { Multiaddr, Prng } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../core/membership/index.js'
 import type { Membership, MemberView } from '../../core/membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import type { Effects, NamedPeer, NodeOptions, TransportReader } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
+import type { NamedPeer, NodeOptions } from '../../ports/index.js'
+import type { ClusterContext } from './cluster-context.js'
 
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
@@ -33,20 +33,13 @@ const DIAL_FOR_UNKNOWN_EVERY_MS = 10_000
  */
 const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 
-/** The parts of the node that `Bootstrap` works with. */
-export interface BootstrapParts {
-  readonly cluster: Cluster
-  readonly transport: TransportReader
-  readonly effects: Effects
-  readonly membership: Membership
-}
-
 /**
  * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also
  * dials other known addresses until one peer of the cluster is connected. `Membership` dials all other members.
  */
 export class Bootstrap {
-  readonly #parts: BootstrapParts
+  readonly #node: ClusterContext
+  readonly #membership: Membership
   readonly #options: NodeOptions
   readonly #random: Prng
   /** Addresses from the join option and from disk, dialled until a peer of the cluster is connected. */
@@ -66,13 +59,15 @@ export class Bootstrap {
   #dialJoinAtMs = -Infinity
 
   constructor(
-    parts: BootstrapParts,
-    options: NodeOptions,
+    node: ClusterContext,
+    membership: Membership,
     remembered: readonly MemberRecord[],
     random: Prng,
     nowMs: number
   ) {
-    this.#parts = parts
+    const { options } = node
+    this.#node = node
+    this.#membership = membership
     this.#options = options
     this.#random = random
     this.#addresses = [
@@ -116,7 +111,7 @@ export class Bootstrap {
    *   any other node.
    */
   #dialMissing(nowMs: number): void {
-    const { cluster, transport, effects, membership } = this.#parts
+    const { cluster, transport, effects } = this.#node
     const { origin, name: self } = this.#options
     if (origin.kind === 'named') {
       const present = new Set(cluster.connectedNames())
@@ -126,7 +121,7 @@ export class Bootstrap {
       for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing))
         effects.ask({ kind: 'dial', multiaddr })
     }
-    if (membership.usesOverlay) this.#dialAdmitters()
+    if (this.#membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
     if (cluster.acceptedCount > 0) {
       if (nowMs < this.#dialForUnknownAtMs) return
@@ -137,7 +132,7 @@ export class Bootstrap {
     // other's addresses.
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
     const connected = new Set(
-      membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
+      this.#membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
     )
     const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter(
       (multiaddr) => !connected.has(withoutPeer(multiaddr))
@@ -154,13 +149,13 @@ export class Bootstrap {
   #dialJoinAddresses(nowMs: number): void {
     const {
       cluster: { map },
-      effects,
-      membership
-    } = this.#parts
-    if (nowMs < this.#dialJoinAtMs || membership.usesOverlay) return
+      effects
+    } = this.#node
+    if (nowMs < this.#dialJoinAtMs || this.#membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
-    if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(membership.get(peer))) !== true) return
-    const known = new Set(membership.members().flatMap(({ record }) => record.multiaddrs))
+    if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))) !== true)
+      return
+    const known = new Set(this.#membership.members().flatMap(({ record }) => record.multiaddrs))
     for (const multiaddr of this.#options.join)
       if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }
@@ -170,8 +165,10 @@ export class Bootstrap {
    * whichever peer answers.
    */
   #addressesWithoutPeer(): Multiaddr[] {
-    const { transport, membership } = this.#parts
-    const ofAbsent = membership.members().flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
+    const { transport } = this.#node
+    const ofAbsent = this.#membership
+      .members()
+      .flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
     const own = new Set(transport.multiaddrs().map(withoutPeer))
     return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter(
       (multiaddr) => !own.has(multiaddr)
@@ -184,22 +181,24 @@ export class Bootstrap {
    */
   get #isInMinority(): boolean {
     const {
-      cluster: { map },
-      membership
-    } = this.#parts
+      cluster: { map }
+    } = this.#node
     const peers = map?.members.flatMap(({ peer }) => peer ?? []) ?? []
-    return peers.length > 0 && 2 * peers.filter((peer) => isAliveOrSuspect(membership.get(peer))).length <= peers.length
+    return (
+      peers.length > 0 &&
+      2 * peers.filter((peer) => isAliveOrSuspect(this.#membership.get(peer))).length <= peers.length
+    )
   }
 
   /** Whether the map lists a member for which no address is known, because this node has never heard of it. */
   get #isMemberUnknown(): boolean {
     const {
-      cluster: { map },
-      membership
-    } = this.#parts
+      cluster: { map }
+    } = this.#node
     return (
-      map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer && !membership.knows(peer)) ===
-      true
+      map?.members.some(
+        ({ peer }) => peer !== undefined && peer !== this.#options.peer && !this.#membership.knows(peer)
+      ) === true
     )
   }
 
@@ -208,8 +207,10 @@ export class Bootstrap {
    * to no cluster yet.
    */
   #isMesh(count: number): boolean {
-    const { cluster, membership } = this.#parts
-    return cluster.clusterId === undefined || (!membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
+    const { cluster } = this.#node
+    return (
+      cluster.clusterId === undefined || (!this.#membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
+    )
   }
 
   /**
@@ -218,7 +219,7 @@ export class Bootstrap {
    */
   #fewAbsent(missing: readonly NamedPeer[]): readonly NamedPeer[] {
     const present = new Set<string>()
-    for (const view of this.#parts.membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
+    for (const view of this.#membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
     return this.#few(missing.filter(({ name }) => !present.has(name)))
   }
 
@@ -237,10 +238,10 @@ export class Bootstrap {
    * already connects to everyone.
    */
   #dialAdmitters(): void {
-    const { cluster, transport, effects, membership } = this.#parts
+    const { cluster, transport, effects } = this.#node
     for (const peer of cluster.admitters()) {
       if (transport.isConnected(peer)) continue
-      const [multiaddr] = membership.get(peer)?.record.multiaddrs ?? []
+      const [multiaddr] = this.#membership.get(peer)?.record.multiaddrs ?? []
       if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
     }
   }

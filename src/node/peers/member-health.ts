@@ -1,8 +1,8 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { HangingDisks } from './hanging-disks.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import { HangingDisks } from './hanging-disks.js'
 import type { PeerHealth } from './peer-health.js'
 
 /**
@@ -13,13 +13,12 @@ export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
   readonly #peers: PeerHealth
-  readonly #disks: HangingDisks
+  readonly disks = new HangingDisks()
 
-  constructor(self: PeerId, cluster: ClusterView, peers: PeerHealth, disks: HangingDisks) {
+  constructor(self: PeerId, cluster: ClusterView, peers: PeerHealth) {
     this.#self = self
     this.#cluster = cluster
     this.#peers = peers
-    this.#disks = disks
   }
 
   /**
@@ -29,7 +28,7 @@ export class MemberHealth {
   goneSinceMs(member: MemberId): number | undefined {
     const peer = this.#cluster.peerOf(member)
     if (peer === this.#self) return undefined
-    return peer === undefined ? -Infinity : (this.#peers.goneSinceMs(peer) ?? this.#disks.sinceMs(member))
+    return peer === undefined ? -Infinity : (this.#peers.goneSinceMs(peer) ?? this.disks.sinceMs(member))
   }
 
   isPresent(member: MemberId): boolean {
@@ -56,7 +55,7 @@ export class MemberHealth {
 
   /** Whether a member's process runs, but its disk hangs. */
   isHanging(member: MemberId): boolean {
-    return this.#disks.sinceMs(member) !== undefined
+    return this.disks.sinceMs(member) !== undefined
   }
 
   /**
@@ -65,7 +64,7 @@ export class MemberHealth {
    * disks, including this node's, would make many members look gone.
    */
   get isOwnDiskHanging(): boolean {
-    return this.#disks.isOwn
+    return this.disks.isOwn
   }
 
   /** Whether a member that is present has not answered lately, and may soon be declared dead. */

@@ -1,19 +1,15 @@
 import { isPeerId, toPeerId, withoutPeer, withPeer } from '../../base/index.js'
-import type { Generation, Logger, MemberId, Multiaddr, PeerId, Prng, Signatures } from '../../base/index.js'
+import type { Generation, MemberId, Multiaddr, PeerId, Prng } from '../../base/index.js'
 import { encodeKnownPeer, peerKey } from '../../core/disk-format/index.js'
 import { Membership, noMembershipEffects } from '../../core/membership/index.js'
 import type { MemberView } from '../../core/membership/index.js'
 import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
-import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
-import type { BootState } from '../persistence/boot.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { ClusterTime } from '../cluster/cluster-time.js'
-import type { Hello } from '../connections/handshakes.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
+import type { NodeOptions } from '../../ports/index.js'
+import type { Hello } from '../connections/link.js'
+import type { ClusterContext } from './cluster-context.js'
 import { membershipOptionsOf } from './membership-options.js'
 import { IDLE_CHECK_EVERY_MS, IdleConnections } from './idle-connections.js'
 import { Bootstrap, isAliveOrSuspect } from './bootstrap.js'
-import type { Outbox } from '../connections/outbox.js'
 import type { PeerHealth } from './peer-health.js'
 import { Silences } from './silences.js'
 import { UnreachedMembers } from './unreached-members.js'
@@ -55,26 +51,13 @@ const CHECK_EVERY_MS = 500
  */
 const DEAD_HANG_UP_PROBES = 2
 
-/** The parts of the node that the peer manager works with. */
-export interface PeerManagerParts {
-  readonly cluster: Cluster
-  readonly time: ClusterTime
-  readonly commit: GroupCommit
-  readonly outbox: Outbox
-  readonly transport: TransportReader
-  readonly effects: Effects
-  readonly signatures: Signatures
-  readonly log: Logger
-  readonly turn: Turn
-}
-
 /**
  * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches
  * for nodes that cannot be reached.
  */
 export class PeerManager implements PeerHealth {
   readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
-  readonly #parts: PeerManagerParts
+  readonly #node: ClusterContext
   readonly #options: NodeOptions
   readonly #membership: Membership
   readonly #bootstrap: Bootstrap
@@ -112,10 +95,11 @@ export class PeerManager implements PeerHealth {
   /** The questions for this node's clock in pings whose acks are not sent yet. */
   readonly #askedMs = new Map<PeerId, number>()
 
-  constructor(parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
-    this.#parts = parts
+  constructor(node: ClusterContext, random: Prng) {
+    const { options, boot, transport, effects, signatures } = node
+    const { nowMs } = node.turn
+    this.#node = node
     this.#options = options
-    const { cluster, transport, effects, signatures } = parts
     this.#membership = new Membership(
       {
         peer: options.peer,
@@ -136,13 +120,7 @@ export class PeerManager implements PeerHealth {
     this.#membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered)
       if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
-    this.#bootstrap = new Bootstrap(
-      { cluster, transport, effects, membership: this.#membership },
-      options,
-      remembered,
-      random,
-      nowMs
-    )
+    this.#bootstrap = new Bootstrap(node, this.#membership, remembered, random, nowMs)
     this.#unreached = new UnreachedMembers(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
@@ -192,13 +170,13 @@ export class PeerManager implements PeerHealth {
    * -Infinity if this node has never heard of it, or if it is revoked.
    */
   goneSinceMs(peer: PeerId): number | undefined {
-    const view = this.#parts.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
+    const view = this.#node.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
     return isAliveOrSuspect(view) ? undefined : (view?.sinceMs ?? -Infinity)
   }
 
   /** Whether the cluster map has a peer id for this member, and that peer is alive or only suspected. */
   isPresent(member: MemberId): boolean {
-    const peer = this.#parts.cluster.peerOf(member)
+    const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.goneSinceMs(peer) === undefined
   }
 
@@ -208,7 +186,7 @@ export class PeerManager implements PeerHealth {
    * connection ended.
    */
   isRunning(member: MemberId): boolean {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     const peer = cluster.peerOf(member)
     if (peer === undefined || peer === this.#options.peer) return peer !== undefined
     return (
@@ -222,7 +200,7 @@ export class PeerManager implements PeerHealth {
    * probes to reach them all.
    */
   seemsRunning(member: MemberId): boolean {
-    const peer = this.#parts.cluster.peerOf(member)
+    const peer = this.#node.cluster.peerOf(member)
     return (
       this.isRunning(member) ||
       (peer !== undefined && this.#membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
@@ -234,7 +212,7 @@ export class PeerManager implements PeerHealth {
    * demand.
    */
   isConnected(member: MemberId): boolean | undefined {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     const peer = cluster.peerOf(member)
     return (
       peer === this.#options.peer || (this.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
@@ -243,7 +221,7 @@ export class PeerManager implements PeerHealth {
 
   /** Whether a member has just failed to answer this node. It may be slow, or may have lost its power a moment ago. */
   isSilent(member: MemberId, nowMs: number): boolean {
-    const peer = this.#parts.cluster.peerOf(member)
+    const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
   }
 
@@ -291,7 +269,7 @@ export class PeerManager implements PeerHealth {
    */
   sent(to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
-    if ((!isAnswer || this.#membership.isNeighbour(to)) && this.#parts.transport.isConnected(to))
+    if ((!isAnswer || this.#membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
       this.#silences.sent(to, this.#nowMs)
   }
 
@@ -306,7 +284,7 @@ export class PeerManager implements PeerHealth {
     this.#idle.connected(peer)
     this.#unreached.forget(peer)
     this.#disconnectedOnce.delete(peer)
-    this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
+    this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
     this.#membership.connectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
     this.#carryOut()
@@ -326,7 +304,7 @@ export class PeerManager implements PeerHealth {
 
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'ping' && message.askedMs !== undefined) this.#askedMs.set(from, message.askedMs)
-    if (message.kind === 'ack' && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
+    if (message.kind === 'ack' && message.clock !== undefined) this.#node.time.heard(from, message.clock, nowMs)
     this.#membership.step(from, message, nowMs)
   }
 
@@ -335,14 +313,14 @@ export class PeerManager implements PeerHealth {
     const {
       time,
       turn: { nowMs }
-    } = this.#parts
+    } = this.#node
     if (message.kind === 'ping') return { ...message, ...time.question(nowMs) }
     return message.kind === 'ack' ? { ...message, ...time.answer(this.#askedMs.get(to), nowMs) } : message
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     this.#bootstrap.tick(nowMs)
     if (nowMs >= this.#discoverAtMs) {
       this.#discoverAtMs = nowMs + DISCOVER_EVERY_MS
@@ -352,13 +330,13 @@ export class PeerManager implements PeerHealth {
     if (nowMs >= this.#checkAtMs) {
       // this check has no deadline of its own: `tick` is called at least once a second anyway
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      this.#membership.updateSelf({ multiaddrs: this.#parts.transport.multiaddrs().map(withoutPeer) }, nowMs)
+      this.#membership.updateSelf({ multiaddrs: this.#node.transport.multiaddrs().map(withoutPeer) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
         // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply
         // have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
-          this.#parts.effects.ask({ kind: 'hang-up', peer })
+          this.#node.effects.ask({ kind: 'hang-up', peer })
       }
     }
     if (nowMs >= this.#idleCheckAtMs) {
@@ -399,7 +377,7 @@ export class PeerManager implements PeerHealth {
   #reachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)
     if (record === undefined || !this.#unreached.reachedByOthers(peer, record.generation, this.#nowMs)) return
-    this.#parts.log.warn(
+    this.#node.log.warn(
       'this node cannot reach a member that runs and that others reach: check the firewalls between the two',
       { name: record.name, peer, addresses: record.multiaddrs.join(' ') }
     )
@@ -407,14 +385,14 @@ export class PeerManager implements PeerHealth {
 
   /** The record of a peer, if it is a member that is present but not connected. */
   #unconnectedMember(peer: PeerId): MemberRecord | undefined {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     const view = this.#membership.get(peer)
     return isAliveOrSuspect(view) && cluster.isMember(peer) && !cluster.isAccepted(peer) ? view?.record : undefined
   }
 
   /** Called with the addresses of a peer that a DHT search has found. */
   found(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
-    const { transport, effects } = this.#parts
+    const { transport, effects } = this.#node
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     // The peer is known already, and in a large cluster not all nodes need to be connected.
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return
@@ -439,7 +417,7 @@ export class PeerManager implements PeerHealth {
    * too, waiting requests are sent again every second, and a Raft leader sends to its followers all the time.
    */
   #hangUpIdle(): void {
-    const { cluster, effects, log } = this.#parts
+    const { cluster, effects, log } = this.#node
     const replicaPeers = cluster.replicaPeers()
     const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
     for (const peer of idle) effects.ask({ kind: 'hang-up', peer })
@@ -453,7 +431,7 @@ export class PeerManager implements PeerHealth {
 
   /** Whether all members are present, except configured nodes that have never joined. */
   get #areAllPresent(): boolean {
-    const { cluster } = this.#parts
+    const { cluster } = this.#node
     return (
       cluster.map?.members.every(
         ({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined
@@ -466,7 +444,7 @@ export class PeerManager implements PeerHealth {
    * since they may have moved.
    */
   #search(): void {
-    const { cluster, transport, effects } = this.#parts
+    const { cluster, transport, effects } = this.#node
     if (cluster.clusterId === undefined) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.ask({ kind: 'discover', rendezvous: cluster.clusterId })
@@ -490,8 +468,8 @@ export class PeerManager implements PeerHealth {
     for (const [peer, atMs] of this.#hangUpAtMs) {
       if (nowMs < atMs) continue
       this.#hangUpAtMs.delete(peer)
-      if (this.#membership.get(peer)?.record.health === 'dead' && this.#parts.transport.isConnected(peer))
-        this.#parts.effects.ask({ kind: 'hang-up', peer })
+      if (this.#membership.get(peer)?.record.health === 'dead' && this.#node.transport.isConnected(peer))
+        this.#node.effects.ask({ kind: 'hang-up', peer })
     }
   }
 
@@ -501,8 +479,8 @@ export class PeerManager implements PeerHealth {
     this.#silences.forget(peer)
     this.#unreached.forget(peer)
     for (const peers of [this.#reachedByOthers, this.#disconnectedOnce]) peers.delete(peer)
-    this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
-    this.#parts.cluster.forget(peer)
+    this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
+    this.#node.cluster.forget(peer)
   }
 
   /**
@@ -510,7 +488,7 @@ export class PeerManager implements PeerHealth {
    * are forgotten later.
    */
   mapChanged(): void {
-    const { cluster, transport } = this.#parts
+    const { cluster, transport } = this.#node
     for (const peer of cluster.knownDisks) {
       if (!this.#membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
     }
@@ -529,7 +507,7 @@ export class PeerManager implements PeerHealth {
     const {
       commit,
       cluster: { disks }
-    } = this.#parts
+    } = this.#node
     const { peer, health } = record
     commit.put(
       peerKey(peer),
@@ -548,7 +526,7 @@ export class PeerManager implements PeerHealth {
    * records.
    */
   #carryOut(): void {
-    const { outbox, transport, effects, commit, cluster, log } = this.#parts
+    const { outbox, transport, effects, commit, cluster, log } = this.#node
     const asked = this.#membership.takeEffects()
     if (asked === noMembershipEffects) return
     for (const { to, message } of asked.sends) outbox.membership(to, this.#withClock(to, message))
@@ -611,7 +589,7 @@ export class PeerManager implements PeerHealth {
           .map(withoutPeer)
           .some((own) => record.multiaddrs.includes(own))
       ) {
-        this.#parts.turn.fatal(
+        this.#node.turn.fatal(
           `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
         )
       } else {

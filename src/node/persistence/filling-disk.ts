@@ -6,7 +6,7 @@ import type { GroupCommit } from './group-commit.js'
  * that begins without any room goes on, because little is written then, and it may be the only way to get the data off
  * this disk.
  */
-export function watchFilling(commit: Pick<GroupCommit, 'freeBytes' | 'room'>): () => boolean {
+export function watchFilling(commit: GroupCommit): () => boolean {
   const { freeBytes, room } = commit
   return () => commit.freeBytes < freeBytes / 2 || (room !== 'none' && commit.room === 'none')
 }

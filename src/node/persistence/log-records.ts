@@ -110,7 +110,7 @@ export class LogRecords {
    * Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or
    * unreadable.
    */
-  reader({ disk, log }: { readonly disk: Pick<DiskReader, 'get'>; readonly log: Logger }): LogReader {
+  reader({ disk, log }: { readonly disk: DiskReader; readonly log: Logger }): LogReader {
     return (from) => {
       const { first, last } = this.#spanOf(from)
       const key = logKey(this.#partition, first)

@@ -54,10 +54,10 @@ export type RangeOutcome<Result> =
 /** The parts of the node that `RangeReader` works with. */
 export interface RangeReaderParts {
   readonly effects: Effects
-  readonly disk: Pick<DiskReader, 'snapshot'>
-  readonly sides: Pick<BucketSides, 'dataKey' | 'now'>
-  readonly overlay: Pick<ValueOverlay, 'unflushed'>
-  readonly turn: Pick<Turn, 'input'>
+  readonly disk: DiskReader
+  readonly sides: BucketSides
+  readonly overlay: ValueOverlay
+  readonly turn: Turn
 }
 
 /** The applied state of some buckets at one moment. Its `snapshot` has to be closed. */
@@ -188,7 +188,7 @@ export class RangeReader {
 }
 
 /** For each read, copies of the overlay's writes in its range, in its order. */
-function unflushedOf(overlay: RangeReaderParts['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
+function unflushedOf(overlay: FrozenState['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
   for (const each of found) byBucket.set(each.read.bucket, [...(byBucket.get(each.read.bucket) ?? []), each])

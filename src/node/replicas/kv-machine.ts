@@ -88,7 +88,7 @@ export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied(partition: PartitionId, result: AppliedCommand): void
   /** Gets the changes of keys. */
-  readonly changes?: ChangeListener
+  readonly changes: ChangeListener | undefined
 }
 
 /**
@@ -130,7 +130,7 @@ export interface Neighbours {
 /** The parts of the node that a machine works with. */
 export interface KvMachineParts {
   readonly commit: GroupCommit
-  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly sides: BucketSides
   readonly disk: DiskReader
   readonly overlay: ValueOverlay
   readonly results: ResultListener

@@ -1,12 +1,5 @@
-import type { Bucket } from '../../base/index.js'
 import { failed } from './pending-request.js'
-import type { PendingRead } from './pending-request.js'
-
-/** Has a partition's master log its time. `NodeParts` implements this interface. */
-export interface TimeLogging {
-  /** `done` gets undefined once the entry is committed, or else the reason why it was not. */
-  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
-}
+import type { PendingRead, QueueServices } from './pending-request.js'
 
 /**
  * Linearizable reads that have met a key which has ended by the clock, but not yet by the log. Answering "missing"
@@ -14,13 +7,13 @@ export interface TimeLogging {
  * first, once for all waiting reads, and then they are read again.
  */
 export class LateReads {
-  readonly #logging: TimeLogging
+  readonly #services: QueueServices
   readonly #readAgain: (work: PendingRead) => void
   #waiting: PendingRead[] = []
   #isLogging = false
 
-  constructor(logging: TimeLogging, readAgain: (work: PendingRead) => void) {
-    this.#logging = logging
+  constructor(services: QueueServices, readAgain: (work: PendingRead) => void) {
+    this.#services = services
     this.#readAgain = readAgain
   }
 
@@ -38,7 +31,7 @@ export class LateReads {
     if (this.#isLogging || first === undefined) return
     this.#waiting = []
     this.#isLogging = true
-    this.#logging.logTime(
+    this.#services.logTime(
       first.bucket,
       reads.reduce((least, { deadlineMs }) => Math.min(least, deadlineMs), Infinity),
       (problem) => {

@@ -1,7 +1,8 @@
-import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/index.js'
+import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
+import type { TimeEstimate } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
@@ -94,4 +95,27 @@ export function failUnreadable(
   if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
   work.settle(failed('storage_failed', error.message))
   replica.readFailed(error.message)
+}
+
+/** How a read is answered. A local one may be stale by `ageMsMax`, in ms. */
+export interface ReadMoment {
+  readonly isLocal: boolean
+  readonly ageMsMax: number
+}
+
+/**
+ * What request queues need from parts of the node that are created after them. `EventRouter` implements it.
+ */
+export interface QueueServices {
+  readonly time: TimeEstimate
+  /** The monotonic time of this turn. */
+  readonly nowMs: number
+  /** The epoch of the last revocation in this node's map, or 0. */
+  readonly revokedEpoch: number
+  /**
+   * Has a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
+   */
+  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
+  /** See `Queries.answer`. */
+  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

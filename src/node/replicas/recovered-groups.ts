@@ -8,13 +8,7 @@ import { isRecoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupRecovery, MapPartition } from '../../../protocols/cluster/index.js'
 import { restartedKeys } from './group-restart.js'
 import type { Replica } from './replica.js'
-import type { ReplicaSetOwner } from './replica-set-owner.js'
 import type { SplitAndMergeParts } from './split-and-merge.js'
-
-/** The parts of the node that a recovery of groups needs. */
-export interface RecoveredGroupsParts extends SplitAndMergeParts {
-  readonly owner: Pick<ReplicaSetOwner, 'isMajorityPresent'>
-}
 
 /**
  * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a
@@ -27,7 +21,7 @@ export interface RecoveredGroupsParts extends SplitAndMergeParts {
  * after a split has created a replica (`ReplicaSet.start`).
  */
 export class RecoveredGroups {
-  readonly #parts: RecoveredGroupsParts
+  readonly #parts: SplitAndMergeParts
   #self: MemberId | undefined
   /**
    * Replicas that missed a split and will never receive its log entry. This node has refused to replace them with
@@ -37,7 +31,7 @@ export class RecoveredGroups {
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #givers: Replica[] = []
 
-  constructor(parts: RecoveredGroupsParts) {
+  constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
   }
 
@@ -101,7 +95,7 @@ export class RecoveredGroups {
     const {
       replicas: { map },
       replicas,
-      owner
+      events
     } = this.#parts
     if (!hasState || slice === undefined || map === undefined) return false
     const others = map.partitions.filter(
@@ -110,7 +104,7 @@ export class RecoveredGroups {
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
     // Retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced.
     if (isTaking) replicas.startAgain()
-    return isTaking || others.some(({ replicas: desired }) => !owner.isMajorityPresent(rolesOf(desired).voters))
+    return isTaking || others.some(({ replicas: desired }) => !events.isMajorityPresent(rolesOf(desired).voters))
   }
 
   /**

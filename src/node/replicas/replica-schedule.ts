@@ -3,8 +3,8 @@ import { NodeLiveness } from '../../core/replication/index.js'
 import type { WakeUp } from '../../core/replication/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import type { NodeTuning } from '../../ports/index.js'
+import type { NodeEvents } from '../context/node-events.js'
 import { DeadlineHeap } from './deadline-heap.js'
-import type { ReplicaSetOwner } from './replica-set-owner.js'
 
 /** A replica, as the schedule uses it. */
 export interface ScheduledReplica {
@@ -28,7 +28,7 @@ export interface ScheduledReplica {
 export class ReplicaSchedule {
   readonly liveness: NodeLiveness
   readonly #replicas: { get(partition: PartitionId): ScheduledReplica | undefined }
-  readonly #owner: Pick<ReplicaSetOwner, 'sendToMember'>
+  readonly #events: NodeEvents
   readonly #touched = new Set<ScheduledReplica>()
   readonly #due = new DeadlineHeap<ScheduledReplica>()
   /** Incremented whenever a replica is given something to do. */
@@ -36,12 +36,12 @@ export class ReplicaSchedule {
 
   constructor(
     replicas: { get(partition: PartitionId): ScheduledReplica | undefined },
-    owner: Pick<ReplicaSetOwner, 'sendToMember'>,
+    events: NodeEvents,
     tuning: NodeTuning,
     random: Prng
   ) {
     this.#replicas = replicas
-    this.#owner = owner
+    this.#events = events
     this.liveness = new NodeLiveness(tuning, random)
   }
 
@@ -74,7 +74,7 @@ export class ReplicaSchedule {
 
   #applyLiveness(nowMs: number): void {
     const { heartbeats, wakeUps } = this.liveness.takeEffects()
-    for (const { to, heartbeat } of heartbeats) this.#owner.sendToMember(to, heartbeat)
+    for (const { to, heartbeat } of heartbeats) this.#events.sendToMember(to, heartbeat)
     for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.woken(wakeUp, nowMs)
   }
 

@@ -1,7 +1,6 @@
 import { assert, emptySlice, SYSTEM_PARTITION, toLogIndex, toMemberId } from '../../base/index.js'
-import type { Bucket, BucketRange, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
+import type { Bucket, BucketRange, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import { isMergedAway, partitionAt, partitionById } from '../../core/cluster-map/index.js'
-import type { ValueOverlay } from '../../core/kv/index.js'
 import {
   encodeInstalling,
   encodeLogStart,
@@ -16,7 +15,8 @@ import type { Fitness, GroupOptions } from '../../core/replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
 import { encodeMapEntry } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { DiskReader, DiskUse, Effects, MemoryGauge, NodeTuning } from '../../ports/index.js'
+import type { DiskUse, NodeTuning } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import { restartedMap } from './group-restart.js'
@@ -24,22 +24,21 @@ import { groupTuningOf } from './group-tuning.js'
 import { LogBudget } from './log-budget.js'
 import { ApplyPace } from './apply-pace.js'
 import { BucketOwners } from './bucket-owners.js'
+import type { MapListener } from './map-machine.js'
+import type { QueueServices } from './pending-request.js'
 import { RecoveredGroups } from './recovered-groups.js'
+import type { ReplicaOwner, ReplicaParts } from './replica.js'
 import { RetiredReplicas } from './retired-replicas.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
 import { KvMachine } from './kv-machine.js'
-import type { KvMachineParts } from './kv-machine.js'
+import type { KvMachineParts, ResultListener } from './kv-machine.js'
 import { LogRecords } from '../persistence/log-records.js'
 import type { Machine } from './machine.js'
 import { MapMachine } from './map-machine.js'
 import type { RequestQueue } from './request-queue.js'
 import { RequestQueues } from './request-queues.js'
 import { Replica } from './replica.js'
-import type { GroupStart, ReplicaOwner, ReplicaParts } from './replica-parts.js'
 import { noRequestsListener } from './replica-listener.js'
 import type { ReplicaListener } from './replica-listener.js'
-import type { ReplicaSetOwner } from './replica-set-owner.js'
 import { ReplicaSchedule } from './replica-schedule.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 import { RoomReports } from './room-reports.js'
@@ -52,16 +51,6 @@ const FOUNDING_EPOCH = 1
 /** How often to check whether the replica of a partition that was merged into another is still needed, in ms. */
 const SWEEP_AGAIN_MS = 1000
 
-export interface ReplicaSetParts {
-  readonly commit: GroupCommit
-  readonly disk: DiskReader
-  readonly effects: Effects
-  readonly sides: BucketSides
-  readonly overlay: ValueOverlay
-  readonly memory?: MemoryGauge | undefined
-  readonly log: Logger
-}
-
 export interface ReplicaSetOptions {
   readonly tuning: NodeTuning
   /**
@@ -71,10 +60,23 @@ export interface ReplicaSetOptions {
   readonly promisedMs: number
 }
 
+/** What a new `Replica` has to know about its group, besides the records on disk. */
+interface GroupStart {
+  /**
+   * The preferred master (Raft leader). Leadership is handed back to this voter once the voter has kept up with the log
+   * for long enough.
+   */
+  readonly preferred: MemberId | undefined
+  /** The group's first voters, used if no Raft configuration of the group is stored on disk. */
+  readonly initialVoters: readonly MemberId[] | undefined
+  /** If the group was created by splitting a partition: its first master, which leads without an election. */
+  readonly initialLeader: MemberId | undefined
+}
+
 /** All replicas of one node, including that of the system partition, which replicates the cluster map. */
 export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistry {
-  readonly #parts: ReplicaSetParts
-  readonly #owner: ReplicaSetOwner
+  readonly #node: NodeContext
+  readonly #owner: MapListener
   readonly #options: ReplicaSetOptions
   readonly queues: RequestQueues
   readonly windows = new SendWindows()
@@ -117,19 +119,24 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
   #fitness: Fitness = 'fit'
 
-  constructor(parts: ReplicaSetParts, owner: ReplicaSetOwner, options: ReplicaSetOptions, random: Prng) {
-    const { commit, disk, effects, sides, overlay, log } = parts
+  constructor(
+    node: NodeContext,
+    owner: QueueServices & ResultListener & MapListener,
+    options: ReplicaSetOptions,
+    random: Prng
+  ) {
+    const { commit, disk, events, sides, overlay, log } = node
     const { tuning } = options
     const buckets = this.#owners
-    this.#parts = parts
+    this.#node = node
     this.#owner = owner
     this.#options = options
-    this.queues = new RequestQueues(owner, commit, parts.memory, tuning)
-    this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
+    this.queues = new RequestQueues(owner, commit, node.memory, tuning)
+    this.#schedule = new ReplicaSchedule(this, events, tuning, random)
     this.#room = new RoomReports(commit, log)
     this.#replicaParts = {
       replicas: this,
-      owner,
+      events,
       liveness: this.#schedule.liveness,
       windows: this.windows,
       budget: new LogBudget(tuning, this),
@@ -142,10 +149,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       this.map !== undefined &&
       this.#self !== undefined &&
       partitionById(this.map, partition)?.replicas.includes(this.#self) === true
-    this.retired = new RetiredReplicas({ commit, effects, sides, buckets, owner, isPlacedHere })
-    const changing = { replicas: this, buckets, retired: this.retired, commit, log }
+    this.retired = new RetiredReplicas(node, buckets, isPlacedHere)
+    const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
     this.#splitAndMerge = new SplitAndMerge(changing)
-    this.recoveredGroups = new RecoveredGroups({ ...changing, owner })
+    this.recoveredGroups = new RecoveredGroups(changing)
     this.#machineParts = { commit, disk, sides, overlay, results: owner, neighbours: this.#splitAndMerge }
   }
 
@@ -159,7 +166,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   resliced(): void {
     this.#isStartDue = true
-    this.#owner.resliced()
+    this.#node.events.resliced()
   }
 
   get all(): readonly Replica[] {
@@ -283,7 +290,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    this.#parts.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
+    this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
     return { ...boot, group: { ...boot.group, installing: true } }
   }
 
@@ -353,7 +360,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       // (`RecoveredGroups`).
       if (
         mayBeAbsorbed ||
-        !this.#owner.isMajorityPresent(placed.replicas) ||
+        !this.#node.events.isMajorityPresent(placed.replicas) ||
         (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))
       ) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
@@ -385,10 +392,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   #retire(replica: Replica, retiredIndex: LogIndex, buckets: BucketRange | undefined): void {
     const { partition } = replica
-    this.#parts.log.info('a replica is retired and deleted', { partition, index: retiredIndex })
+    this.#node.log.info('a replica is retired and deleted', { partition, index: retiredIndex })
     const hardState = replica.retire()
     this.remove(replica)
-    forgetState(this.#parts.commit, partition)
+    forgetState(this.#node.commit, partition)
     this.retired.retire(partition, retiredIndex, hardState, buckets)
   }
 
@@ -432,7 +439,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#boots?.delete(SYSTEM_PARTITION)
     if (this.#byPartition.has(SYSTEM_PARTITION) || !this.retired.isClear(SYSTEM_PARTITION)) return
     if (this.#mapRestartTerm !== undefined) {
-      const boot = restartedMap(this.#parts.commit, map, {
+      const boot = restartedMap(this.#node.commit, map, {
         self,
         term: this.#mapRestartTerm,
         before: this.retired.get(SYSTEM_PARTITION)
@@ -454,7 +461,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     boot: PartitionBoot,
     nowMs: number
   ): { readonly replica: Replica; readonly machine: MapMachine } {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     const machine = new MapMachine(commit, boot.map ?? map, boot.group.appliedIndex, this.#owner)
     const isNew = boot.map === undefined && !boot.group.installing && boot.failure === undefined
     const isStateless = isNew && map.epoch !== FOUNDING_EPOCH
@@ -476,7 +483,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   #open(machine: Machine, boot: PartitionBoot, listener: ReplicaListener, group: GroupStart, nowMs: number): Replica {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     const { tuning, promisedMs } = this.#options
     const { partition } = machine
     const { preferred, initialVoters, initialLeader } = group
@@ -501,7 +508,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       records,
       tuning.lazyFlushMs,
       options,
-      { ...boot.group, configuration, reader: records.reader(this.#parts), initialLeader, promisedMs },
+      { ...boot.group, configuration, reader: records.reader(this.#node), initialLeader, promisedMs },
       nowMs
     )
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure)
@@ -536,7 +543,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     if (this.#isStartDue || nowMs >= this.#sweepAtMs) {
       this.#isStartDue = false
       this.#sweepAtMs = Infinity
-      this.#owner.replicasMayStart()
+      this.#node.events.replicasMayStart()
     }
     this.#schedule.tick(nowMs)
   }
@@ -612,8 +619,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const uses: DiskUse[] = recordRanges().map((range) => ({ ...range, neededBytes: Infinity }))
     for (const { partition, logBytes } of this.#replicas) uses.push({ ...logRange(partition), neededBytes: logBytes })
     for (const { machine } of this.queues.all())
-      uses.push(...this.#parts.sides.usesOf(machine.slice, machine.storedBytes))
-    return [...uses, ...this.#parts.sides.drafts]
+      uses.push(...this.#node.sides.usesOf(machine.slice, machine.storedBytes))
+    return [...uses, ...this.#node.sides.drafts]
   }
 
   /** A number that rises whenever a replica is given something to do. */

@@ -1,5 +1,5 @@
 import { assert, DecodeError, toLogIndex, toTerm } from '../../base/index.js'
-import type { BatchNumber, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
+import type { BatchNumber, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import { DamagedReplica, ReplicationGroup } from '../../core/replication/index.js'
 import type {
   ConfigurationChange,
@@ -8,21 +8,56 @@ import type {
   GroupEffects,
   GroupOptions,
   GroupView,
+  NodeLiveness,
+  SendWindows,
   WakeUp
 } from '../../core/replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError, type DiskRoom } from '../../ports/index.js'
+import type { NodeEvents } from '../context/node-events.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ApplyPace } from './apply-pace.js'
+import type { LogBudget } from './log-budget.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
 import { releasesEntries, type LogRecords } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from './machine.js'
+import type { ScheduledReplica } from './replica-schedule.js'
 import { UndecodableEntry } from './undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
-import { noteMastership, type ReplicaParts } from './replica-parts.js'
 import { ReplicaWarnings } from './replica-warnings.js'
 import { UnstoredState } from './unstored-state.js'
+
+/** The set of all replicas of the node. `ReplicaSet` implements this interface. */
+export interface ReplicaOwner {
+  /**
+   * The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline
+   * may have changed.
+   */
+  touched(replica: ScheduledReplica): void
+  /**
+   * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for
+   * a replica on this node; `start` retries such recoveries.
+   */
+  startAgain(): void
+  /** How often replicas have become masters, and have ceased to be. */
+  readonly masterships: { won: number; lost: number }
+}
+
+/** The parts of the node that its replicas share. */
+export interface ReplicaParts {
+  readonly replicas: ReplicaOwner
+  readonly events: NodeEvents
+  readonly liveness: NodeLiveness
+  readonly windows: SendWindows
+  readonly budget: LogBudget
+  readonly pace: ApplyPace
+  readonly commit: GroupCommit
+  readonly log: Logger
+  readonly random: Prng
+}
 
 /**
  * One replica of one partition: its Raft group, its state machine, and its records on disk. `ReplicationGroup` does no
@@ -170,7 +205,7 @@ export class Replica {
     if (this.#group.isInstalling) this.#group.setLogFull(this.#retention.isFull)
     if (this.#failure === undefined) this.#touch().step(from, message, nowMs)
     const answer = this.#damaged?.step(from, message)
-    if (answer !== undefined) this.#parts.owner.sendToMember(from, answer)
+    if (answer !== undefined) this.#parts.events.sendToMember(from, answer)
   }
 
   tick(nowMs: number): void {
@@ -251,7 +286,7 @@ export class Replica {
   askIfRemoved(members: readonly MemberId[], nowMs: number): void {
     if (this.#failure === undefined) this.#touch().askIfRemoved(members, nowMs)
     for (const { to, message } of this.#damaged?.askIfRemoved(members) ?? [])
-      this.#parts.owner.sendToMember(to, message)
+      this.#parts.events.sendToMember(to, message)
   }
 
   /** Requests one read index for several reads, which share `id`. The listener gets the answer. */
@@ -475,11 +510,11 @@ export class Replica {
       if (isUrgent) commit.afterUrgentFlush(persisted)
       else commit.afterNextFlush(persisted)
     }
-    for (const { to, message, isUrgent } of effects.sendNow) this.#parts.owner.sendToMember(to, message, isUrgent)
+    for (const { to, message, isUrgent } of effects.sendNow) this.#parts.events.sendToMember(to, message, isUrgent)
     if (effects.sendAfter.length > 0) {
       commit.afterBatch(this.#recordsBatch, () => {
         if (this.#failure !== undefined) return
-        for (const { to, message } of effects.sendAfter) this.#parts.owner.sendToMember(to, message)
+        for (const { to, message } of effects.sendAfter) this.#parts.events.sendToMember(to, message)
       })
     }
   }
@@ -496,7 +531,7 @@ export class Replica {
       else this.#listener.readRefused(id) // an entry that was just applied has invalidated the state
     }
     for (const id of effects.readsRefused) this.#listener.readRefused(id)
-    for (const to of effects.snapshotsWanted) this.#parts.owner.snapshotWanted(this.partition, to)
+    for (const to of effects.snapshotsWanted) this.#parts.events.snapshotWanted(this.partition, to)
     this.#warnings.anomaly(effects.anomalies.at(0), this.#nowMs)
   }
 
@@ -637,4 +672,20 @@ export class Replica {
     const upTo = this.#retention.compactable(this.#durableApplied, this.#group)
     if (upTo !== undefined) this.#touch().compact(upTo)
   }
+}
+
+/** Counts and logs that a replica has become the master of its partition, or has ceased to be. */
+function noteMastership(
+  { replicas: { masterships }, log }: ReplicaParts,
+  replica: { readonly partition: PartitionId; readonly isMaster: boolean; readonly group: { readonly term: Term } },
+  effects: GroupEffects
+): void {
+  masterships.won += Number(effects.becameLeader)
+  masterships.lost += Number(effects.steppedDown)
+  log.debug(
+    replica.isMaster
+      ? 'this node is now the master of a partition'
+      : 'this node is no longer the master of a partition',
+    { partition: replica.partition, term: replica.group.term }
+  )
 }

@@ -5,7 +5,7 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { KvMachine } from './kv-machine.js'
 import { CommitDelay } from './commit-delay.js'
 import { LargeWrites } from './large-writes.js'
-import type { QueueServices } from './queue-services.js'
+import type { QueueServices } from './pending-request.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 

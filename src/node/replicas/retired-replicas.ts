@@ -1,28 +1,12 @@
 import type { BucketRange, LogIndex, PartitionId } from '../../base/index.js'
 import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../core/disk-format/index.js'
 import type { HardState } from '../../../protocols/replication/index.js'
-import type { Effects, KeyRange } from '../../ports/index.js'
+import type { KeyRange } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { BucketOwners } from './bucket-owners.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import type { ReplicaSetOwner } from './replica-set-owner.js'
 import { stateRanges } from '../persistence/state-ranges.js'
-
-/** The parts of the node that the deletion of retired replicas needs. */
-export interface RetiredReplicasParts {
-  readonly commit: GroupCommit
-  readonly effects: Effects
-  readonly sides: Pick<BucketSides, 'now'>
-  readonly buckets: BucketOwners
-  readonly owner: Pick<ReplicaSetOwner, 'replicasMayStart'>
-  /**
-   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the
-   * retired one's data to be deleted, so the deletion runs without pauses.
-   */
-  readonly isPlacedHere: (partition: PartitionId) => boolean
-}
 
 /**
  * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their
@@ -30,15 +14,23 @@ export interface RetiredReplicasParts {
  * vote correctly: the term, the vote, and the log index up to which the removed replica may have acknowledged entries.
  */
 export class RetiredReplicas {
-  readonly #parts: RetiredReplicasParts
+  readonly #node: NodeContext
+  readonly #buckets: BucketOwners
+  /**
+   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the
+   * retired one's data to be deleted, so the deletion runs without pauses.
+   */
+  readonly #isPlacedHere: (partition: PartitionId) => boolean
   readonly #kept = new Map<PartitionId, PartitionBoot>()
   /**
    * For each partition, how many deletions of data are running. No replica is created before the last one has ended.
    */
   readonly #clearing = new Map<PartitionId, number>()
 
-  constructor(parts: RetiredReplicasParts) {
-    this.#parts = parts
+  constructor(node: NodeContext, buckets: BucketOwners, isPlacedHere: (partition: PartitionId) => boolean) {
+    this.#node = node
+    this.#buckets = buckets
+    this.#isPlacedHere = isPlacedHere
   }
 
   /**
@@ -69,7 +61,7 @@ export class RetiredReplicas {
    * once that batch is durable.
    */
   retire(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
     this.#kept.set(partition, {
       ...emptyPartition,
@@ -90,8 +82,8 @@ export class RetiredReplicas {
   /** Called when the partition itself no longer exists, so that it will never have a replica again. */
   forget(partition: PartitionId): void {
     if (!this.#kept.delete(partition)) return
-    this.#parts.commit.delete(retiredKey(partition))
-    this.#parts.commit.delete(hardStateKey(partition))
+    this.#node.commit.delete(retiredKey(partition))
+    this.#node.commit.delete(hardStateKey(partition))
   }
 
   /** The partitions of retired replicas whose data is completely deleted. */
@@ -104,10 +96,10 @@ export class RetiredReplicas {
   }
 
   #clear(partition: PartitionId, buckets: BucketRange | undefined): void {
-    if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
+    if (buckets !== undefined) this.#buckets.claim(partition, buckets)
     // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
     // records.
-    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)])
+    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#node.sides.now)])
   }
 
   /**
@@ -124,12 +116,12 @@ export class RetiredReplicas {
     this.#clearing.delete(partition)
     const kept = this.#kept.get(partition)
     if (kept !== undefined)
-      this.#parts.commit.put(
+      this.#node.commit.put(
         retiredKey(partition),
         encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })
       )
-    this.#parts.buckets.release(partition)
-    this.#parts.owner.replicasMayStart()
+    this.#buckets.release(partition)
+    this.#node.events.replicasMayStart()
   }
 
   /**
@@ -141,12 +133,12 @@ export class RetiredReplicas {
       this.#cleared(partition)
       return
     }
-    const { effects, isPlacedHere } = this.#parts
+    const { effects } = this.#node
     effects.ask({
       kind: 'clear-range',
       range,
       completion: { kind: 'retired-range-cleared', partition, rest },
-      isAwaited: () => isPlacedHere(partition)
+      isAwaited: () => this.#isPlacedHere(partition)
     })
   }
 }

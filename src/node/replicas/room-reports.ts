@@ -5,14 +5,14 @@ import type { Replica } from './replica.js'
 
 /** Tells all Raft groups on this node how much free space (room) its disk has, and logs a message when that changes. */
 export class RoomReports {
-  readonly #commit: Pick<GroupCommit, 'room' | 'freeBytes'>
+  readonly #commit: GroupCommit
   readonly #log: Logger
   /** The room on this node's disk, as last reported to the groups. */
   #room: DiskRoom = 'ample'
   /** Whether the disk has been full at some time since it last had ample room. */
   #wasFull = false
 
-  constructor(commit: Pick<GroupCommit, 'room' | 'freeBytes'>, log: Logger) {
+  constructor(commit: GroupCommit, log: Logger) {
     this.#commit = commit
     this.#log = log
   }

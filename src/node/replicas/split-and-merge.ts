@@ -16,6 +16,7 @@ import {
 } from '../../core/disk-format/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
+import type { NodeEvents } from '../context/node-events.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot } from '../persistence/boot.js'
 import type { BucketOwners } from './bucket-owners.js'
@@ -66,6 +67,7 @@ export interface SplitAndMergeParts {
   readonly replicas: ReplicaRegistry
   readonly buckets: BucketOwners
   readonly retired: RetiredReplicas
+  readonly events: NodeEvents
   readonly commit: GroupCommit
   readonly log: Logger
 }

@@ -8,7 +8,7 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 
 interface Source {
   readonly disk: DiskReader
-  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly sides: BucketSides
 }
 
 /** Undefined if there is no such record. @throws {DiskError | DecodeError} */

@@ -1,10 +1,10 @@
-import type { PeerId } from '../../base/index.js'
+import type { PartitionId, PeerId } from '../../base/index.js'
 import { channelLimits } from '../../ports/index.js'
 import { INQUIRY_ID_COUNT_MAX, returnsValue } from '../../../protocols/kv/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { RequestChannel } from '../connections/outbox.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ClientRequest } from './client-request.js'
-import type { GatewayParts } from './gateway-parts.js'
 
 /**
  * A request without an answer for this many ms is named in inquiries. With a lower value, losses are found sooner, and
@@ -64,6 +64,16 @@ const COPY_AFTER_REQUESTS = 64
 const fetchesValues = ({ write }: ClientRequest): boolean =>
   write === undefined || (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
 
+/** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
+export interface ReplicaLocations {
+  /** The peers that may have a replica, preferred master first, without this node. */
+  peersOf(partition: PartitionId): readonly PeerId[]
+  /** Names of the members that have a replica of the partition, and that cannot be reached. */
+  absentNamesOf(partition: PartitionId): readonly string[]
+  /** The number by which users know a partition. After a split or a merge, it differs from the id. */
+  positionOf(partition: PartitionId): number
+}
+
 /**
  * The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`,
  * "When a request is sent again").
@@ -77,10 +87,12 @@ export class ForwardedRequests {
   /** When each peer last replied to an inquiry. Silent peers are removed. */
   readonly #repliedMs = new Map<PeerId, number>()
   #inquireAtMs = 0
-  readonly #parts: GatewayParts
+  readonly #node: ClusterContext
+  readonly #locations: ReplicaLocations
 
-  constructor(parts: GatewayParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext, locations: ReplicaLocations) {
+    this.#node = node
+    this.#locations = locations
   }
 
   get size(): number {
@@ -140,7 +152,7 @@ export class ForwardedRequests {
     const idsByPeer = new Map<PeerId, Record<RequestChannel, number[]>>()
     for (const { id, target, channel, sentAtMs } of this.#requests.values()) {
       if (nowMs - sentAtMs < INQUIRE_AFTER_MS) break
-      if (target === undefined || !this.#parts.cluster.isAccepted(target)) continue
+      if (target === undefined || !this.#node.cluster.isAccepted(target)) continue
       const ids = idsByPeer.get(target) ?? { kv: [], values: [] }
       ids[channel].push(id)
       idsByPeer.set(target, ids)
@@ -149,7 +161,7 @@ export class ForwardedRequests {
     for (const [peer, ids] of idsByPeer) {
       for (const channel of ['kv', 'values'] as const) {
         while (ids[channel].length > 0)
-          this.#parts.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
+          this.#node.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
       }
     }
   }
@@ -181,8 +193,8 @@ export class ForwardedRequests {
   }
 
   #masterOf({ bucket }: ClientRequest): PeerId | undefined {
-    const master = this.#parts.replicas.queueAt(bucket)?.replica.master
-    return master === undefined ? undefined : this.#parts.cluster.peerOf(master)
+    const master = this.#node.replicas.queueAt(bucket)?.replica.master
+    return master === undefined ? undefined : this.#node.cluster.peerOf(master)
   }
 
   /**
@@ -205,13 +217,13 @@ export class ForwardedRequests {
    */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
-    const { cluster, replicas, locations } = this.#parts
+    const { cluster, replicas } = this.#node
     if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
     if (write !== undefined && this.#repliedMs.has(target)) return true // only a master lets a write wait
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined)
       return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target
-    return locations.peersOf(partition).every((peer) => peer === target)
+    return this.#locations.peersOf(partition).every((peer) => peer === target)
   }
 
   /**
@@ -222,7 +234,7 @@ export class ForwardedRequests {
    */
   #checkArrivals(request: ClientRequest): boolean {
     const { target, arrived } = request
-    const bytes = target === undefined ? 0 : this.#parts.transport.arrivedValueBytes(target)
+    const bytes = target === undefined ? 0 : this.#node.transport.arrivedValueBytes(target)
     request.arrived = { firstBytes: arrived?.firstBytes ?? bytes, lastBytes: bytes }
     return arrived === undefined || (bytes > arrived.lastBytes && bytes - arrived.firstBytes <= AHEAD_BYTES_MAX)
   }

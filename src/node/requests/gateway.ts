@@ -14,6 +14,7 @@ import type {
 import { Budget, limitWithin, RESOURCES } from '../../ports/index.js'
 import type { AnswerCallback, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
 import type {
   CommandAnswer,
@@ -25,7 +26,7 @@ import type {
 } from './client-request.js'
 import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
-import type { GatewayOptions, GatewayParts } from './gateway-parts.js'
+import type { ReplicaLocations } from './forwarded-requests.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
 import { NO_KEY } from '../replicas/pending-request.js'
@@ -59,13 +60,21 @@ const CHECK_EVERY_MS = 100
 const ID_GENERATIONS = 2 ** 20
 const IDS_PER_GENERATION = 2 ** 32
 
+/** The identity of this process, and how many requests of its clients may wait at once. */
+interface GatewayOptions {
+  readonly self: PeerId
+  readonly generation: Generation
+  readonly requestsMax: number
+}
+
 /**
  * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
  * routed again when masterships or connections change, and is always answered by its deadline. A write keeps its
  * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
-  readonly #parts: GatewayParts
+  readonly #node: ClusterContext
+  readonly #locations: ReplicaLocations
   readonly #options: GatewayOptions
   readonly #deadlines = new Deadlines<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
@@ -97,12 +106,16 @@ export class Gateway implements RequestOwner {
   #closed = false
   #rerouted = false
 
-  constructor(parts: GatewayParts, options: GatewayOptions, nowMs: number) {
-    this.#parts = parts
+  constructor(node: ClusterContext, locations: ReplicaLocations) {
+    const { peer, tuning } = node.options
+    const { nowMs } = node.turn
+    const options = { self: peer, generation: node.boot.generation, requestsMax: tuning.requestsMax }
+    this.#node = node
+    this.#locations = locations
     this.#options = options
-    this.#forwarded = new ForwardedRequests(parts)
+    this.#forwarded = new ForwardedRequests(node, locations)
     this.#shares = new Budget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
-    this.#unrouted = new UnroutedRequests(options.unroutedBytesMax)
+    this.#unrouted = new UnroutedRequests(tuning.unroutedBytesMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
     this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1
@@ -259,7 +272,7 @@ export class Gateway implements RequestOwner {
 
   /** The partition to which this node's map assigns a hash bucket, or undefined if this node has no cluster map yet. */
   #partitionAt(bucket: Bucket): PartitionId | undefined {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     return map === undefined ? undefined : partitionAt(map, bucket).id
   }
 
@@ -301,7 +314,7 @@ export class Gateway implements RequestOwner {
   /** Judges a request's client by the present map, and ends the request if its credential no longer counts. */
   #hasLapsed(request: ClientRequest): boolean {
     const detail = request.requester?.lapse?.()
-    request.epoch = this.#parts.cluster.epoch
+    request.epoch = this.#node.cluster.epoch
     if (detail === undefined) return false
     const mayHaveWritten = request.write !== undefined && request.uncertain
     this.#finish(request, {
@@ -321,7 +334,7 @@ export class Gateway implements RequestOwner {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     request.tracer?.routing()
-    const queue = this.#parts.replicas.queueAt(request.bucket)
+    const queue = this.#node.replicas.queueAt(request.bucket)
     // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica
     // is not a member of its Raft group yet and so does not know the master. (2) Reads with consistency `local`, while
     // the replica is new and cannot tell how stale its state is.
@@ -339,7 +352,7 @@ export class Gateway implements RequestOwner {
           return true
         }
         if (queue.replica.master === undefined) return this.#detoured(request, nowMs)
-        const elsewhere = queue.sendsReadsToMaster(nowMs) ? this.#parts.cluster.peerOf(queue.replica.master) : undefined
+        const elsewhere = queue.sendsReadsToMaster(nowMs) ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
         queue.read(request)
@@ -351,7 +364,7 @@ export class Gateway implements RequestOwner {
         return true
       }
       const master = queue.replica.master
-      const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
+      const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
       if (peer === undefined || peer === this.self) return this.#detoured(request, nowMs)
       return this.#forward(request, peer, nowMs)
     }
@@ -371,9 +384,7 @@ export class Gateway implements RequestOwner {
   #detoured(request: ClientRequest, nowMs: number): boolean {
     const known = this.#detours.get(request.partition)
     if (known === undefined && nowMs < request.detourAtMs) return false
-    const peers = this.#parts.locations
-      .peersOf(request.partition)
-      .filter((peer) => this.#parts.transport.isConnected(peer))
+    const peers = this.#locations.peersOf(request.partition).filter((peer) => this.#node.transport.isConnected(peer))
     const peer = known ?? peers[request.attempts % Math.max(1, peers.length)]
     if (peer === undefined) return false
     return this.#forward(request, peer, nowMs, true)
@@ -391,11 +402,11 @@ export class Gateway implements RequestOwner {
     const isJustNamed = request.attempts === 0 && request.target !== undefined
     if (
       hint !== undefined &&
-      (isJustNamed || ((request.attempts === 0 || hint !== request.target) && this.#parts.transport.isConnected(hint)))
+      (isJustNamed || ((request.attempts === 0 || hint !== request.target) && this.#node.transport.isConnected(hint)))
     )
       return hint
-    const peers = this.#parts.locations.peersOf(request.partition)
-    const connected = peers.filter((peer) => this.#parts.transport.isConnected(peer))
+    const peers = this.#locations.peersOf(request.partition)
+    const connected = peers.filter((peer) => this.#node.transport.isConnected(peer))
     const candidates = connected.length > 0 ? connected : peers
     return candidates[request.attempts % Math.max(1, candidates.length)]
   }
@@ -413,10 +424,10 @@ export class Gateway implements RequestOwner {
     request.stage = 'forwarded'
     request.isDetour = isDetour
     request.attempts++
-    request.wasSent = this.#parts.transport.isConnected(peer)
+    request.wasSent = this.#node.transport.isConnected(peer)
     this.#forwarded.add(request, this.nextId(), peer, nowMs)
     const message = this.#messageFor(request, nowMs)
-    request.channel = this.#parts.outbox.kv(peer, {
+    request.channel = this.#node.outbox.kv(peer, {
       kind: 'request',
       request: request.tracer === undefined ? message : { ...message, isTraced: true }
     })
@@ -429,7 +440,7 @@ export class Gateway implements RequestOwner {
    */
   #messageFor(request: ClientRequest, nowMs: number): KvRequestMessage {
     const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
-    const { epoch } = this.#parts.cluster
+    const { epoch } = this.#node.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
     if (query !== undefined) return { id, partition, epoch, timeoutMs, op: 'query', bucket, query, consistency }
     if (write === undefined) return { id, partition, epoch, timeoutMs, op: 'get', key, consistency }
@@ -523,7 +534,7 @@ export class Gateway implements RequestOwner {
     switch (code) {
       case 'not_master':
       case 'misrouted': {
-        const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
+        const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
         if (peer !== undefined && this.#unreached.has(peer) && isWrite && !request.isDetour) {
           request.via = request.target
           this.#again(request, reason)
@@ -552,7 +563,7 @@ export class Gateway implements RequestOwner {
       case 'stopping':
       case 'storage_failed':
         this.#hints.delete(request.partition)
-        if (this.#parts.locations.peersOf(request.partition).length === 0 && mayAnswer) {
+        if (this.#locations.peersOf(request.partition).length === 0 && mayAnswer) {
           this.#finish(request, { kind: 'failed', detail: { code: 'storage_failed', reason } })
         } else {
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
@@ -607,7 +618,7 @@ export class Gateway implements RequestOwner {
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
   unreachable(peer: PeerId): void {
-    if (!this.#parts.transport.isConnected(peer)) this.#missed(peer)
+    if (!this.#node.transport.isConnected(peer)) this.#missed(peer)
     for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue
       this.#forwarded.delete(request)
@@ -636,10 +647,10 @@ export class Gateway implements RequestOwner {
   }
 
   #withoutQuorum(partition: PartitionId, reason: string): KvErrorDetail {
-    const absent = this.#parts.locations.absentNamesOf(partition)
+    const absent = this.#locations.absentNamesOf(partition)
     return {
       code: 'no_quorum',
-      partition: this.#parts.locations.positionOf(partition),
+      partition: this.#locations.positionOf(partition),
       reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached`
     }
   }

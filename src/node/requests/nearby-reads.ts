@@ -18,20 +18,16 @@ export class NearbyReads {
   /** The bytes of the values that were read. */
   readBytes = 0
   readonly #answer: (values: readonly NearbyValue[]) => void
-  readonly #gateway: Pick<Gateway, 'answeredNearby'>
+  readonly #gateway: Gateway
   #openCount = 0
 
-  constructor(
-    request: NearbyRequest,
-    gateway: Pick<Gateway, 'answeredNearby'>,
-    answer: (values: readonly NearbyValue[]) => void
-  ) {
+  constructor(request: NearbyRequest, gateway: Gateway, answer: (values: readonly NearbyValue[]) => void) {
     this.request = request
     this.#gateway = gateway
     this.#answer = answer
   }
 
-  begin(replicas: Pick<ReplicaSet, 'queueAt'>, nowMs: number): void {
+  begin(replicas: ReplicaSet, nowMs: number): void {
     const { database, keys, timeoutMs } = this.request
     const groups = new Map<RequestQueue, Group>()
     for (const key of keys) {

@@ -18,9 +18,9 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pendi
 
 /** The parts of the node that `ReceivedRequests` needs. */
 export interface ReceivedRequestsParts {
-  readonly cluster: Pick<Cluster, 'peerOf' | 'compare' | 'isMember' | 'level'>
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly gateway: Pick<Gateway, 'nextId'>
+  readonly cluster: Cluster
+  readonly replicas: ReplicaSet
+  readonly gateway: Gateway
   /** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
   readonly places: { keyOf(query: PlaceQuery): Uint8Array | undefined }
   /** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */

@@ -19,11 +19,11 @@ interface WaitingWrite {
  * reaches the master several times and through several nodes.
  */
 export class RelayedWrites {
-  readonly #outbox: Pick<Outbox, 'kv'>
-  readonly #gateway: Pick<Gateway, 'nextId'>
+  readonly #outbox: Outbox
+  readonly #gateway: Gateway
   readonly #waiting = new Map<number, WaitingWrite>()
 
-  constructor(outbox: Pick<Outbox, 'kv'>, gateway: Pick<Gateway, 'nextId'>) {
+  constructor(outbox: Outbox, gateway: Gateway) {
     this.#outbox = outbox
     this.#gateway = gateway
   }

@@ -1,8 +1,8 @@
-import type { Bucket, MemberId } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import type { ReplicaTrace } from '../../../protocols/kv/index.js'
-import type { RequestHop, RequestTrace, Turn } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { RequestHop, RequestTrace } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import type { ClientRequest, Tracer } from './client-request.js'
 
@@ -26,36 +26,30 @@ export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms:
   }
 }
 
-export interface TracerParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'memberOf'>
-  readonly replicas: { queueAt(bucket: Bucket): { readonly replica: Pick<Replica, 'group'> } | undefined }
-  readonly turn: Pick<Turn, 'nowMs'>
-}
-
 /**
  * Records the way of one request whose client has asked for it. Its clock is that of the turns, so a hop that ends
  * within its turn takes 0 ms.
  */
 export class RequestTracer implements Tracer {
-  readonly #parts: TracerParts
+  readonly #node: ClusterContext
   readonly #tell: (trace: RequestTrace) => void
   readonly #hops: RequestHop[] = []
   #routedAtMs = 0
   remote: ReplicaTrace | undefined
 
-  constructor(parts: TracerParts, tell: (trace: RequestTrace) => void) {
-    this.#parts = parts
+  constructor(node: ClusterContext, tell: (trace: RequestTrace) => void) {
+    this.#node = node
     this.#tell = tell
   }
 
   routing(): void {
-    this.#routedAtMs = this.#parts.turn.nowMs
+    this.#routedAtMs = this.#node.turn.nowMs
     this.remote = undefined
   }
 
   hopEnded({ stage, target }: ClientRequest, failure: string | undefined): void {
     if (stage === 'idle') return
-    const { cluster, turn } = this.#parts
+    const { cluster, turn } = this.#node
     const member = stage === 'forwarded' && target !== undefined ? cluster.memberOf(target) : cluster.selfMember
     this.#hops.push({ node: this.#nameOf(member), ms: turn.nowMs - this.#routedAtMs, failure })
     if (this.#hops.length > HOP_COUNT_MAX) this.#hops.shift()
@@ -63,7 +57,7 @@ export class RequestTracer implements Tracer {
 
   finished(request: ClientRequest, failure: string | undefined): void {
     this.hopEnded(request, failure)
-    const { cluster, replicas, turn } = this.#parts
+    const { cluster, replicas, turn } = this.#node
     const here =
       request.stage === 'local' && failure === undefined ? replicas.queueAt(request.bucket)?.replica : undefined
     const said =
@@ -79,7 +73,7 @@ export class RequestTracer implements Tracer {
   }
 
   #nameOf(member: MemberId | undefined): string {
-    const { map } = this.#parts.cluster
+    const { map } = this.#node.cluster
     return (map === undefined || member === undefined ? undefined : memberById(map, member)?.name) ?? 'unknown'
   }
 }

@@ -1,5 +1,5 @@
 import { assert, DecodeError, lastingBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
-import type { BucketRange, Logger, PeerId } from '../../base/index.js'
+import type { BucketRange, PeerId } from '../../base/index.js'
 import {
   encodeInstalling,
   installingKey,
@@ -9,12 +9,9 @@ import {
 } from '../../core/disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
-import type { Effects, InstallCompletion, NodeTuning, Turn } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
+import type { InstallCompletion } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
@@ -45,17 +42,6 @@ const BATCH_BYTES = 1024 * 1024
  * the disk writes the other.
  */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
-
-/** The parts of the node that are needed to receive snapshots. */
-export interface SnapshotReceiverParts {
-  readonly cluster: Pick<ClusterView, 'clusterId' | 'memberOf' | 'isAccepted'>
-  readonly replicas: Pick<ReplicaSet, 'get' | 'bucketConflict' | 'freeBuckets' | 'keepSplitOff'>
-  readonly commit: GroupCommit
-  readonly sides: BucketSides
-  readonly effects: Effects
-  readonly log: Logger
-  readonly turn: Pick<Turn, 'input'>
-}
 
 interface Install {
   readonly stream: number
@@ -95,7 +81,7 @@ interface Install {
  * requests a new snapshot.
  */
 export class SnapshotReceiver {
-  readonly #parts: SnapshotReceiverParts
+  readonly #node: ClusterContext
   readonly #alwaysFitsBytes: number
   readonly #installsMax: number
   readonly #installs = new Map<number, Install>()
@@ -107,12 +93,10 @@ export class SnapshotReceiver {
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
 
-  constructor(
-    parts: SnapshotReceiverParts,
-    { smallPartitionBytes, snapshotInstallsMax }: Pick<NodeTuning, 'smallPartitionBytes' | 'snapshotInstallsMax'>
-  ) {
+  constructor(node: ClusterContext) {
+    const { smallPartitionBytes, snapshotInstallsMax } = node.options.tuning
     this.#installsMax = snapshotInstallsMax
-    this.#parts = parts
+    this.#node = node
     this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
   }
 
@@ -126,7 +110,7 @@ export class SnapshotReceiver {
    * slaves would get no snapshots.
    */
   opened(stream: number, peer: PeerId): void {
-    const { cluster, effects } = this.#parts
+    const { cluster, effects } = this.#node
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
       effects.ask({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
       return
@@ -176,7 +160,7 @@ export class SnapshotReceiver {
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
     // The sender has closed its end, and waits for an answer.
-    if (error === undefined) this.#parts.effects.ask({ kind: 'snapshot-close', stream, error: reason })
+    if (error === undefined) this.#node.effects.ask({ kind: 'snapshot-close', stream, error: reason })
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
   }
@@ -215,10 +199,10 @@ export class SnapshotReceiver {
   }
 
   #begin(install: Install, header: SnapshotHeader, nowMs: number): void {
-    const { commit, log } = this.#parts
-    const replica = this.#parts.replicas.get(header.partition)
-    const member = this.#parts.cluster.memberOf(install.peer)
-    if (replica === undefined || member === undefined || header.clusterId !== this.#parts.cluster.clusterId) {
+    const { commit, log } = this.#node
+    const replica = this.#node.replicas.get(header.partition)
+    const member = this.#node.cluster.memberOf(install.peer)
+    if (replica === undefined || member === undefined || header.clusterId !== this.#node.cluster.clusterId) {
       throw new DecodeError(
         `this node holds no replica of partition ${header.partition} of cluster ${header.clusterId}`
       )
@@ -236,7 +220,7 @@ export class SnapshotReceiver {
     const crowded =
       slice === undefined
         ? undefined
-        : (this.#writerOf(slice.range) ?? this.#parts.replicas.bucketConflict(replica, slice.range))
+        : (this.#writerOf(slice.range) ?? this.#node.replicas.bucketConflict(replica, slice.range))
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
     install.roomBytes = this.#roomBytes
@@ -270,7 +254,7 @@ export class SnapshotReceiver {
         partition: header.partition,
         sizeBytes: slice.sizeBytes
       })
-    if (slice !== undefined) this.#parts.replicas.freeBuckets(replica, slice.range)
+    if (slice !== undefined) this.#node.replicas.freeBuckets(replica, slice.range)
     replica.forgetState()
     replica.machine.beginInstall(header, false)
     commit.put(
@@ -288,7 +272,7 @@ export class SnapshotReceiver {
 
   /** Free bytes on the disk, minus those that snapshots in progress still need. */
   get #roomBytes(): number {
-    let roomBytes = this.#parts.commit.freeBytes
+    let roomBytes = this.#node.commit.freeBytes
     for (const { header, arrivedBytes } of this.#installs.values())
       roomBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
     return roomBytes
@@ -308,7 +292,7 @@ export class SnapshotReceiver {
 
   /** Begins to write the new state beside the old one, as soon as the data of any earlier draft has been deleted. */
   #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
-    const { sides } = this.#parts
+    const { sides } = this.#node
     if (install.phase === 'abandoned') {
       this.#forget(install, 'it ended while an earlier one was being deleted')
       return
@@ -335,9 +319,9 @@ export class SnapshotReceiver {
    * been freed.
    */
   #next(install: Install): void {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= this.#alwaysFitsBytes
-    if (isSmall || commit.freeBytes > 0) this.#parts.effects.ask({ kind: 'snapshot-next', stream: install.stream })
+    if (isSmall || commit.freeBytes > 0) this.#node.effects.ask({ kind: 'snapshot-next', stream: install.stream })
     else this.#inNextTurn({ kind: 'disk-filled', stream: install.stream })
   }
 
@@ -348,7 +332,7 @@ export class SnapshotReceiver {
   }
 
   #inNextTurn(completion: InstallCompletion): void {
-    this.#parts.turn.input({ kind: 'work-done', completion })
+    this.#node.turn.input({ kind: 'work-done', completion })
   }
 
   /** Returns an error message if another snapshot is being written to some of these buckets, otherwise undefined. */
@@ -375,7 +359,7 @@ export class SnapshotReceiver {
     const range =
       replica === undefined
         ? undefined
-        : stateRanges(replica.partition, replica.machine.slice?.range, this.#parts.sides.now)[at]
+        : stateRanges(replica.partition, replica.machine.slice?.range, this.#node.sides.now)[at]
     if (range === undefined) {
       install.phase = 'records'
       this.#next(install)
@@ -383,11 +367,11 @@ export class SnapshotReceiver {
     }
     const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
     // urgent: until the new state is complete, the partition has one copy fewer.
-    this.#parts.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true })
+    this.#node.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true })
   }
 
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
-    const { commit, sides } = this.#parts
+    const { commit, sides } = this.#node
     let bytes = 0
     // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would
     // keep the frame's large values too.
@@ -422,7 +406,7 @@ export class SnapshotReceiver {
   #store(install: Install): void {
     const bytes = install.gatheredBytes
     install.gatheredBytes = 0
-    this.#parts.commit.afterUrgentFlush(() => {
+    this.#node.commit.afterUrgentFlush(() => {
       install.unstoredBytes -= bytes
       if (!install.isPaused || !this.#installs.has(install.stream)) return
       install.isPaused = false
@@ -440,14 +424,14 @@ export class SnapshotReceiver {
       this.#serve(install, header, replica, nowMs)
       return
     }
-    this.#parts.commit.afterUrgentFlush(() => {
+    this.#node.commit.afterUrgentFlush(() => {
       this.#inNextTurn({ kind: 'records-stored', stream: install.stream })
     })
   }
 
   /** Called when all records are on the disk: completes the new state, and removes the marker. */
   #serve(install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
-    const { commit, effects } = this.#parts
+    const { commit, effects } = this.#node
     if (replica.failure !== undefined)
       throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
     replica.machine.checkInstall(header)
@@ -464,7 +448,7 @@ export class SnapshotReceiver {
     commit.afterUrgentFlush(() => {
       this.#end(install)
       effects.ask({ kind: 'snapshot-close', stream: install.stream, error: undefined })
-      this.#parts.log.info('installed a snapshot', {
+      this.#node.log.info('installed a snapshot', {
         partition: header.partition,
         lastIndex: header.lastIndex,
         records: install.recordCount
@@ -477,7 +461,7 @@ export class SnapshotReceiver {
    * because the replica and its buckets may have changed since.
    */
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
-    const { replicas, sides } = this.#parts
+    const { replicas, sides } = this.#node
     const range = header.slice?.range ?? draft
     const both = joined(replica, range)
     const crowded =
@@ -498,7 +482,7 @@ export class SnapshotReceiver {
   }
 
   #fail(install: Install, reason: string): void {
-    this.#parts.effects.ask({ kind: 'snapshot-close', stream: install.stream, error: reason })
+    this.#node.effects.ask({ kind: 'snapshot-close', stream: install.stream, error: reason })
     this.#forget(install, reason)
   }
 
@@ -514,9 +498,9 @@ export class SnapshotReceiver {
     install.replica.isReceiving = false
     if (install.draft !== undefined) {
       install.replica.machine.endInstall()
-      this.#parts.sides.drop(install.replica.partition)
+      this.#node.sides.drop(install.replica.partition)
     }
-    this.#parts.log.warn('a snapshot was not installed', {
+    this.#node.log.warn('a snapshot was not installed', {
       partition: install.replica.partition,
       from: install.peer,
       reason

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../base/index.js'
-import type { ClusterId, Logger, LogIndex, MemberId, PartitionId, PeerId, Term } from '../../base/index.js'
+import type { ClusterId, LogIndex, MemberId, PartitionId, PeerId, Term } from '../../base/index.js'
 import {
   ALL_FRONT,
   dataKeyOn,
@@ -15,13 +15,11 @@ import type { LoggedConfiguration } from '../../../protocols/replication/index.j
 import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
 import { DiskError, snapshotLimits } from '../../ports/index.js'
-import type { DiskReader, DiskSnapshot, Effects, Turn } from '../../ports/index.js'
+import type { DiskSnapshot } from '../../ports/index.js'
 import { isMember } from '../../core/replication/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import { watchFilling } from '../persistence/filling-disk.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
@@ -137,17 +135,6 @@ export async function* counted(
  */
 const SMALL_BYTES = 1024 * 1024
 
-/** The parts of the node that are needed to send snapshots. */
-export interface SnapshotSenderParts {
-  readonly cluster: ClusterView
-  readonly replicas: ReplicaSet
-  readonly commit: GroupCommit
-  readonly disk: DiskReader
-  readonly effects: Effects
-  readonly log: Logger
-  readonly turn: Turn
-}
-
 /** A snapshot that is being sent. */
 interface Transfer {
   readonly replica: Replica
@@ -157,7 +144,7 @@ interface Transfer {
 
 /** Sends snapshots to slaves that need entries which are no longer in the master's log. */
 export class SnapshotSender {
-  readonly #parts: SnapshotSenderParts
+  readonly #node: ClusterContext
   /** The members that each partition's state is being sent to. */
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
   /** For each member, the partitions whose snapshots are waiting because all slots for that member are in use. */
@@ -166,15 +153,15 @@ export class SnapshotSender {
   readonly #transfers = new Map<number, Transfer>()
   #lastTransfer = 0
 
-  constructor(parts: SnapshotSenderParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext) {
+    this.#node = node
   }
 
   /**
    * Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member.
    */
   send(partition: PartitionId, to: MemberId): void {
-    const { cluster, replicas, commit, disk, effects, turn } = this.#parts
+    const { cluster, replicas, commit, disk, effects, turn } = this.#node
     const replica = replicas.get(partition)
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
@@ -227,8 +214,7 @@ export class SnapshotSender {
       to,
       peer
     } = ended
-    if (error !== undefined)
-      this.#parts.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
+    if (error !== undefined) this.#node.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
     const receivers = this.#receivers.get(partition)
     receivers?.delete(to)
     if (receivers?.size === 0) this.#receivers.delete(partition)
@@ -257,7 +243,7 @@ export class SnapshotSender {
    * snapshot.
    */
   #sendNext(to: MemberId, nowMs: number): void {
-    const replicas = [...(this.#waiting.get(to) ?? [])].map((partition) => this.#parts.replicas.get(partition))
+    const replicas = [...(this.#waiting.get(to) ?? [])].map((partition) => this.#node.replicas.get(partition))
     const waiting = replicas
       .filter((replica) => replica !== undefined)
       .filter(({ isMaster, group }) => isMaster && isMember(group.configuration, to))

@@ -46,7 +46,7 @@ interface CatchUp {
 
 export interface CatchUpsParts {
   readonly feed: LiveFeed
-  readonly pulls: Pick<Pulls, 'start' | 'cancel'>
+  readonly pulls: Pulls
   readonly heads: Heads
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Calls back within a turn. */

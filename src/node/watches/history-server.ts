@@ -2,8 +2,7 @@ import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
 import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { spanBytes } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { History } from './history.js'
 import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
@@ -32,15 +31,6 @@ const WAITING_PER_PEER_MAX = 2048
 const TURN_CHANGES_MAX = 20_000
 const TURN_BYTES_MAX = 8 * 1024 * 1024
 
-export interface HistoryServerParts {
-  readonly cluster: Pick<ClusterView, 'map'>
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly history: History
-  readonly watched: WatchedBuckets
-  /** Sends an answer to a node, which may be this one. */
-  send(to: PeerId, answer: PullAnswer): void
-}
-
 interface WaitingPull {
   readonly from: PeerId
   readonly request: PullRequest
@@ -49,7 +39,11 @@ interface WaitingPull {
 
 /** Records what this node's replicas apply, and answers the pulls of all nodes, this one included. */
 export class HistoryServer {
-  readonly #parts: HistoryServerParts
+  readonly #node: ClusterContext
+  readonly #history: History
+  readonly #watched: WatchedBuckets
+  /** Sends an answer to a node, which may be this one. */
+  readonly #transmit: (to: PeerId, answer: PullAnswer) => void
   readonly #masterlessMs: number
   /** Pulls that are looked at in this turn, and pulls that wait for a change. */
   #ready: WaitingPull[] = []
@@ -57,9 +51,17 @@ export class HistoryServer {
   readonly #countByPeer = new Map<PeerId, number>()
   #checkAtMs = Infinity
 
-  constructor(parts: HistoryServerParts, electionTimeoutMs: number) {
-    this.#masterlessMs = Math.max(MASTERLESS_MS, 3 * electionTimeoutMs)
-    this.#parts = parts
+  constructor(
+    node: ClusterContext,
+    history: History,
+    watched: WatchedBuckets,
+    send: (to: PeerId, answer: PullAnswer) => void
+  ) {
+    this.#masterlessMs = Math.max(MASTERLESS_MS, 3 * node.options.tuning.electionTimeoutMsMin)
+    this.#node = node
+    this.#history = history
+    this.#watched = watched
+    this.#transmit = send
   }
 
   get nextDeadlineMs(): number {
@@ -72,7 +74,7 @@ export class HistoryServer {
 
   /** A replica has applied these changes. */
   applied(partition: PartitionId, span: ChangeSpan): void {
-    this.#parts.history.add(partition, span)
+    this.#history.add(partition, span)
     this.#wake(span.range)
   }
 
@@ -91,11 +93,11 @@ export class HistoryServer {
   pull(from: PeerId, request: PullRequest, nowMs: number): void {
     const count = this.#countByPeer.get(from) ?? 0
     if (count >= WAITING_PER_PEER_MAX) {
-      this.#parts.send(from, { kind: 'pull-refused', id: request.id, reason: 'elsewhere' })
+      this.#transmit(from, { kind: 'pull-refused', id: request.id, reason: 'elsewhere' })
       return
     }
     this.#countByPeer.set(from, count + 1)
-    this.#parts.watched.renew(request.range, nowMs) // in case that `keep-history` was lost
+    this.#watched.renew(request.range, nowMs) // in case that `keep-history` was lost
     this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
   }
 
@@ -129,7 +131,7 @@ export class HistoryServer {
     const count = (this.#countByPeer.get(from) ?? 1) - 1
     if (count === 0) this.#countByPeer.delete(from)
     else this.#countByPeer.set(from, count)
-    this.#parts.send(
+    this.#transmit(
       from,
       typeof found === 'string' ? { kind: 'pull-refused', id, reason: found } : { kind: 'pulled', id, span: found }
     )
@@ -142,15 +144,14 @@ export class HistoryServer {
   ): ChangeSpan | PullRefusal | undefined {
     const {
       cluster: { map },
-      replicas,
-      history
-    } = this.#parts
+      replicas
+    } = this.#node
     if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
     const queue = replicas.queueAt(bucket)
     const machine = queue?.replica.serves === true ? queue.machine : undefined
     const hasMaster = queue !== undefined && queue.ageMsMax(nowMs) <= this.#masterlessMs
     if (machine === undefined || machine.revision > after || !hasMaster) {
-      const span = history.read(bucket, after)
+      const span = this.#history.read(bucket, after)
       if (span !== undefined) return span
       return machine === undefined ? 'elsewhere' : hasMaster ? 'forgotten' : 'masterless'
     }

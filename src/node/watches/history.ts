@@ -1,5 +1,5 @@
 import { DecodeError } from '../../base/index.js'
-import type { Bucket, BucketRange, Logger, PartitionId, Revision } from '../../base/index.js'
+import type { Bucket, BucketRange, PartitionId, Revision } from '../../base/index.js'
 import {
   decodeHistoryChanges,
   encodeHistoryChanges,
@@ -12,9 +12,9 @@ import type { HistoryLabel } from '../../core/disk-format/index.js'
 import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
-import type { DiskReader, DiskUse, NodeTuning } from '../../ports/index.js'
+import type { DiskUse } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { HistoryBoot } from '../persistence/history-boot.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
 const KIB = 1024
@@ -50,19 +50,13 @@ interface Chunk extends HistoryLabel {
   record?: readonly Uint8Array[] | undefined
 }
 
-export interface HistoryParts {
-  readonly commit: Pick<GroupCommit, 'put' | 'putParts' | 'delete' | 'afterNextFlush' | 'room'>
-  readonly disk: Pick<DiskReader, 'get'>
-  readonly log: Logger
-}
-
 /**
  * The changes that this node's replicas have applied, as a list of chunks. Each chunk is a `ChangeSpan`, and stays true
  * whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves
  * and restarts need no care. Only a recovery voids them.
  */
 export class History {
-  readonly #parts: HistoryParts
+  readonly #node: NodeContext
   readonly #bytesMax: number
   /**
    * The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is
@@ -79,13 +73,10 @@ export class History {
   /** Numbers of chunks that are still to be deleted from the disk. */
   readonly #obsolete: number[]
 
-  constructor(
-    parts: HistoryParts,
-    boot: HistoryBoot,
-    tuning: Pick<NodeTuning, 'historyBytes' | 'historyMemoryBytesMax'>
-  ) {
+  constructor(node: NodeContext, boot: HistoryBoot) {
+    const { tuning } = node.options
     const [labels, damaged] = [boot.labels.splice(0), boot.damaged.splice(0)]
-    this.#parts = parts
+    this.#node = node
     this.#bytesMax = tuning.historyBytes
     this.#memoryBytesMax = tuning.historyMemoryBytesMax
     this.#chunks = labels
@@ -157,7 +148,7 @@ export class History {
     this.#open.delete(partition)
     this.#openBytes -= open.bytes
     if (open.upTo === open.after) return
-    const { commit } = this.#parts
+    const { commit } = this.#node
     const sequence = this.#nextSequence++
     const record = encodeHistoryChanges(sequence, open)
     const sizeBytes = record.reduce((sum, { length }) => sum + length, 0)
@@ -207,7 +198,7 @@ export class History {
    * are about to ask for it.
    */
   trim(): void {
-    const { commit } = this.#parts
+    const { commit } = this.#node
     if (this.#chunks.length > 1) {
       const bytesMax =
         this.#bytes > this.#memoryBytesMax && commit.room !== 'ample'
@@ -260,13 +251,13 @@ export class History {
     try {
       const record =
         chunk.record === undefined
-          ? this.#parts.disk.get(historyChangesKey(chunk.sequence))
+          ? this.#node.disk.get(historyChangesKey(chunk.sequence))
           : Buffer.concat(chunk.record)
       if (record === undefined) throw new DecodeError('its changes are missing')
       return decodeHistoryChanges(chunk.sequence, record)
     } catch (error) {
       if (!(error instanceof DecodeError) && !(error instanceof DiskError)) throw error
-      this.#parts.log.warn('a part of the history for watches cannot be read, and is dropped', {
+      this.#node.log.warn('a part of the history for watches cannot be read, and is dropped', {
         sequence: chunk.sequence,
         reason: error.message
       })

@@ -38,7 +38,7 @@ export class LiveFeed {
   readonly position = new Position(EVERY_BUCKET)
   /** The watches whose position is that of the feed. */
   readonly index = new TargetIndex<Watch>()
-  readonly #pulls: Pick<Pulls, 'start' | 'cancel'>
+  readonly #pulls: Pulls
   readonly #owner: LiveFeedOwner
   readonly #watchCounts = new Map<Scope, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
@@ -46,7 +46,7 @@ export class LiveFeed {
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
-  constructor(pulls: Pick<Pulls, 'start' | 'cancel'>, owner: LiveFeedOwner) {
+  constructor(pulls: Pulls, owner: LiveFeedOwner) {
     this.#pulls = pulls
     this.#owner = owner
   }

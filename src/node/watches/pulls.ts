@@ -2,9 +2,9 @@ import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../..
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
 import type { TransportReader } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { ReplicaLocations } from '../requests/gateway-parts.js'
 import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
 import { hasBucket } from './ranges.js'
 
@@ -78,10 +78,10 @@ export class Pull {
 
 export interface PullsParts {
   readonly self: PeerId
-  readonly cluster: Pick<ClusterView, 'map' | 'isAccepted'> & { readonly connectedPeers: readonly PeerId[] }
+  readonly cluster: ClusterView & { readonly connectedPeers: readonly PeerId[] }
   readonly locations: ReplicaLocations
-  readonly gateway: Pick<Gateway, 'nextId'>
-  readonly transport: Pick<TransportReader, 'isConnected' | 'arrivedValueBytes'>
+  readonly gateway: Gateway
+  readonly transport: TransportReader
   /** Sends a request to a node, which may be this one. */
   send(to: PeerId, request: PullRequest): void
 }

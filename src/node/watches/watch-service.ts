@@ -1,24 +1,12 @@
-import type { Bucket, BucketRange, KvErrorDetail, Logger, PartitionId, PeerId } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
 import { refuseCall, storeApiOf } from '../../ports/index.js'
-import type {
-  DiskReader,
-  DiskUse,
-  NodeOptions,
-  Scheduler,
-  StoreCall,
-  TransportReader,
-  Turn
-} from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { HistoryBoot } from '../persistence/history-boot.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { DiskUse, StoreCall } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { ReplicaLocations } from '../requests/gateway-parts.js'
 import type { ChangeListener } from '../replicas/change-listener.js'
 import type { HeadAnswer } from './heads.js'
 import { History } from './history.js'
@@ -29,26 +17,14 @@ import { Watches } from './watches.js'
 
 export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
 
-export interface WatchServiceParts {
-  readonly cluster: Cluster
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly locations: ReplicaLocations
-  readonly gateway: Pick<Gateway, 'nextId' | 'query'>
-  readonly commit: GroupCommit
-  readonly outbox: Outbox
-  readonly disk: DiskReader
-  readonly transport: TransportReader
-  readonly scheduler: Pick<Scheduler, 'requestTurn'>
-  readonly turn: Turn
-  readonly log: Logger
-}
-
 /**
  * Connects this room to the rest of the node: the history that it keeps for all nodes, and the watches of its own
  * clients.
  */
 export class WatchService implements ChangeListener {
-  readonly #parts: WatchServiceParts
+  readonly #node: ClusterContext
+  readonly #locations: ReplicaLocations
+  readonly #gateway: Gateway
   readonly #watched: WatchedBuckets
   readonly #history: History
   readonly #server: HistoryServer
@@ -63,21 +39,21 @@ export class WatchService implements ChangeListener {
   /** The latest time for the next turn. */
   nextDeadlineMs = Infinity
 
-  constructor(parts: WatchServiceParts, options: Pick<NodeOptions, 'peer' | 'tuning'>, boot: HistoryBoot) {
-    const { cluster, replicas, locations, gateway, transport, turn } = parts
+  constructor(node: ClusterContext, locations: ReplicaLocations, gateway: Gateway) {
+    const { options, cluster, transport, turn } = node
+    const boot = node.boot.history
     const self = options.peer
     const send = (to: PeerId, message: WatchMessage): void => {
       if (to === self) this.step(self, message)
-      else parts.outbox.kv(to, message)
+      else node.outbox.kv(to, message)
     }
-    this.#parts = parts
-    this.#watched = new WatchedBuckets(parts, boot.watched, turn.nowMs)
-    this.#history = new History(parts, boot, options.tuning)
+    this.#node = node
+    this.#locations = locations
+    this.#gateway = gateway
+    this.#watched = new WatchedBuckets(node, boot.watched, turn.nowMs)
+    this.#history = new History(node, boot)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
-    this.#server = new HistoryServer(
-      { cluster, replicas, history: this.#history, watched: this.#watched, send },
-      options.tuning.electionTimeoutMsMin
-    )
+    this.#server = new HistoryServer(node, this.#history, this.#watched, send)
     this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
     this.#watches = new Watches(
       {
@@ -133,19 +109,19 @@ export class WatchService implements ChangeListener {
         return
       }
       const refusal = this.#refusal()
-      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#parts.turn.nowMs)
+      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs)
       else refuseCall(call, refusal)
     })
   }
 
   #refusal(): KvErrorDetail | undefined {
-    if (this.#parts.turn.isStopping) return { code: 'stopping' }
+    if (this.#node.turn.isStopping) return { code: 'stopping' }
     return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
   }
 
   /** Handles a message of another node, or of this one. */
   step(from: PeerId, message: WatchMessage): void {
-    const { nowMs } = this.#parts.turn
+    const { nowMs } = this.#node.turn
     if (message.kind === 'pull') this.#server.pull(from, message, nowMs)
     else if (message.kind === 'keep-history') this.#watched.heard(message.watched, nowMs)
     else this.#answered(from, message)
@@ -158,7 +134,7 @@ export class WatchService implements ChangeListener {
   }
 
   accepted(peer: PeerId): void {
-    this.#watched.tell(peer, this.#parts.turn.nowMs)
+    this.#watched.tell(peer, this.#node.turn.nowMs)
   }
 
   /** The connection to a peer was lost, or could not be opened. */
@@ -171,13 +147,13 @@ export class WatchService implements ChangeListener {
 
   #soon(work: () => void): void {
     this.#work.push(work)
-    this.#parts.scheduler.requestTurn()
+    this.#node.scheduler.requestTurn()
   }
 
   #watching(range: BucketRange): void {
     const map = this.#map
-    if (map !== undefined && this.#watched.renew(range, this.#parts.turn.nowMs))
-      this.#watched.spread(this.#parts.locations.peersOf(partitionAt(map, range.first).id))
+    if (map !== undefined && this.#watched.renew(range, this.#node.turn.nowMs))
+      this.#watched.spread(this.#locations.peersOf(partitionAt(map, range.first).id))
   }
 
   /**
@@ -185,9 +161,9 @@ export class WatchService implements ChangeListener {
    * than the head.
    */
   #readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void {
-    const { gateway, turn } = this.#parts
+    const { turn } = this.#node
     if (this.#map !== undefined) this.#watching(partitionAt(this.#map, bucket).range)
-    gateway.query(
+    this.#gateway.query(
       bucket,
       { kind: 'head' },
       { consistency: 'linearizable', timeoutMs: GIVE_UP_MS },
@@ -201,7 +177,7 @@ export class WatchService implements ChangeListener {
   }
 
   #followMap(): void {
-    const { map, clusterId } = this.#parts.cluster
+    const { map, clusterId } = this.#node.cluster
     if (map === this.#map || map === undefined || clusterId === undefined) return
     const recoveryCount = recoveryCountOf(map)
     const isNew = this.#map === undefined || recoveryCount !== recoveryCountOf(this.#map)
@@ -224,7 +200,7 @@ export class WatchService implements ChangeListener {
   }
 
   #endTurn(nowMs: number): void {
-    const { outbox, scheduler, turn } = this.#parts
+    const { outbox, scheduler, turn } = this.#node
     this.#followMap()
     this.#server.answer(nowMs)
     outbox.flush()

@@ -2,8 +2,7 @@ import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { BucketRange, PeerId } from '../../base/index.js'
 import { encodeWatched, watchedKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** For how many ms a partition's history is kept and continued after its last watch. */
 export const KEPT_MS = 3_600_000
@@ -13,18 +12,12 @@ export const KEPT_MS = 3_600_000
  */
 const RENEW_EVERY_MS = 60_000
 
-export interface WatchedBucketsParts {
-  readonly commit: Pick<GroupCommit, 'put' | 'delete'>
-  readonly outbox: Pick<Outbox, 'kv'>
-  readonly cluster: { readonly connectedPeers: readonly PeerId[]; isAccepted(peer: PeerId): boolean }
-}
-
 /**
  * Knows the buckets whose history has to be kept, and for how long. All connected nodes are told, whether they have
  * replicas of these buckets or not. So a replica that is moved or split off keeps history from its first entry on.
  */
 export class WatchedBuckets {
-  readonly #parts: WatchedBucketsParts
+  readonly #node: ClusterContext
   /** By bucket: the time until which it counts as watched, or -Infinity. */
   readonly #untilMs = new Float64Array(BUCKET_COUNT).fill(-Infinity)
   #isAnyWatched = false
@@ -35,8 +28,8 @@ export class WatchedBuckets {
   readonly #dialled = new Set<PeerId>()
 
   /** @param stored what the previous process left. The time for which the node was down does not count */
-  constructor(parts: WatchedBucketsParts, stored: readonly WatchedRange[], nowMs: number) {
-    this.#parts = parts
+  constructor(node: ClusterContext, stored: readonly WatchedRange[], nowMs: number) {
+    this.#node = node
     this.heard(stored, nowMs)
   }
 
@@ -83,7 +76,7 @@ export class WatchedBuckets {
 
   /** Tells a peer what is watched. */
   tell(peer: PeerId, nowMs: number): void {
-    if (this.#isAnyWatched) this.#parts.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
+    if (this.#isAnyWatched) this.#node.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
   }
 
   get nextDeadlineMs(): number {
@@ -92,7 +85,7 @@ export class WatchedBuckets {
 
   /** @returns whether some buckets have ceased to be watched */
   tick(nowMs: number): boolean {
-    const { commit, cluster, outbox } = this.#parts
+    const { commit, cluster, outbox } = this.#node
     if (this.#isUntold) {
       const watched = this.#ranges(nowMs)
       for (const peer of new Set([

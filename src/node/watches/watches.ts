@@ -32,7 +32,7 @@ const CHECK_EVERY_MS = 1000
 const QUEUE_BYTES_MAX = 4 * MIB
 
 export interface WatchesParts {
-  readonly pulls: Pick<Pulls, 'start' | 'cancel'>
+  readonly pulls: Pulls
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the head of a bucket's partition, and calls back within a later turn. */
   readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void

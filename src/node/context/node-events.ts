@@ -1,13 +1,29 @@
-import type { Epoch, MemberId, PeerId } from '../../base/index.js'
+import type { Epoch, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../../protocols/cluster/index.js'
-import type { Hello } from '../connections/handshakes.js'
-import type { Admission, Joining } from './admission.js'
+import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
+import type { Hello } from '../connections/link.js'
 
 /**
- * The methods that `Cluster` calls when something happens that concerns other parts of the node. `NodeParts` implements
- * it.
+ * How the replicas and the cluster reach the parts above them, which they cannot import. `EventRouter` implements it.
  */
-export interface ClusterOwner {
+export interface NodeEvents {
+  /**
+   * Sends a message to another member, in one frame with the other messages from this pass of the main loop.
+   * @param isUrgent see `AddressedMessage.isUrgent`
+   */
+  sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
+  /** The slave `to` needs the applied state of a partition as a snapshot stream. */
+  snapshotWanted(partition: PartitionId, to: MemberId): void
+  /**
+   * A local replica's hash buckets have changed, or its partition was sealed (closed to requests before a merge) or
+   * unsealed.
+   */
+  resliced(): void
+  /**
+   * A replica was removed, or its data was deleted from this node's disk, which frees its hash buckets.
+   * `ReplicaSet.start` may now be able to create the replicas that were waiting for that.
+   */
+  replicasMayStart(): void
   /** A peer of the same cluster has connected. */
   peerAccepted(peer: PeerId, hello: Hello): void
   /**
@@ -38,11 +54,4 @@ export interface ClusterOwner {
   memberRevoked(member: MemberId): void
   /** A new map no longer lists this node: it has left the cluster. */
   departed(): void
-  /** Called on the coordinator: decides whether a peer that asks for admission becomes a member. */
-  admissionOf(map: ClusterMap, joining: Joining): Admission
-  /**
-   * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it
-   * probably cannot reach the coordinator itself.
-   */
-  passAdmission(joining: Joining): void
 }

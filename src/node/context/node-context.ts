@@ -1,0 +1,65 @@
+import type { Logger, Signatures } from '../../base/index.js'
+import type { NodeRecord } from '../../core/disk-format/index.js'
+import type { ValueOverlay } from '../../core/kv/index.js'
+import type {
+  DiskReader,
+  Effects,
+  MemoryGauge,
+  NodeOptions,
+  Scheduler,
+  TimeEstimate,
+  TransportReader,
+  Turn,
+  WallClock
+} from '../../ports/index.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { BootState } from '../persistence/boot.js'
+import type { BucketSides } from '../persistence/bucket-sides.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { RangeReader } from '../persistence/range-reader.js'
+import type { ClusterView } from './cluster-view.js'
+import type { NodeEvents } from './node-events.js'
+
+/** The interfaces through which a node uses its disk, network, timers, clock, log and keys, and ends its process. */
+export interface NodePorts {
+  readonly disk: DiskReader
+  readonly transport: TransportReader
+  readonly effects: Effects
+  readonly scheduler: Scheduler
+  readonly wallClock: WallClock
+  /**
+   * The clock of the turns, read within and between them. It only times requests for reports, and no decision depends
+   * on it. Without it, a request that is answered in its first turn takes 0 ms.
+   */
+  readonly stopwatch?: () => number
+  readonly log: Logger
+  /** Undefined if the node has no memory limit. */
+  readonly memory?: MemoryGauge | undefined
+  /** Signs with this node's key, and checks other nodes' signatures. */
+  readonly signatures: Signatures
+  /** The node cannot continue: the process must exit and be restarted. */
+  fatal(reason: string): void
+  /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */
+  departed(): void
+}
+
+/**
+ * What nearly every part of a node needs. `NodeParts` implements it, and is filled in the order of the modules. So a
+ * constructor may only use what belongs to a lower module; methods may use all.
+ */
+export interface NodeContext extends Pick<
+  NodePorts,
+  'disk' | 'transport' | 'effects' | 'scheduler' | 'log' | 'memory' | 'signatures'
+> {
+  readonly options: NodeOptions
+  readonly boot: BootState & { readonly node: NodeRecord }
+  readonly turn: Turn
+  readonly events: NodeEvents
+  readonly time: TimeEstimate
+  readonly commit: GroupCommit
+  readonly overlay: ValueOverlay
+  readonly sides: BucketSides
+  readonly ranges: RangeReader
+  readonly outbox: Outbox
+  readonly cluster: ClusterView
+}

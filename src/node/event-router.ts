@@ -1,0 +1,215 @@
+import { assert, describeKvError } from '../base/index.js'
+import type { Bucket, Epoch, MemberId, PartitionId, PeerId } from '../base/index.js'
+import type { AppliedCommand } from '../core/kv/index.js'
+import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
+import type { Query } from '../../protocols/kv/index.js'
+import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
+import type { Completion, StoreCall, TimeEstimate } from '../ports/index.js'
+import type { NodeParts, PartListener } from './assembly.js'
+import type { Admission, Joining } from './cluster/admission.js'
+import type { Hello } from './connections/link.js'
+import type { ChangeListener } from './replicas/change-listener.js'
+import type { PendingRead, ReadMoment } from './replicas/pending-request.js'
+
+/** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
+const LOG_TIME_TIMEOUT_MS = 1000
+
+/** Passes the events of the replicas and of the cluster on to the parts above them. */
+export class EventRouter implements PartListener {
+  readonly #parts: NodeParts
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Just after it starts, this node waits for other nodes to dial it. During
+   * that time, it sends nothing to members that are not connected, because each message would start a dial.
+   */
+  sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
+    const { nowMs } = this
+    const peer = this.#parts.cluster.peerOf(to)
+    if (peer === undefined) return
+    const isAccepted = this.#parts.cluster.isAccepted(peer)
+    if (isAccepted && (isUrgent || this.#parts.replicas.windows.isUrgent(to, message.kind, nowMs)))
+      this.#parts.outbox.urgent(peer, message)
+    else if (isAccepted || !this.#parts.peerManager.waitsForDials(nowMs)) this.#parts.outbox.replication(peer, message)
+  }
+
+  get changes(): ChangeListener {
+    return this.#parts.watches
+  }
+
+  get time(): TimeEstimate {
+    return this.#parts.time
+  }
+
+  get nowMs(): number {
+    return this.#parts.turn.nowMs
+  }
+
+  get revokedEpoch(): number {
+    return this.#parts.cluster.entry.revokedEpoch
+  }
+
+  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
+    const queue = this.#parts.replicas.queue(partition)
+    assert(queue !== undefined, 'a replica that serves has a queue')
+    this.#parts.queries.answer(queue, work, query, moment)
+  }
+
+  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void {
+    const timeoutMs = Math.min(LOG_TIME_TIMEOUT_MS, Math.max(1, Math.ceil(deadlineMs - this.nowMs)))
+    this.#parts.gateway.command(
+      bucket,
+      { op: 'time', bucket },
+      { timeoutMs },
+      (answer) => {
+        done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined)
+      },
+      this.nowMs
+    )
+  }
+
+  snapshotWanted(partition: PartitionId, to: MemberId): void {
+    this.#parts.snapshotSender.send(partition, to)
+  }
+
+  /**
+   * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it.
+   * If the client's request arrived at this node, the result goes to the gateway, which answers the client.
+   */
+  applied(partition: PartitionId, result: AppliedCommand): void {
+    const { options, boot } = this.#parts
+    this.#parts.replicas.queue(partition)?.applied(result)
+    if (result.peer === options.peer && result.generation === boot.generation) this.#parts.gateway.applied(result)
+  }
+
+  mapApplied(map: ClusterMap, command: MapCommand | undefined): void {
+    this.#parts.cluster.takeMap(map, command)
+  }
+
+  /**
+   * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move
+   * or merge may now be possible.
+   */
+  resliced(): void {
+    this.#parts.watches.resliced()
+    this.#parts.rebalancer.checkSoon()
+  }
+
+  isPresent(member: MemberId): boolean {
+    return this.#parts.peerManager.isPresent(member)
+  }
+
+  isMajorityPresent(members: readonly MemberId[]): boolean {
+    return 2 * members.filter((member) => this.#parts.peerManager.isPresent(member)).length > members.length
+  }
+
+  /**
+   * Called when a replica was removed, or when its data was deleted from the disk. Starts the new replicas that were
+   * waiting for that.
+   */
+  replicasMayStart(): void {
+    if (this.#parts.cluster.map !== undefined) this.#startReplicas(this.#parts.cluster.map)
+  }
+
+  /** Frames that arrived from the peer before its handshake are handled now. */
+  peerAccepted(peer: PeerId, hello: Hello): void {
+    const { nowMs } = this
+    this.#parts.peerManager.accepted(peer, hello, nowMs)
+    this.#parts.watches.accepted(peer)
+    const member = this.#parts.cluster.memberOf(peer)
+    if (member !== undefined) {
+      this.#parts.replicas.memberConnected(member, nowMs)
+      this.#parts.rebalancer.memberConnected(member)
+    }
+    for (const { channel, payload } of this.#parts.early.take(peer))
+      this.#parts.turn.input({ kind: 'frame', peer, channel, payload })
+  }
+
+  memberMarked(peer: PeerId): void {
+    this.#parts.peerManager.remember(peer)
+  }
+
+  /**
+   * Called once `map` (the cluster map) is durable here. Starts the replicas that it assigns to this node, unless a
+   * newer map has replaced it.
+   */
+  mapStored(map: ClusterMap): void {
+    this.#parts.mapWatches.changed(map, this.nowMs)
+    if (map !== this.#parts.cluster.map) return
+    this.#parts.time.mapChanged(map)
+    this.#parts.peerManager.mapChanged()
+    this.#startReplicas(map)
+    this.#parts.rebalancer.checkSoon()
+  }
+
+  changesHeard(after: Epoch, commands: readonly MapCommand[]): void {
+    this.#parts.mapWatches.hear(after, commands, this.nowMs)
+  }
+
+  rebalancingMessage(from: PeerId, message: RebalancingMessage): void {
+    this.#parts.rebalancer.step(from, message, this.nowMs)
+  }
+
+  admissionOf(map: ClusterMap, joining: Joining): Admission {
+    return this.#parts.rebalancer.service.admissionOf(map, joining, this.nowMs)
+  }
+
+  passAdmission(joining: Joining): void {
+    this.#parts.rebalancer.client.passAdmission(joining, this.nowMs)
+  }
+
+  memberRevoked(member: MemberId): void {
+    this.#parts.replicas.memberDisconnected(member, this.nowMs)
+  }
+
+  departed(): void {
+    const { log, departed } = this.#parts.ports
+    this.#parts.replicas.hasLeft = true
+    log.info('this node has left its cluster; if it is started again, it joins as a new node')
+    departed()
+  }
+
+  #startReplicas(map: ClusterMap): void {
+    const self = this.#parts.cluster.selfMember
+    if (self !== undefined) this.#parts.replicas.start(map, self, this.#parts.boot.partitions, this.nowMs)
+  }
+}
+
+/** Gives a call of the store's API to the part that carries it out. */
+export function takeCall(parts: NodeParts, call: StoreCall): void {
+  if ('reader' in call) parts.watches.take(call)
+  else if (call.call === 'snapshot')
+    parts.snapshotCalls.take(call.request, call.options, parts.answers.deferred(call.answer, call))
+  else parts.store.take(call)
+}
+
+/**
+ * A step of background work has finished. Tells the part that is responsible for that work, so that it can continue.
+ */
+export function completed(parts: NodeParts, completion: Completion, nowMs: number): void {
+  switch (completion.kind) {
+    case 'retired-range-cleared':
+      parts.replicas.retired.clearRanges(completion.partition, completion.rest)
+      return
+    case 'draft-range-cleared':
+      parts.sides.rangeCleared(completion.partition, completion.at)
+      return
+    case 'ranges-read':
+      parts.ranges.completed(completion)
+      return
+    case 'large-page-due':
+      parts.queries.scans.answerLargePage()
+      return
+    case 'snapshot-unreadable':
+      parts.replicas.get(completion.partition)?.readFailed(completion.reason)
+      return
+    case 'snapshot-sent':
+      parts.snapshotSender.sent(completion.transfer, completion.error, nowMs)
+      return
+    default:
+      parts.snapshots.completed(completion, nowMs)
+  }
+}

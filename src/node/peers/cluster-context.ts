@@ -1,0 +1,15 @@
+import type { ClusterTime } from '../cluster/cluster-time.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { MemberHealth } from './member-health.js'
+import type { PeerHealth } from './peer-health.js'
+
+/** The context of the modules from `peers` upward, which may also know the cluster, the replicas and the peers. */
+export interface ClusterContext extends NodeContext {
+  readonly time: ClusterTime
+  readonly cluster: Cluster
+  readonly replicas: ReplicaSet
+  readonly peerManager: PeerHealth
+  readonly health: MemberHealth
+}
