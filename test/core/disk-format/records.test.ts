@@ -117,6 +117,7 @@ suite('crc32', ({ test }) => {
   test('gives the check value of CRC-32/ISO-HDLC', () => {
     expect.is(crc32(Buffer.from('123456789')), 0xcbf43926)
     expect.is(crc32(Buffer.alloc(0)), 0)
+    expect.is(crc32(new Uint8Array(new ArrayBuffer(0)), 5), 5)
   })
 
   test('agrees with zlib on any part of any bytes, short or long, in one piece or in two', () => {
