@@ -1,7 +1,7 @@
 import type { ClassicLevel, Snapshot } from 'classic-level'
 import type { DiskEntry, KeyRange } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
-import { reportClosedIterator } from './iterator-memory.js'
+import { reportClosedIterator } from './native-memory.js'
 
 export type Database = ClassicLevel<Uint8Array, Uint8Array>
 

@@ -2,7 +2,7 @@ import type { Snapshot } from 'classic-level'
 import { RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { DiskEntry, DiskError, RangeRead, RangeResult } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
-import { reportClosedIterator } from './iterator-memory.js'
+import { reportClosedIterator } from './native-memory.js'
 import { CHUNK_ENTRIES_MAX } from './level-entries.js'
 import type { Database } from './level-entries.js'
 
@@ -14,11 +14,6 @@ import type { Database } from './level-entries.js'
 const LANE_COUNT = 8
 
 const LEFT_OUT: RangeResult = { entries: [], isExhausted: false }
-
-/** The method of an iterator that `abstract-level` defines for implementations. */
-interface NativeIterator {
-  _nextv(size: number, options: unknown): Promise<unknown>
-}
 
 /**
  * Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never
@@ -67,38 +62,37 @@ async function readRange(
     gte: from,
     lt: to,
     reverse,
-    limit: countMax,
+    limit: countMax + 1, // so that the `next` below still reaches LevelDB
     highWaterMarkBytes: bytesMax,
     fillCache: false,
     snapshot
   })
-  askBeyondLimit(iterator as unknown as NativeIterator)
+  const seekEnd = async (): Promise<void> => {
+    iterator.seek(to) // outside the range, in both directions
+    await iterator.nextv(1)
+  }
   const entries: DiskEntry[] = []
   let sizeBytes = 0
   try {
-    for (;;) {
-      const chunk = await iterator.nextv(CHUNK_ENTRIES_MAX)
+    while (entries.length < countMax) {
+      const count = Math.min(CHUNK_ENTRIES_MAX, countMax - entries.length)
+      const chunk = await iterator.nextv(count)
       for (const [key, value] of chunk) {
         entries.push({ key, value })
         sizeBytes += key.length + value.length
         if (sizeBytes <= bytesMax) continue
-        iterator.seek(to) // outside the range, in both directions
-        await iterator.nextv(1)
+        await seekEnd()
         return { entries, isExhausted: false, sizeBytes }
       }
-      if (chunk.length < CHUNK_ENTRIES_MAX) return { entries, isExhausted: entries.length < countMax, sizeBytes }
+      if (chunk.length < count) return { entries, isExhausted: true, sizeBytes }
     }
+    // `next` reads ahead, and so runs into the limit, unless one entry fills the high-water mark. Unlike `seek`, it
+    // does not read the disk on the main thread.
+    const beyond = await iterator.next()
+    if (beyond !== undefined && beyond[0].length + beyond[1].length > bytesMax) await seekEnd()
+    return { entries, isExhausted: false, sizeBytes }
   } finally {
     await iterator.close()
     reportClosedIterator(entries.length, sizeBytes)
   }
-}
-
-/**
- * `abstract-level` never asks for more entries than the iterator's limit leaves, so the native iterator would stop just
- * before its end. Asking for one more makes it reach the end without a second trip to the thread pool.
- */
-function askBeyondLimit(iterator: NativeIterator): void {
-  const next = iterator._nextv.bind(iterator)
-  iterator._nextv = (size, options) => next(size + 1, options)
 }

@@ -6,16 +6,15 @@ import { LAST_KEY } from './garbage.js'
 import { nextKeys } from './level-entries.js'
 import type { Database } from './level-entries.js'
 import { isDatabaseGone, writeMarker } from './marker.js'
+import { reportNativeGarbage } from './native-memory.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import type { Reopening } from './reopening.js'
-import { ReusedBatch } from './reused-batch.js'
 import type { WriteTarget } from './write-queue.js'
 
 /**
  * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if
  * the operations have at most this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread,
- * and an array takes 7–14 µs. But the native memory of a large chained batch, which is not reused, is only freed by the
- * garbage collector, which does not know its size.
+ * and an array takes 7–14 µs. But the native memory of a chained batch is only freed by a full garbage collection.
  */
 const CHAINED_BYTES_PER_OPERATION_MAX = 4096
 
@@ -40,7 +39,6 @@ const EXISTENCE_CHECK_MS = 1000
 export class LevelTarget implements WriteTarget {
   readonly #opened: OpenedDirectory
   readonly #database: Database
-  readonly #chained: ReusedBatch
   /** Whether the marker file exists. That file records that the database contains data. */
   #marked: boolean
   #checkAtMs = -Infinity
@@ -53,7 +51,6 @@ export class LevelTarget implements WriteTarget {
   constructor(opened: OpenedDirectory) {
     this.#opened = opened
     this.#database = opened.database
-    this.#chained = new ReusedBatch(opened.database)
     this.#marked = opened.marked
   }
 
@@ -102,7 +99,7 @@ export class LevelTarget implements WriteTarget {
     // is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX)
-      await this.#chained.write(operations, sizeBytes)
+      await this.#writeChained(operations, sizeBytes)
     else await this.#writeArray(operations)
     if (!this.#marked && operations.length > 0) {
       await writeMarker(this.#opened.directory)
@@ -124,6 +121,16 @@ export class LevelTarget implements WriteTarget {
       if ((await free.has(compactionBytes + 2 * writtenBytes)) || !isShrinking || writtenBytes < SMALL_BYTES) return
       await this.#database.del(LAST_KEY) // throws if the compaction has failed
     }
+  }
+
+  async #writeChained(operations: readonly DiskOperation[], sizeBytes: number): Promise<void> {
+    const batch = this.#database.batch()
+    for (const operation of operations) {
+      if (operation.kind === 'put') batch.put(operation.key, operation.value)
+      else batch.del(operation.key)
+    }
+    await batch.write({ sync: true })
+    reportNativeGarbage(sizeBytes)
   }
 
   #writeArray(operations: readonly DiskOperation[]): Promise<void> {

@@ -138,7 +138,7 @@ async function batchOptions(action: () => Promise<void>): Promise<unknown[]> {
   const restore = watched(ClassicLevel.prototype, 'batch', (parameters, result) => {
     if (parameters.length > 0) options.push(parameters[1])
     else if (typeof result === 'object' && result !== null)
-      watched(result, '_write', ([each]) => {
+      watched(result, 'write', ([each]) => {
         options.push(each)
       })
   })

@@ -1,9 +1,9 @@
 /**
- * A closed iterator of `classic-level` keeps a native copy of its last chunk until a full garbage collection. V8 does
- * not know of that memory, and a node that only reads ranges gives it no other reason for such a collection. So the
- * process would grow by about as much as it has read.
+ * In `classic-level`, a closed iterator keeps a native copy of its last chunk until a full garbage collection, and a
+ * written chained batch keeps its content. V8 does not know of that memory, and a node that only reads ranges gives it
+ * no other reason for such a collection. So the process would grow by about as much as it has read.
  *
- * JavaScript cannot report native memory to V8, but buffers count. For each MiB that iterators leave behind, a buffer
+ * JavaScript cannot report native memory to V8, but buffers count. For each MiB that is left behind, a buffer
  * is therefore allocated that is never written and dies at the same collection. V8 starts one after about 64 MiB of
  * buffers, and `MemoryGuard` sees them too.
  */
@@ -24,7 +24,12 @@ let unreportedBytes = 0
 
 /** Call this when an iterator has been closed, with what it has read, or an upper bound of its last chunk. */
 export function reportClosedIterator(entryCount: number, sizeBytes: number): void {
-  unreportedBytes += ITERATOR_BYTES + entryCount * ENTRY_BYTES + sizeBytes
+  reportNativeGarbage(ITERATOR_BYTES + entryCount * ENTRY_BYTES + sizeBytes)
+}
+
+/** Call this with the size of native memory that the next full garbage collection will free. */
+export function reportNativeGarbage(sizeBytes: number): void {
+  unreportedBytes += sizeBytes
   for (; unreportedBytes >= STAND_IN_BYTES; unreportedBytes -= STAND_IN_BYTES) {
     standIns[standInCount++ % STAND_IN_COUNT_MAX] = new WeakRef(Buffer.allocUnsafeSlow(STAND_IN_BYTES))
   }
