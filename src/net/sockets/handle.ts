@@ -1,15 +1,12 @@
 /**
- * The only file that reaches beneath a socket's stream. A TLS socket has a handle too, with the file descriptor of its
- * TCP connection, and what is written there is not encrypted. So handles are given out only for sockets that are known
- * to be plain.
+ * The only file that reaches beneath a socket's stream (`docs/internals/private-interfaces.md`). The TCP socket beneath
+ * a TLS socket has a handle too, but it belongs to TLS, and is never given out.
  */
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 
 /** What `net` keeps in a socket. Any field may be missing in another version of Node.js. */
 interface Handle {
-  /** Negative on Windows. */
-  readonly fd?: number
   readonly writeQueueSize?: number
   readonly useUserBuffer?: (buffer: Buffer) => void
   /** If set, node:http reads the socket's stream, not its handle. */

@@ -1,5 +1,5 @@
 /**
- * Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads and writes with less work
+ * Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads with less work
  * than Node.js's streams need.
  */
 export { addressBlockOf } from './address-block.js'
@@ -9,5 +9,4 @@ export { enlargeReads, Incoming, readBorrowed } from './incoming.js'
 export { acceptedCount, type ListenAddress, ListenError, listen } from './listen.js'
 export { isLoopbackAddress, isLoopbackHost } from './loopback.js'
 export { type Destination, TlsGate, type TlsGateOptions, tlsGateOptionsDefault } from './tls-gate.js'
-export { writeAllDirectly, writeDirectly } from './write-directly.js'
 export type { OtherProtocol } from './other-protocol.js'

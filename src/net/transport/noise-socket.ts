@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { MessageStream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
-import { enlargeReads, readBorrowed, writeAllDirectly } from '../sockets/index.js'
+import { enlargeReads, readBorrowed } from '../sockets/index.js'
 import type { Cable } from './cable.js'
 import { toError } from './errors.js'
 import { freeBuffers } from './free-buffers.js'
@@ -87,7 +87,10 @@ export class NoiseSocket {
     } = this.#connection
     if (!socket.writable || this.#cable?.isCut === true) return
     const sealed = seal(handshake, parts)
-    if (writeAllDirectly(socket, sealed)) freeBuffers(sealed)
+    socket.cork()
+    for (const buffer of sealed) socket.write(buffer)
+    socket.uncork()
+    if (socket.writableLength === 0) return freeBuffers(sealed) // the kernel has taken it all
     if (!socket.writableNeedDrain) return
     this.#isFull = true
     this.#listener.full()

@@ -2,7 +2,6 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { callerOf, Limits, Slot } from '../access/index.js'
 import type { Caller } from '../access/index.js'
-import { writeDirectly } from '../../net/sockets/index.js'
 import { RequestOrder } from './request-order.js'
 
 /**
@@ -122,7 +121,7 @@ export class Connections {
   open(socket: Socket, lastWords?: string): Connection {
     const caller = callerOf(socket)
     const slot = new Slot(this.#limits, caller, () => {
-      if (lastWords !== undefined && socket.writable && socket.writableLength === 0) writeDirectly(socket, lastWords)
+      if (lastWords !== undefined && socket.writable && socket.writableLength === 0) socket.write(lastWords)
       this.forget(connection)
       socket.destroy()
     })

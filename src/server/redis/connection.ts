@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { ANONYMOUS, callerOf, Slot } from '../access/index.js'
-import { Incoming, restOfWriteBytes, writeDirectly } from '../../net/sockets/index.js'
+import { Incoming, restOfWriteBytes } from '../../net/sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
@@ -140,7 +140,7 @@ export class Connection implements ReplyListener {
     const socket = this.#socket
     this.#isChanged = false
     this.#replies.take(socket.writable ? writer : undefined, nowMs)
-    for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
+    for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
     this.#countUnsent()
     this.#replies.budget.wake()
     this.#read(nowMs)
@@ -194,12 +194,12 @@ export class Connection implements ReplyListener {
 
   readonly #onEvicted = (): void => {
     this.#server.rejectedCount++
-    if (this.#socket.writable && this.isDrained) writeDirectly(this.#socket, `-${TOO_MANY_CLIENTS}\r\n`)
+    if (this.#socket.writable && this.isDrained) this.#socket.write(`-${TOO_MANY_CLIENTS}\r\n`)
     this.destroy()
   }
 
   readonly #onWritten = (): void => {
-    this.changed()
+    if (!this.isDrained) this.changed()
   }
 
   readonly #onEnd = (): void => {

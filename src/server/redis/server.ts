@@ -2,7 +2,7 @@ import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { Gate } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
-import { listen, writeDirectly } from '../../net/sockets/index.js'
+import { listen } from '../../net/sockets/index.js'
 import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
 import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
@@ -134,7 +134,7 @@ export class RedisServer implements OtherProtocol {
   }
 
   #refuse(socket: Socket, error: string): void {
-    writeDirectly(socket, `-${error}\r\n`)
+    socket.write(`-${error}\r\n`, 'latin1')
     if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
     this.#refusedCount++
     socket.end()

@@ -3,7 +3,7 @@ import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
 import type { Answer } from '../base-exchange.js'
 import { FastExchange } from './exchange.js'
-import { Incoming, writeDirectly } from '../../../net/sockets/index.js'
+import { Incoming } from '../../../net/sockets/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
@@ -326,7 +326,7 @@ export class FastConnection {
     const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
     if ((more || large !== undefined) && !this.#corked) this.#cork()
     if (large === undefined) {
-      writeDirectly(socket, text + asLatin1(body, answer.bodyBytes))
+      socket.write(text + asLatin1(body, answer.bodyBytes), 'latin1')
     } else {
       large.onWriteStart()
       socket.write(text, 'latin1')

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { Incoming, restOfWriteBytes, writeDirectly } from '../../../../src/net/sockets/index.js'
+import { Incoming, restOfWriteBytes } from '../../../../src/net/sockets/index.js'
 import { plainHandleOf } from '../../../../src/net/sockets/handle.js'
 import type { RunningNode } from '../../../../src/index.js'
 import { expect, suite } from '../../../harness.js'
@@ -134,11 +134,11 @@ suite('a socket that has passed the gate', ({ test }) => {
       await body(client, accepted, carrier).finally(() => accepted.destroy())
     })
 
-  test('has no handle to write to, nor has the socket beneath it', () =>
+  test('is not taken for a plain socket, nor is the socket beneath it', () =>
     withEnds(async (client, accepted, carrier) => {
       expect.equal([plainHandleOf(accepted), plainHandleOf(carrier)], [undefined, undefined])
       expect.is(accepted.remoteAddress, '127.0.0.1')
-      writeDirectly(accepted, SECRET)
+      accepted.write(SECRET)
       expect.is(String(await once(client, 'data')), SECRET)
     }))
 
