@@ -67,10 +67,6 @@ async function readRange(
     fillCache: false,
     snapshot
   })
-  const seekEnd = async (): Promise<void> => {
-    iterator.seek(to) // outside the range, in both directions
-    await iterator.nextv(1)
-  }
   const entries: DiskEntry[] = []
   let sizeBytes = 0
   try {
@@ -81,16 +77,18 @@ async function readRange(
         entries.push({ key, value })
         sizeBytes += key.length + value.length
         if (sizeBytes <= bytesMax) continue
-        await seekEnd()
+        iterator.seek(to) // outside the range, in both directions
+        await iterator.nextv(1)
         return { entries, isExhausted: false, sizeBytes }
       }
       if (chunk.length < count) return { entries, isExhausted: true, sizeBytes }
     }
-    // `next` reads ahead, and so runs into the limit, unless one entry fills the high-water mark. Unlike `seek`, it
-    // does not read the disk on the main thread.
+    // `next` reads ahead, and so runs into the limit. Unlike `seek`, it does not read the disk on the main thread.
     const beyond = await iterator.next()
-    if (beyond !== undefined && beyond[0].length + beyond[1].length > bytesMax) await seekEnd()
-    return { entries, isExhausted: false, sizeBytes }
+    if (beyond === undefined || beyond[0].length + beyond[1].length <= bytesMax)
+      return { entries, isExhausted: false, sizeBytes }
+    // That entry alone has filled the high-water mark. So the same entries are read again, to end at a limit on bytes.
+    return await readRange(database, { ...read, bytesMax: sizeBytes - 1 }, snapshot)
   } finally {
     await iterator.close()
     reportClosedIterator(entries.length, sizeBytes)

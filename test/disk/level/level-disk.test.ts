@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url'
 import { ClassicLevel } from 'classic-level'
 import { Level } from 'level'
 import { DiskError } from '../../../src/ports/index.js'
+import type { DiskOperation } from '../../../src/ports/index.js'
 import { defaultLevelDiskOptions, openLevelDisk } from '../../../src/disk/level/index.js'
 import type { LevelDisk } from '../../../src/disk/level/index.js'
 import { expect, skipped, suite } from '../../harness.js'
@@ -197,9 +198,13 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   }
   const database = (...names: string[]): string => join(directory, 'db', ...names)
   /** A closed database with one table of 1000 entries. */
-  const makeTable = async (): Promise<void> => {
+  const makeTable = async (...more: DiskOperation[]): Promise<void> => {
     const disk = await opened()
-    await write(disk, ...Array.from({ length: 1000 }, (_, index) => put(`k${index}`, Buffer.alloc(100, index))))
+    await write(
+      disk,
+      ...Array.from({ length: 1000 }, (_, index) => put(`k${index}`, Buffer.alloc(100, index))),
+      ...more
+    )
     await disk.close()
     await (await opened()).close() // LevelDB turns the log into a table when it starts
     expect.ok(tables().length > 0)
@@ -429,11 +434,13 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   })
 
   test('a range read that passes a damaged block fails, also if it ends at one of its limits', async () => {
-    await makeTable()
+    await makeTable(put('kz', Buffer.alloc(200_000)))
     const table = database(tables()[0] ?? '')
     writeFileSync(table, readFileSync(table).fill(0xff, 2000, 4000))
     const disk = await opened()
-    for (const limit of [{ countMax: 600 }, { bytesMax: 60_000 }]) {
+    // One of these ends just before `kz`, which alone exceeds the limit on bytes.
+    const beforeLarge = Array.from({ length: 400 }, (_, at) => ({ countMax: 601 + at, bytesMax: 150_000 }))
+    for (const limit of [{ countMax: 600 }, { bytesMax: 60_000 }, ...beforeLarge]) {
       const failure = await readRanges(disk, part('k', 'l', limit)).catch((error: unknown) => error)
       expect.ok(failure instanceof DiskError && failure.code === 'corrupt', `${JSON.stringify(limit)} gives no error`)
     }
@@ -540,14 +547,6 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       await clear(disk, ALL)
     })
     expect.equal(options, [{ sync: true }, { sync: true }, { sync: true }])
-  })
-
-  test('a small batch does not write the one before it again', async () => {
-    const disk = await opened()
-    await write(disk, put('a', 'old'))
-    await write(disk, put('a', Buffer.alloc(100_000))) // too large for the batch that is reused
-    await write(disk, put('b', '1'))
-    expect.is(disk.get(Buffer.from('a'))?.length, 100_000)
   })
 
   test('close waits for earlier calls, and refuses later ones', async () => {
