@@ -9,8 +9,6 @@ import { Duplex } from 'node:stream'
 interface Handle {
   readonly writeQueueSize?: number
   readonly useUserBuffer?: (buffer: Buffer) => void
-  /** If set, node:http reads the socket's stream, not its handle. */
-  _consumed?: boolean
 }
 
 const CARRIES_TLS = Symbol('carries TLS')
@@ -18,8 +16,6 @@ const CARRIER = Symbol('carrier')
 
 interface Inside extends Socket {
   readonly _handle?: Handle | null
-  /** Set by node:http while it takes no input, because answers are waiting. */
-  readonly _paused?: boolean
   [CARRIES_TLS]?: true
   [CARRIER]?: Inside
 }
@@ -54,20 +50,6 @@ export function setCarrier(secure: Inside, carrier: Socket): void {
  */
 export function keepStreamMethods(socket: Socket): void {
   for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
-}
-
-/**
- * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle.
- * That of TLS also passes on all records of one read even if the parser has paused after the first. The client would
- * then get "Parse Error: Paused" in the middle of its pipeline.
- */
-export function keepFromHttpParser(socket: Inside): void {
-  if (socket._handle == null) return
-  socket._handle._consumed = true
-  keepStreamMethods(socket)
-  const resume = socket.resume.bind(socket)
-  // node:http asserts that no input comes meanwhile, and resumes by itself.
-  socket.resume = () => (socket._paused === true ? socket : resume())
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 export { addressBlockOf } from './address-block.js'
 export { certificateProblem, certifiedName } from './certified-names.js'
-export { keepFromHttpParser, restOfWriteBytes } from './handle.js'
+export { keepStreamMethods, restOfWriteBytes } from './handle.js'
 export { enlargeReads, Incoming, readBorrowed } from './incoming.js'
 export { acceptedCount, type ListenAddress, ListenError, listen } from './listen.js'
 export { isLoopbackAddress, isLoopbackHost } from './loopback.js'

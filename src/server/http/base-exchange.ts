@@ -69,7 +69,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   durationMs = 0
   /** For `StoreOptions`. Undefined unless the client has asked for `Server-Timing`. */
   onTrace: ((trace: RequestTrace) => void) | undefined
-  protected readonly connection: Connection
+  readonly connection: Connection
   /** Whether the client may not have this connection, so that the answer closes it. */
   protected isSurplus = false
   readonly #readAtMs: number

@@ -21,6 +21,8 @@ interface NewestRequest {
 /** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
+  /** Stands between the socket and node:http, once that has the connection (`http-stream.ts`). */
+  stream: (Duplex & { onAnswered(): void; destroySoon(): void }) | undefined
   readonly caller: Caller
   readonly slot: Slot
   /** How many requests node:http has read, which is also the number of the newest one. */
@@ -94,10 +96,18 @@ export function keepOpen(connection: Connection): void {
   connection.socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS)
 }
 
+/**
+ * Whether requests wait for their answers, other than one whose body is still arriving. If the input is faulty or ends,
+ * these are answered first.
+ */
+export function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
+  return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
+}
+
 /** The open connections of one server. */
 export class Connections {
   readonly #limits: Limits
-  readonly #bySocket = new Map<Duplex, Connection>()
+  readonly #bySocket = new Map<Socket, Connection>()
   #hasGivenUp = false
   /**
    * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
@@ -127,6 +137,7 @@ export class Connections {
     })
     const connection: Connection = {
       socket,
+      stream: undefined,
       caller,
       slot,
       requestCount: 0,
@@ -147,7 +158,7 @@ export class Connections {
       onEnd: new Set()
     }
     this.#bySocket.set(socket, connection)
-    // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.
+    // An 'error' event without a listener crashes the process.
     socket.on('error', () => {})
     socket.on('end', () => {
       for (const listener of connection.onEnd) listener()
@@ -183,7 +194,7 @@ export class Connections {
   }
 
   /** The connection of a socket, or undefined once it is closed. */
-  of(socket: Duplex): Connection | undefined {
+  of(socket: Socket): Connection | undefined {
     return this.#bySocket.get(socket)
   }
 

@@ -3,7 +3,6 @@ import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { type Answer, BaseExchange } from './base-exchange.js'
 import { readBody } from './body.js'
-import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './large-answer.js'
@@ -60,13 +59,14 @@ export class Exchange extends BaseExchange {
     // expects `100 Continue`.
     if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
     connection.newestRequest = this
-    if (++connection.unansweredCount >= PIPELINED_REQUESTS_MAX) request.socket.pause()
+    connection.unansweredCount++
     response.once('close', () => {
-      if (--connection.unansweredCount === PIPELINED_REQUESTS_MAX - 1) request.socket.resume()
+      connection.unansweredCount--
       connection.activeAtMs = performance.now()
-      connection.bytesAnswered = request.socket.bytesRead
+      connection.bytesAnswered = connection.socket.bytesRead
       if (connection.newestRequest === this && this.isComplete) connection.newestRequest = undefined
       connection.afterAnswer?.()
+      connection.stream?.onAnswered()
     })
   }
 
@@ -202,15 +202,15 @@ export class Exchange extends BaseExchange {
   }
 
   protected override send(answer: Answer | undefined): void {
-    const { connection, response, request, shared } = this
-    if (answer === undefined || request.socket.destroyed) return
+    const { connection, response, shared } = this
+    if (answer === undefined || connection.socket.destroyed) return
     const { status, common, headers, body, large } = answer
     const hasUnread = status >= 400 && this.#hasUnread()
-    if (hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)) {
-      response.shouldKeepAlive = false
-      connection.closing = true
-    }
-    response.writeHead(status, [...common.pairs, ...headers])
+    const isLast = hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)
+    connection.closing ||= isLast
+    // With its own `Date`, so that the headers have the same order as in all other answers.
+    const closing = isLast ? ['Date', new Date().toUTCString(), 'Connection', 'close'] : []
+    response.writeHead(status, [...common.pairs, ...headers, ...closing])
     if (large !== undefined) this.#sendLarge(body, large)
     else if (hasUnread && this.method !== 'HEAD') this.#linger(body)
     else response.end(body)
@@ -236,6 +236,7 @@ export class Exchange extends BaseExchange {
    */
   #linger(body: string | Uint8Array): void {
     const {
+      connection,
       request,
       response,
       shared: { options }
@@ -246,7 +247,7 @@ export class Exchange extends BaseExchange {
     function end(): void {
       clearTimeout(quiet)
       clearTimeout(enough)
-      if (!request.socket.destroyed) response.end()
+      if (!connection.socket.destroyed) response.end()
     }
     request.on('data', () => {
       quiet.refresh()
@@ -262,7 +263,7 @@ export class Exchange extends BaseExchange {
    */
   #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeAnswer): void {
     const {
-      request: { socket },
+      connection: { socket },
       response
     } = this
     response.once('close', onFlushed)

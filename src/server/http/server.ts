@@ -1,5 +1,6 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
-import type { Socket } from 'node:net'
+import { type Socket, createServer as createListener } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { ANONYMOUS, Gate, guardedApi, Limits, QuietLog, SPARE_CONNECTIONS } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../../ports/index.js'
@@ -8,6 +9,7 @@ import { BodyQueue } from './body-queue.js'
 import { Connections } from './connections.js'
 import { Exchange } from './exchange.js'
 import { FastFront } from './fast/front.js'
+import type { HttpStream } from './http-stream.js'
 import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { OverviewFeed } from './overview-feed.js'
@@ -35,16 +37,17 @@ const LAST_ANSWERS_MS = 50
 const IDLE_CHECK_INTERVAL_MS = 50
 const NOTHING = Buffer.alloc(0)
 
+/** The socket behind what node:http takes for one. */
+const socketOf = (stream: Duplex): Socket => (stream as HttpStream).socket
+
 /** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
+  /** Accepts the connections. Without `noDelay`, which `keepOpen` turns on for those that need it. */
+  readonly #listener = createListener({ allowHalfOpen: true })
+  /** It never listens, and is given its connections. */
   readonly #server: Server
   readonly #shared: HttpShared
   readonly #front: FastFront
-  /**
-   * Closes the connections that node:http considers idle, even those on which a request has arrived but has not been
-   * read yet.
-   */
-  readonly #closeIdle: () => void
   #stopped: Promise<void> | undefined
   #drainTimer: NodeJS.Timeout | undefined
   /** How many connections were closed because there were too many. */
@@ -83,20 +86,13 @@ export class HttpServer {
       keepAliveTimeout: options.keepAliveTimeoutMs,
       connectionsCheckingInterval: options.checkIntervalMs,
       maxHeaderSize: options.headersBytesMax,
-      noDelay: false, // `keepOpen` (connections.ts) turns it on later, for the connections that need it
       requireHostHeader: false // the router answers a missing header with a JSON error
     })
     this.#server = server
-    // So that a client that closes its sending side, as `nc -N` does, still gets its answer.
-    Reflect.set(server, 'httpAllowHalfOpen', true)
-    this.#closeIdle = server.closeIdleConnections.bind(server)
-    // `server.close()` calls this method. It is disabled because it would also close connections whose request has not
-    // been read yet.
-    server.closeIdleConnections = () => {}
     // No limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size.
     server.maxHeadersCount = 0
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
-      const connection = shared.connections.of(request.socket)
+      const connection = shared.connections.of(socketOf(request.socket))
       if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
       const exchange = new Exchange(request, response, connection, shared)
       exchange.begin(() => {
@@ -107,34 +103,33 @@ export class HttpServer {
     }
     // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when
     // `FastFront` hands it over.
-    const listeners = server.listeners('connection')
-    server.removeAllListeners('connection')
-    this.#front = new FastFront(shared, other, (socket) => {
-      for (const listener of listeners) Reflect.apply(listener, server, [socket])
-    })
+    this.#front = new FastFront(shared, other, (stream) => server.emit('connection', stream))
     const destination: Destination = {
       open: (socket, unread) => {
         this.#front.open(shared.connections.open(socket, EVICTED), unread)
       },
       plainRefusal: (bytes) => plainRefusal(bytes, other)
     }
-    server.on('connection', (socket) => {
+    // node:http begins to check the timeouts of requests at this event.
+    this.#listener.on('listening', () => server.emit('listening'))
+    this.#listener.on('connection', (socket) => {
       this.admit(socket, destination)
     })
     server.on('request', handle)
     server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
     server.on('checkExpectation', (request) => {
-      endWithError(request.socket, { status: 417, field: 'Expect', reason: 'must be 100-continue' }, shared)
+      endWithError(socketOf(request.socket), { status: 417, field: 'Expect', reason: 'must be 100-continue' }, shared)
     })
-    server.on('connect', (_request, socket) => {
-      endWithError(socket, { status: 405, field: 'request', reason: 'CONNECT is for proxies' }, shared)
+    server.on('connect', (_request, stream) => {
+      endWithError(socketOf(stream), { status: 405, field: 'request', reason: 'CONNECT is for proxies' }, shared)
     })
-    server.on('clientError', (error, socket) => {
-      answerSocketError(error, socket, shared)
+    server.on('clientError', (error, stream) => {
+      answerSocketError(error, socketOf(stream), shared)
     })
     // A connection has been idle for too long. Without this listener, node:http would close it even if a request has
     // arrived but is not read yet.
-    server.on('timeout', (socket: Socket) => {
+    server.on('timeout', (stream: Duplex) => {
+      const socket = socketOf(stream)
       const { bytesRead } = socket
       setImmediate(() => {
         if (socket.bytesRead === bytesRead) socket.destroy()
@@ -144,7 +139,7 @@ export class HttpServer {
 
   /** Resolves when the server accepts connections. @throws {ListenError} */
   listen(host: string, port: number): Promise<ListenAddress> {
-    return listen(this.#server, 'HTTP', { host, port }, this.#shared.log)
+    return listen(this.#listener, 'HTTP', { host, port }, this.#shared.log)
   }
 
   /**
@@ -192,12 +187,14 @@ export class HttpServer {
         const idledMs = performance.now() - idleFromMs
         this.#shared.lasting.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
-        if (idledMs >= STRAY_BYTES_MS) this.#closeIdle()
+        // This also closes those on which a request has arrived but has not been read yet.
+        if (idledMs >= STRAY_BYTES_MS) server.closeIdleConnections()
       }, IDLE_CHECK_INTERVAL_MS)
       // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the
       // kernel's queue.
       setImmediate(() => {
-        server.close(() => {
+        this.#listener.close(() => {
+          server.close()
           for (const log of [this.#shared.log, this.#shared.gate.log]) log.endPeriod()
           clearTimeout(end)
           clearInterval(idle)

@@ -1,8 +1,8 @@
 import { STATUS_CODES } from 'node:http'
-import type { Duplex } from 'node:stream'
+import type { Socket } from 'node:net'
 import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../access/index.js'
 import type { OtherProtocol } from '../../net/sockets/index.js'
-import type { Connection } from './connections.js'
+import { type Connection, hasEarlierUnanswered } from './connections.js'
 import { errorText } from './error-status.js'
 import type { HttpShared } from './shared.js'
 
@@ -52,13 +52,9 @@ const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
 /** Answers a request that node:http refuses because it is malformed, too large or too slow. */
 export function answerSocketError(
   error: Error & { readonly code?: unknown },
-  socket: Duplex,
+  socket: Socket,
   shared: HttpShared
 ): void {
-  if (error.code === 'ECONNRESET') {
-    socket.destroy()
-    return
-  }
   // Input after a request with `Connection: close` is discarded. The answer to that request closes the connection.
   if (error.code === 'HPE_CLOSED_CONNECTION') return
   const known = errorByCode.get(error.code) ?? {
@@ -75,11 +71,11 @@ export function answerSocketError(
 }
 
 /**
- * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The
+ * Writes an error without node:http and ends the connection; input is still read and discarded for a moment. The
  * request was not executed, so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the
  * error is in the body of a request that was already answered, the connection ends without a second answer.
  */
-export function endWithError(socket: Duplex, { status, field, reason }: SocketError, shared: HttpShared): void {
+export function endWithError(socket: Socket, { status, field, reason }: SocketError, shared: HttpShared): void {
   const connection = shared.connections.of(socket)
   if (connection?.closing === true) return
   if (connection === undefined) {
@@ -88,14 +84,15 @@ export function endWithError(socket: Duplex, { status, field, reason }: SocketEr
   }
   connection.closing = true
   afterEarlierAnswers(connection, () => {
-    if (!socket.writable) {
+    const output = connection.stream ?? socket // node:http's stream may hold bytes that have to go first
+    if (!socket.writable || !output.writable) {
       socket.destroy()
       return
     }
     const { newestRequest } = connection
     const unfinished = newestRequest?.isComplete === false ? newestRequest : undefined
     if (unfinished?.settled === true) {
-      connection.socket.destroySoon()
+      output.destroySoon()
       return
     }
     const { lingerMs, answerTimeoutMs } = shared.options
@@ -116,12 +113,12 @@ export function endWithError(socket: Duplex, { status, field, reason }: SocketEr
       shared.middleware.answered({
         ...MALFORMED,
         client: shared.gate.limits.anonymousClient,
-        clientAddress: connection.socket.remoteAddress,
+        clientAddress: socket.remoteAddress,
         status,
         answerBytes: sizeBytes
       })
     else unfinished.abandon(status)
-    socket.end(lastAnswer(status, body))
+    output.end(lastAnswer(status, body))
   })
 }
 
@@ -171,12 +168,4 @@ function afterEarlierAnswers(connection: Connection, step: () => void): void {
     connection.afterAnswer = undefined
     step()
   }
-}
-
-/**
- * Whether requests before the faulty one wait for their answers. If the error is in the body of the faulty request,
- * `unansweredCount` includes that request too.
- */
-function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
-  return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
 }

@@ -1,9 +1,8 @@
-import type { Socket } from 'node:net'
 import { Semaphore } from '../../../base/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
-import { feedNodeHttp } from '../parser-feed.js'
+import { HttpStream } from '../http-stream.js'
 import type { HttpShared } from '../shared.js'
 import { FastConnection } from './connection.js'
 import type { FastConnections } from './connection.js'
@@ -33,11 +32,11 @@ export class FastFront implements FastConnections {
   readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
   readonly #connections = new Set<FastConnection>()
-  readonly #toNodeHttp: (socket: Socket) => void
+  readonly #toNodeHttp: (stream: HttpStream) => void
   #checkTimer: NodeJS.Timeout | undefined
 
-  /** @param toNodeHttp gives node:http a socket as if it had just been accepted */
-  constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
+  /** @param toNodeHttp gives node:http a new connection */
+  constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (stream: HttpStream) => void) {
     this.shared = shared
     this.other = other
     const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
@@ -70,9 +69,9 @@ export class FastFront implements FastConnections {
     keepOpen(record)
     record.isIdle = () =>
       record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
-    feedNodeHttp(record, unread, this.shared.gate.limits, () => {
-      this.#toNodeHttp(socket)
-    })
+    const stream = new HttpStream(record, unread, this.shared.gate.limits)
+    record.stream = stream
+    this.#toNodeHttp(stream)
   }
 
   #tick(): void {

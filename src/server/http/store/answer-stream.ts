@@ -112,7 +112,7 @@ export class AnswerStream {
     const {
       client,
       shared: { answers },
-      request: { socket }
+      connection: { socket }
     } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true

@@ -1,0 +1,130 @@
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import type { Limits } from '../access/index.js'
+import { keepStreamMethods } from '../../net/sockets/index.js'
+import { hasEarlierUnanswered, PIPELINED_REQUESTS_MAX } from './connections.js'
+import type { Connection } from './connections.js'
+
+/**
+ * node:http gets at most this many bytes at a time, except for the body of an admitted client's request. It parses all
+ * that it is given, and one read can hold 3000 requests, which take some KiB of memory each.
+ */
+const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
+
+type Done = (error?: Error | null) => void
+
+/**
+ * What node:http gets instead of a socket, which it would read without pause. Input is passed on only while the
+ * connection may have more requests and clients have time. Until then it waits in the socket, never in this stream.
+ */
+export class HttpStream extends Duplex {
+  readonly socket: Socket
+  readonly #connection: Connection
+  readonly #slice: Limits['slice']
+  /** Ends the write that the kernel has not taken yet. */
+  #finishWrite: Done | undefined
+  #isSocketClosed = false
+
+  /** Takes a connection's socket over. @param unread the input that was read from it, but not processed */
+  constructor(connection: Connection, unread: Buffer, { slice }: Limits) {
+    super({ decodeStrings: false })
+    const { socket } = connection
+    this.socket = socket
+    this.#connection = connection
+    this.#slice = slice
+    keepStreamMethods(socket)
+    socket.pause().unshift(unread)
+    socket.on('data', this.#onData).on('end', this.#passEnd)
+    socket.on('timeout', () => this.emit('timeout'))
+    socket.on('close', () => {
+      this.#isSocketClosed = true
+      this.destroy()
+    })
+    this.on('resume', () => socket.resume())
+  }
+
+  /** To be called each time node:http has sent an answer. */
+  onAnswered(): void {
+    if (this.#connection.unansweredCount === PIPELINED_REQUESTS_MAX - 1) this.socket.resume()
+    this.#passEnd()
+  }
+
+  /** As of a socket. node:http calls it to time idle connections. */
+  setTimeout(timeoutMs: number): this {
+    this.socket.setTimeout(timeoutMs)
+    return this
+  }
+
+  /** As of a socket. node:http calls it after the last answer. */
+  destroySoon(): void {
+    this.end(() => this.destroy())
+  }
+
+  override _read(): void {}
+
+  /** Ends at once if the kernel takes everything, so that `writableLength` tells whether the client keeps up. */
+  override _writev(chunks: Array<{ chunk: string | Buffer; encoding: BufferEncoding }>, done: Done): void {
+    const { socket } = this
+    socket.cork()
+    for (const { chunk, encoding } of chunks) socket.write(chunk, encoding, this.#onWritten)
+    socket.uncork()
+    if (socket.writableLength === 0) done(socket.errored)
+    else this.#finishWrite = done
+  }
+
+  override _final(done: Done): void {
+    this.socket.end(done)
+  }
+
+  /** Closes after the socket. Errors are dropped: a broken connection is simply closed. */
+  override _destroy(_error: Error | null, done: Done): void {
+    if (this.#isSocketClosed) return done()
+    this.socket.destroy().once('close', () => {
+      done()
+    })
+  }
+
+  readonly #onWritten: Done = (error) => {
+    const done = this.#finishWrite
+    if (error == null && this.socket.writableLength > 0) return
+    this.#finishWrite = undefined
+    done?.(error)
+  }
+
+  readonly #onData = (chunk: Buffer): void => {
+    const [connection, slice] = [this.#connection, this.#slice]
+    const { socket, slot } = connection
+    for (let at = 0; at < chunk.length && !socket.destroyed;) {
+      if (slice.isOver) slot.awaitSlice(this.#onSlice, 'shed')
+      if (slice.isOver || connection.unansweredCount >= PIPELINED_REQUESTS_MAX || this.isPaused())
+        return socket.pause().unshift(chunk.subarray(at))
+      const isInBody = connection.newestRequest?.isComplete === false
+      if (connection.closing && !isInBody) return // no further request is answered
+      const piece = chunk.subarray(at, at + this.#pieceBytesMax(isInBody))
+      slice.run(() => {
+        this.push(piece)
+        if (this.readableLength > 0) this.read() // emits 'data' at once, if `push` has not
+      })
+      at += piece.length
+    }
+  }
+
+  #pieceBytesMax(isInBody: boolean): number {
+    const { closing, slot } = this.#connection
+    if (closing) return PIECE_BYTES.admitted
+    if (slot.isAnonymous) return PIECE_BYTES.anonymous
+    return isInBody ? Infinity : PIECE_BYTES.admitted
+  }
+
+  readonly #onSlice = (): void => {
+    if (!this.isPaused()) this.socket.resume().read() // emits 'data' at once, within this slice
+  }
+
+  /**
+   * At the end of the input, node:http would close the connection without further answers. So it learns of the end only
+   * when a client that has closed its sending side, as `nc -N` does, has got them.
+   */
+  readonly #passEnd = (): void => {
+    if (this.socket.readableEnded && !hasEarlierUnanswered(this.#connection)) this.push(null)
+  }
+}
