@@ -115,7 +115,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
     pure: false
   },
   // a client speaks only HTTP, and knows nothing of a node's inside
-  'client/http': { rooms: ['base'], packages: ['node:'], pure: false },
+  'client/http': { rooms: ['base'], packages: ['node:', 'eventsource-parser'], pure: false },
   'client/level': { rooms: ['client/http'], packages: ['abstract-level'], pure: false },
   'client/lab': { rooms: ['base', 'client/http'], packages: ['node:'], pure: false },
   'client/backup': { rooms: ['base', 'protocols', 'core/placement', 'client/http'], packages: ['node:'], pure: false },
@@ -138,7 +138,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   page: {
     rooms: ['overview', 'ports', 'client/lab'],
     files: ['src/overview/words.ts'],
-    packages: ['preact'],
+    packages: ['preact', 'eventsource-parser'],
     pure: false
   },
   // src/program, and the two entries directly in src. Only they create adapters.

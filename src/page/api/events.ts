@@ -1,11 +1,8 @@
+import { type EventSourceMessage, createParser } from 'eventsource-parser'
 import { type RequestOptions, request, unreachable } from './requests.js'
 
-/** One event of `text/event-stream`. */
-export interface ServerEvent {
-  readonly name: string
-  readonly id: string | undefined
-  readonly data: string
-}
+/** In characters. Far more than the overview of the largest cluster. */
+const EVENT_LENGTH_MAX = 64 * 1024 * 1024
 
 /**
  * Reads server-sent events until the node ends the stream. `EventSource` is of no use, because it cannot send a token.
@@ -16,28 +13,24 @@ export interface ServerEvent {
 export async function readEvents(
   path: string,
   options: RequestOptions,
-  onEvents: (events: ServerEvent[]) => void
+  onEvents: (events: EventSourceMessage[]) => void
 ): Promise<void> {
   const { body } = await request(path, { ...options, headers: { ...options.headers, Accept: 'text/event-stream' } })
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
-  let rest = ''
+  const events: EventSourceMessage[] = []
+  const parser = createParser({
+    maxBufferSize: EVENT_LENGTH_MAX,
+    onEvent: (event) => events.push(event),
+    onError: ({ type }) => {
+      if (type === 'max-buffer-size-exceeded') throw unreachable('GET')
+    }
+  })
   while (reader !== undefined) {
     const { done, value } = await reader.read().catch(() => {
       throw unreachable('GET')
     })
     if (done) return
-    const blocks = (rest + value).split('\n\n')
-    rest = blocks.pop() ?? ''
-    onEvents(blocks.flatMap(eventIn))
+    parser.feed(value)
+    onEvents(events.splice(0))
   }
-}
-
-function eventIn(block: string): ServerEvent[] {
-  const lines = block.split('\n')
-  const field = (name: string): string[] =>
-    lines.filter((line) => line.startsWith(`${name}:`)).map((line) => line.slice(name.length + 1).replace(/^ /, ''))
-  const data = field('data')
-  return data.length === 0
-    ? []
-    : [{ name: field('event').at(-1) ?? 'message', id: field('id').at(-1), data: data.join('\n') }]
 }

@@ -1,6 +1,6 @@
 /** How views talk to the node. */
 export { useClusterTime } from './cluster-time.js'
-export { readEvents, type ServerEvent } from './events.js'
+export { readEvents } from './events.js'
 export { type Action, type Loaded, useAction, useJson, useWhileVisible } from './hooks.js'
 export { type Live, live } from './live.js'
 export { hashFor, useLocation } from './location.js'

@@ -1,6 +1,7 @@
+import type { EventSourceMessage } from 'eventsource-parser'
 import { useEffect } from 'preact/hooks'
 import type { Json, Overview } from '../../overview/index.js'
-import { readEvents, type ServerEvent } from './events.js'
+import { readEvents } from './events.js'
 import { isVisible, useWhileVisible } from './hooks.js'
 import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
@@ -90,13 +91,13 @@ async function follow(signal: AbortSignal): Promise<ApiError> {
   }
   let silence = setTimeout(end, SILENCE_MS_MAX)
   let isAfterGap = true
-  const take = (events: readonly ServerEvent[]): void => {
+  const take = (events: readonly EventSourceMessage[]): void => {
     clearTimeout(silence)
     silence = setTimeout(end, SILENCE_MS_MAX)
     heardAtMs = Date.now()
-    for (const { name, data } of events) {
-      if (name === 'ended') throw endedBy(data)
-      if (name !== 'message') continue
+    for (const { event = 'message', data } of events) {
+      if (event === 'ended') throw endedBy(data)
+      if (event !== 'message') continue
       live.set({ overview: JSON.parse(data) as Json<Overview>, error: undefined, isAfterGap })
       isAfterGap = false
     }

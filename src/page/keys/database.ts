@@ -116,11 +116,11 @@ export class Database {
     const path = `/v1/watch?db=${this.number}&latest=1${scopes.map(({ kind, bytes }) => `&${kind}=${percentEncoded(bytes)}`).join('')}`
     return (onChanges, signal) =>
       readEvents(path, { signal }, (events) => {
-        for (const { name, data } of events) {
-          if (name === 'mark') onChanges([], 0)
+        for (const { event = 'message', data } of events) {
+          if (event === 'mark') onChanges([], 0)
           // After a reset the node would send all keys with their values. A new watch does without them.
-          if (name === 'reset') throw new Error('the watch has lost its position')
-          if (name !== 'message') continue
+          if (event === 'reset') throw new Error('the watch has lost its position')
+          if (event !== 'message') continue
           const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }
           onChanges(
             changes.map((change) => ({ ...listed(change), kind: change.kind })),
