@@ -1,4 +1,5 @@
 import '../runtime/polyfill.js'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
@@ -221,8 +222,3 @@ async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, lo
   logStep('closing the ports and the database')
   for (const step of undo.reverse()) await step()
 }
-
-const delay = (ms: number): Promise<void> =>
-  new Promise((resolve) => {
-    setTimeout(resolve, ms)
-  })
