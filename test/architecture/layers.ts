@@ -185,6 +185,7 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',
   'src/runtime/logger.ts',
+  'src/server/http/exchange.ts',
   'src/server/http/fast/answer-text.ts',
   'src/cli/commands/scan.ts',
   'src/cli/commands/token.ts',
