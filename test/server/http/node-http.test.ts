@@ -1,0 +1,45 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { Duplex } from 'node:stream'
+import { expect, suite } from '../../harness.js'
+import { eventually } from '../../process/processes.js'
+
+/** Notes the calls of the methods that only a socket has. */
+class NotingStream extends Duplex {
+  readonly calls: string[] = []
+  override _read(): void {}
+  override _write(_chunk: Buffer, _encoding: string, done: () => void): void {
+    done()
+  }
+  setTimeout(): void {
+    this.calls.push('setTimeout')
+  }
+  destroySoon(): void {
+    this.calls.push('destroySoon')
+  }
+}
+
+// What `HttpStream` and `HttpServer` rely on, and node:http does not document.
+suite('node:http with a stream instead of a socket', ({ test }) => {
+  for (const [connection, method] of [
+    ['keep-alive', 'setTimeout'],
+    ['close', 'destroySoon']
+  ] as const)
+    test(`calls ${method} after an answer with Connection: ${connection}`, async () => {
+      const stream = new NotingStream()
+      createServer((_request, response) => response.end()).emit('connection', stream)
+      stream.push(`GET / HTTP/1.1\r\nHost: a\r\nConnection: ${connection}\r\n\r\n`)
+      await eventually('it is called', () => stream.calls.includes(method))
+    })
+
+  test('times a request out after the event `listening`', async () => {
+    const stream = new NotingStream()
+    const server = createServer({ requestTimeout: 1, connectionsCheckingInterval: 1 })
+    server.emit('listening')
+    server.emit('connection', stream)
+    stream.push('GET /')
+    const [error] = (await once(server, 'clientError')) as [NodeJS.ErrnoException]
+    server.close()
+    expect.is(error.code, 'ERR_HTTP_REQUEST_TIMEOUT')
+  })
+})
