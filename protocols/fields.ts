@@ -161,9 +161,9 @@ export function readClusterId(reader: Reader): ClusterId {
  * Whether a text is printable ASCII that begins with `/`. Only the transport can tell whether it is an address that can
  * be dialled.
  */
-const isMultiaddrText = (text: string): boolean =>
+export const isMultiaddrText = (text: string): boolean =>
   text.length <= MULTIADDR_SIZE_BYTES_MAX && /^\/[\x21-\x7e]+$/.test(text)
-const isHttpText = (text: string): boolean => text.length <= HTTP_SIZE_BYTES_MAX && /^[\x21-\x7e]*$/.test(text)
+export const isHttpText = (text: string): boolean => text.length <= HTTP_SIZE_BYTES_MAX && /^[\x21-\x7e]*$/.test(text)
 
 /** Reads an address and adds it to `into`. */
 export function readMultiaddr(reader: Reader, into: Multiaddr[]): void {

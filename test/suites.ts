@@ -92,5 +92,11 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('redis/against-redis'),
     'random commands here and in a real Redis (needs redis-server)'
   ),
+  messages: row(
+    'tool',
+    1,
+    'node dist/test/protocols/generator/main.js',
+    'generates types and codecs from the .proto files'
+  ),
   screenshots: row('tool', 10, acceptance('page/screenshots'), 'takes the pictures of the page again')
 }

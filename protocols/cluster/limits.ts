@@ -34,8 +34,18 @@ export const PLACED_BY_FILE = 0
  * removed.
  */
 export const GROUP_VOTER_COUNT_MAX = 2 * PARTITION_REPLICA_COUNT_MAX
+/**
+ * The most replicas of one group, voters and learners. A group can only have this many while it is being moved to other
+ * members.
+ */
+export const GROUP_MEMBER_COUNT_MAX = GROUP_VOTER_COUNT_MAX + PARTITION_REPLICA_COUNT_MAX
 /** Partitions of a map, a power of two. */
 export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
+/**
+ * The most placements in one report: one for each partition of the key space, and one for the group that replicates the
+ * cluster map.
+ */
+export const PLACEMENTS_PER_REPORT_MAX = MAP_PARTITION_COUNT_MAX + 1
 
 /**
  * Recipients of one forwarded message. The messages with the most recipients are placement reports, in which a master
@@ -72,6 +82,9 @@ export const SETTING_NAME_COUNT_MAX = 16
 
 /** Tokens of clients in the map. With the limits below, they take at most 336 KiB. */
 export const TOKEN_COUNT_MAX = 256
+export const TOKEN_NAME_LENGTH_MAX = 64
+/** Hexadecimal digits of a SHA-256. */
+export const TOKEN_HASH_LENGTH = 64
 /** Keys and prefixes in the rights of one token, their bytes together, and the databases to which it is limited. */
 export const TOKEN_PATTERN_COUNT_MAX = 32
 export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
@@ -125,3 +138,10 @@ export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
 /** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128
+/**
+ * The upper bounds of the histograms of latency, in ms: 0.01, 0.015, 0.02, … 80,000. They are part of the protocol,
+ * since only the counts are sent. A bound is at most half as much again as the one before.
+ */
+export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 1e6].flatMap((scale) =>
+  [10, 15, 20, 25, 30, 40, 50, 60, 80].map((step) => (step * scale) / 1000)
+)

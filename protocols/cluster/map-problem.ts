@@ -2,16 +2,16 @@ import { BUCKET_COUNT, isPartitionCount, SYSTEM_PARTITION } from '../types/index
 import type { MemberId, PartitionId } from '../types/index.js'
 import {
   CLUSTER_NAME_SIZE_BYTES_MAX,
+  INVITE_COUNT_MAX,
   MAP_MEMBER_COUNT_MAX,
   MAP_PARTITION_COUNT_MAX,
   PARTITION_REPLICA_COUNT_MAX,
+  REVOKED_COUNT_MAX,
   SYSTEM_VOTER_COUNT_MAX,
   TOKEN_COUNT_MAX
 } from './limits.js'
-import { admissionProblem } from './admission.js'
-import { groupsProblem } from './map-command-problem.js'
-import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messages.js'
-import { tokenProblem } from './tokens.js'
+import { groupsProblem, tokenProblem } from './rules.js'
+import type { ClusterMap, ClusterShape, MapAdmission, MapMember, MapPartition } from './types.generated.js'
 
 /**
  * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
@@ -197,4 +197,10 @@ function tokensProblem({ tokens = [] }: ClusterMap): string | undefined {
     .map(tokenProblem)
     .find((problem) => problem !== undefined)
     ?.join(' ')
+}
+
+function admissionProblem({ invites, revoked }: MapAdmission): string | undefined {
+  if (invites.length > INVITE_COUNT_MAX || revoked.length > REVOKED_COUNT_MAX)
+    return 'the cluster map has too many invites or revoked nodes'
+  return new Set(invites.map(({ key }) => key)).size < invites.length ? 'two invites have the same key' : undefined
 }

@@ -1,10 +1,9 @@
 import { assert, DecodeError } from '../types/index.js'
 import type { PeerId, Reader, Writer } from '../types/index.js'
-import { readClockReading, writeClockReading } from '../clock.js'
-import type { ClockReading } from '../clock.js'
 import { batchNumberFrom, epochFrom, fieldSet, markSeen, readPeerId, requireFields } from '../fields.js'
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
+import { clockReadingCodec } from './codecs.generated.js'
 import {
   DIGEST_VERSION_COUNT_MAX,
   MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
@@ -12,7 +11,7 @@ import {
   PROBE_UPDATE_COUNT_MAX,
   SYNC_RECORD_COUNT_MAX
 } from './limits.js'
-import type { MemberRecord, MembershipMessage, MemberVersion, ProbeHeader } from './messages.js'
+import type { ClockReading, MemberRecord, MembershipMessage, MemberVersion, ProbeHeader } from './messages.js'
 import {
   readRecord,
   readVersion,
@@ -33,7 +32,7 @@ function writeProbe(writer: Writer, probe: ProbeHeader, target: PeerId | undefin
   for (const update of probe.updates) writeRecord(writer, 4, update)
   if (target !== undefined) writer.string(5, target)
   if (probe.askedMs !== undefined) writer.uint(6, probe.askedMs)
-  if (probe.clock !== undefined) writeClockReading(writer, 7, probe.clock)
+  if (probe.clock !== undefined) clockReadingCodec.write(writer, 7, probe.clock)
 }
 
 /** Reads a `Probe` or a `TargetedProbe` (see membership.proto). Only the latter has a target. */
@@ -78,7 +77,7 @@ function readProbe(reader: Reader): { readonly header: ProbeHeader; readonly tar
         time.askedMs = reader.uint()
         break
       case 7:
-        time.clock = readClockReading(reader.message())
+        time.clock = clockReadingCodec.read(reader) as ClockReading // it has no value that could be unknown
         break
       default:
         reader.skip()

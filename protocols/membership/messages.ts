@@ -1,5 +1,5 @@
 import type { BatchNumber, Epoch, Generation, Incarnation, Multiaddr, NodeName, PeerId } from '../types/index.js'
-import type { ClockReading } from '../clock.js'
+import type { ClockReading } from './types.generated.js'
 
 export type { ClockReading }
 

@@ -215,12 +215,12 @@ suite('hostile counts', ({ test }) => {
     expect.is(decodeMapCommand(placing(names(MAP_MEMBER_COUNT_MAX), groups(MAP_GROUP_COUNT_MAX))).kind, 'scale')
     expect.throws(() => decodeMapCommand(placing(names(MAP_MEMBER_COUNT_MAX + 1), groups(1))), /too many names/)
     expect.throws(() => decodeMapCommand(placing(names(2), groups(MAP_GROUP_COUNT_MAX + 1))), /too many groups/)
-    expect.throws(() => decodeMapCommand(placing(names(8), hex('1a0a0a080001020304050607'))), /more than 7 nodes/)
+    expect.throws(() => decodeMapCommand(placing(names(8), hex('1a0a0a080001020304050607'))), /too many positions/)
 
     const recovery = (count: number): Buffer =>
       new Writer().bytes(16, Buffer.concat([hex('0a0101'), repeat('1208' + '0801120408011001', count)])).finish()
     expect.is(decodeMapCommand(recovery(MAP_PARTITION_COUNT_MAX)).kind, 'recover')
-    expect.throws(() => decodeMapCommand(recovery(MAP_PARTITION_COUNT_MAX + 1)), /too many groups to recover/)
+    expect.throws(() => decodeMapCommand(recovery(MAP_PARTITION_COUNT_MAX + 1)), /too many groups in map recovery/)
 
     const shape = (count: number): Buffer =>
       new Writer()
@@ -245,7 +245,7 @@ suite('hostile counts', ({ test }) => {
       1
     )
     expect.throws(() => decodeClusterFrame(view(repeat(stage, PLAN_STAGE_COUNT_MAX + 1))), /too many stages/)
-    expect.throws(() => decodeClusterFrame(view(repeat(step, PLAN_STEP_COUNT_MAX + 1))), /too many steps/)
+    expect.throws(() => decodeClusterFrame(view(repeat(step, PLAN_STEP_COUNT_MAX + 1))), /too many left/)
 
     const placement = '0a0908011001180122' + '0101'
     expect.is(decodeClusterFrame(frameOf(8, repeat(placement, PLACEMENTS_PER_REPORT_MAX))).length, 1)
@@ -258,7 +258,7 @@ suite('hostile counts', ({ test }) => {
     expect.is(decodeClusterFrame(frameOf(13, hex('0801'), repeat(leave, MAP_CHANGE_COUNT_MAX))).length, 1)
     expect.throws(
       () => decodeClusterFrame(frameOf(13, hex('0801'), repeat(leave, MAP_CHANGE_COUNT_MAX + 1))),
-      /too many changes/
+      /too many commands/
     )
   })
 
@@ -270,7 +270,7 @@ suite('hostile counts', ({ test }) => {
       ['4a080800100118012001', 128]
     ] as const) {
       expect.is(decodeClusterFrame(reply(repeat(entry, countMax))).length, 1)
-      expect.throws(() => decodeClusterFrame(reply(repeat(entry, countMax + 1))), /too many entries/)
+      expect.throws(() => decodeClusterFrame(reply(repeat(entry, countMax + 1))), /too many \w+ in activity/)
     }
     expect.is(decodeClusterFrame(reply(hex(`2240${'01'.repeat(64)}`))).length, 1)
     for (const wrong of [`2241${'01'.repeat(65)}`, '4a09088008100118012001', '3a080880800412001801']) {
@@ -292,7 +292,7 @@ suite('hostile counts', ({ test }) => {
       expect.is(decodeClusterFrame(reply('1', 1, repeat(entry, SURVEY_PARTITION_COUNT_MAX))).length, 1)
       expect.throws(
         () => decodeClusterFrame(reply('1', 1, repeat(entry, SURVEY_PARTITION_COUNT_MAX + 1))),
-        /too many partitions/
+        /too many \w+ in survey/
       )
     }
     expect.is(decodeClusterFrame(reply('x'.repeat(VERSION_SIZE_BYTES_MAX), 1)).length, 1)
@@ -345,7 +345,7 @@ suite('hostile counts', ({ test }) => {
       () => decodeClusterFrame(frameOf(12, new Writer().bytes(2, repeat('6200', many)).finish())),
       /plan step lacks/
     )
-    expect.throws(() => decodeClusterFrame(frameOf(13, hex('0801'), repeat('1200', many))), /too many changes/)
+    expect.throws(() => decodeClusterFrame(frameOf(13, hex('0801'), repeat('1200', many))), /too many commands/)
     expect.ok(performance.now() - startMs < SOON_MS)
   })
 
@@ -382,7 +382,7 @@ suite('values of a newer version', ({ test }) => {
     for (const before of ['080a124708', '5a060802100318005a0a08', '5a060802100318005a0a080310', '621008']) {
       expectSame(decodeClusterFrame(withNumber99(frame(), before)), clusterSamples.slice(0, 1), before)
     }
-    expect.throws(() => decodeClusterMap(withNumber99(encodeClusterMap(scalingMap), '6233080310')), /in state 99/)
+    expect.throws(() => decodeClusterMap(withNumber99(encodeClusterMap(scalingMap), '6233080310')), /unknown state/)
   })
 
   test('an unknown map change ends its list, because later changes depend on it', () => {

@@ -1,7 +1,4 @@
-import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import protobuf from 'protobufjs'
+import type protobuf from 'protobufjs'
 import type {
   ClusterMap,
   ClusterMessage,
@@ -33,30 +30,16 @@ import type {
   SliceCommand,
   SnapshotFrame
 } from '../../protocols/index.js'
+import { loadSchemas } from './generator/load.js'
 import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
 import { watchPlain } from './watch-schema.js'
 
 /** A message as a plain object for protobufjs, with camel-case field names. */
 export type Plain = Readonly<Record<string, unknown>>
 
-/** The directory of the schemas. The compiled tests run elsewhere, and the compiler does not copy `.proto` files. */
-function protocolsFolder(): string {
-  const starts = [process.cwd(), dirname(fileURLToPath(import.meta.url))]
-  for (const start of starts) {
-    for (let folder = start; ; folder = dirname(folder)) {
-      const candidate = join(folder, 'protocols')
-      if (existsSync(join(candidate, 'kv', 'kv.proto'))) return candidate
-      if (dirname(folder) === folder) break
-    }
-  }
-  throw new Error(`no folder "protocols" with schemas above ${starts.join(' or ')}`)
-}
-
 /** The message type `name` in a protocol's schema, as protobufjs reads the `.proto` file. */
 export function schemaType(protocol: string, name: string): protobuf.Type {
-  const root = new protobuf.Root()
-  root.loadSync(join(protocolsFolder(), protocol, `${protocol}.proto`))
-  return root.lookupType(`gokeydb.${protocol}.v1.${name}`)
+  return loadSchemas([protocol]).lookupType(`gokeydb.${protocol}.v1.${name}`)
 }
 
 export function schemaEncode(type: protobuf.Type, plain: Plain): Buffer {

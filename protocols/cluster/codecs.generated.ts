@@ -1,0 +1,1292 @@
+// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+import {
+  ACTIVITY_KEY_COUNT_MAX,
+  ACTIVITY_LOAD_COUNT_MAX,
+  CLUSTER_NAME_SIZE_BYTES_MAX,
+  CONFIGURATION_SIZE_BYTES_MAX,
+  FORWARD_MEMBER_COUNT_MAX,
+  GROUP_MEMBER_COUNT_MAX,
+  GROUP_VOTER_COUNT_MAX,
+  INVITE_COUNT_MAX,
+  INVITE_SECRET_SIZE_BYTES_MAX,
+  INVITE_SEED_SIZE_BYTES,
+  LATENCY_BOUNDS_MS,
+  MAP_CHANGE_COUNT_MAX,
+  MAP_GROUP_COUNT_MAX,
+  MAP_MEMBER_COUNT_MAX,
+  MAP_PARTITION_COUNT_MAX,
+  PARTITION_REPLICA_COUNT_MAX,
+  PLACEMENTS_PER_REPORT_MAX,
+  PLAN_STAGE_COUNT_MAX,
+  PLAN_STEP_COUNT_MAX,
+  REVOKED_COUNT_MAX,
+  SETTING_NAME_COUNT_MAX,
+  SETTING_REQUEST_COUNT_MAX,
+  SETTING_VALUE_SIZE_BYTES_MAX,
+  SURVEY_PARTITION_COUNT_MAX,
+  SYSTEM_VOTER_COUNT_MAX,
+  TOKEN_COUNT_MAX,
+  TOKEN_DATABASE_COUNT_MAX,
+  TOKEN_HASH_LENGTH,
+  TOKEN_NAME_LENGTH_MAX,
+  TOKEN_PATTERNS_SIZE_BYTES_MAX,
+  TOKEN_PATTERN_COUNT_MAX,
+  VERSION_SIZE_BYTES_MAX
+} from './limits.js'
+import type {
+  ActivityReply,
+  ActivityRequest,
+  AdmissionCommand,
+  AdmitRequest,
+  BucketLoad,
+  ChangeOutcomeCode,
+  ChangeRequest,
+  ClusterMessage,
+  ClusterShape,
+  ConfiguredPlacement,
+  CopiesReply,
+  CopiesRequest,
+  Doubled,
+  EncodedChangeReply,
+  EncodedClusterMap,
+  EncodedMapPartition,
+  FileSettings,
+  Forward,
+  ForwardableMessage,
+  FoundAccept,
+  FoundPropose,
+  FreeSpace,
+  GroupCopy,
+  GroupPlacement,
+  GroupRecovery,
+  Hello,
+  HotKey,
+  Invite,
+  InviteCertificate,
+  InviteProof,
+  LevelReply,
+  LevelRequest,
+  MapAddInvite,
+  MapAddToken,
+  MapAdmission,
+  MapAttempt,
+  MapBinding,
+  MapCancelInvites,
+  MapCancelling,
+  MapChanges,
+  MapCommand,
+  MapCommitMerge,
+  MapEntryRequests,
+  MapFinish,
+  MapInvite,
+  MapInviteState,
+  MapLeaving,
+  MapMember,
+  MapMembership,
+  MapPlacement,
+  MapRaise,
+  MapRecovery,
+  MapRequest,
+  MapRevokeNode,
+  MapRevokeToken,
+  MapScaling,
+  MapSeal,
+  MapSplit,
+  MapToken,
+  Mark,
+  MasteredPartition,
+  MemberGroup,
+  NameGroup,
+  PartitionMerge,
+  PlacementReport,
+  PlanReply,
+  PlanRequest,
+  PlanStage,
+  PlanStageState,
+  PlanState,
+  PlanStep,
+  PlanStepKind,
+  PlanView,
+  RecoveredGroup,
+  RefusalCode,
+  Refuse,
+  ReportedMaster,
+  ScalePlan,
+  ScalePlanState,
+  SealPosition,
+  SettingEdit,
+  SettingName,
+  SettingRequest,
+  SettingSource,
+  SettingState,
+  SettingsReply,
+  SettingsRequest,
+  SliceReport,
+  SlowKey,
+  SurveyReply,
+  SurveyRequest,
+  Welcome
+} from './types.generated.js'
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../kv/limits.js'
+import { FORMATS } from '../formats.js'
+import { LINEAGE_MARK_COUNT_MAX, LINEAGE_MARK_MAX } from '../types/index.js'
+import { MULTIADDR_COUNT_MAX } from '../limits.js'
+import {
+  additionProblem,
+  changeReplyConversion,
+  clusterMapConversion,
+  editsProblem,
+  groupPlacementProblem,
+  placementProblem,
+  revocationProblem
+} from './rules.js'
+import { bool, bytes, checked, converted, enumeration, message, oneof, text, uint, unwrapped } from '../table-codec.js'
+import { clockReadingCodec } from '../membership/codecs.generated.js'
+import { clusterMapProblem } from './map-problem.js'
+
+export const inviteCertificateCodec = message<InviteCertificate>('invite certificate', {
+  fields: [
+    { number: 1, name: 'key', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'expiresAtMs', codec: uint() },
+    { number: 3, name: 'epoch', codec: uint() },
+    { number: 4, name: 'issuer', codec: text(FORMATS.PeerId) },
+    { number: 5, name: 'signature', codec: bytes(FORMATS.Signature) }
+  ]
+})
+
+export const inviteProofCodec = message<InviteProof>('invite proof', {
+  fields: [
+    { number: 1, name: 'certificate', codec: inviteCertificateCodec },
+    { number: 2, name: 'signature', codec: bytes(FORMATS.Signature) }
+  ]
+})
+
+export const helloCodec = message<Hello>('hello', {
+  kind: 'hello',
+  groups: [{ ...FORMATS.Lineage, name: 'lineage', absent: 'omitted' }],
+  fields: [
+    { number: 1, name: 'version', codec: uint() },
+    { number: 2, name: 'clusterName', codec: text({ max: CLUSTER_NAME_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'clusterId', codec: text(FORMATS.ClusterId), absent: 'undefined' },
+    { number: 4, name: 'name', codec: text(FORMATS.NodeName) },
+    { number: 5, name: 'generation', codec: uint() },
+    { number: 6, name: 'multiaddrs', codec: text(FORMATS.Multiaddr), list: 'repeated', countMax: MULTIADDR_COUNT_MAX },
+    { number: 7, name: 'http', codec: text(FORMATS.HttpAddress) },
+    { number: 8, name: 'epoch', codec: uint() },
+    { number: 9, name: 'durableBatch', codec: uint() },
+    { number: 10, name: 'heardBatch', codec: uint() },
+    { number: 11, group: 'lineage', name: 'length', codec: uint() },
+    {
+      number: 12,
+      group: 'lineage',
+      name: 'marks',
+      codec: uint({ max: LINEAGE_MARK_MAX - 1 }),
+      list: 'packed',
+      countMax: LINEAGE_MARK_COUNT_MAX
+    },
+    { number: 13, name: 'level', codec: uint(), absent: 'omitted' },
+    { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
+    { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' }
+  ]
+})
+
+export const refusalCodeCodec = enumeration<RefusalCode>({
+  version: 1,
+  foreign_cluster: 2,
+  configuration_differs: 3,
+  founding_refused: 4,
+  name_taken: 5,
+  disk_rolled_back: 6,
+  cluster_full: 7,
+  unknown_member: 8,
+  outdated: 9,
+  placement_impossible: 10,
+  identity_in_use: 11,
+  founding_withdrawn: 12,
+  not_invited: 13,
+  revoked: 14
+})
+
+export const refuseCodec = message<Refuse>('refuse', {
+  fields: [
+    { number: 1, name: 'code', codec: refusalCodeCodec },
+    { number: 2, name: 'reason', codec: text(FORMATS.Reason) },
+    { number: 3, name: 'clusterId', codec: text(FORMATS.ClusterId), absent: 'undefined' },
+    { number: 4, name: 'mark', codec: uint(), absent: 'omitted' }
+  ]
+})
+
+export const foundProposeCodec = message<FoundPropose>('found propose', {
+  kind: 'found-propose',
+  fields: [
+    { number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) },
+    { number: 2, name: 'configuration', codec: text({ max: CONFIGURATION_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'supersedes', codec: text(FORMATS.ClusterId), absent: 'undefined' }
+  ]
+})
+
+export const foundAcceptCodec = message<FoundAccept>('found accept', {
+  kind: 'found-accept',
+  fields: [{ number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) }]
+})
+
+export const mapRequestCodec = message<MapRequest>('map request', {
+  kind: 'map-request',
+  fields: [
+    { number: 1, name: 'epoch', codec: uint(), zeroIsNone: true },
+    { number: 2, name: 'changesOnly', codec: bool, absent: 'zero' }
+  ]
+})
+
+export const mapMemberCodec = message<MapMember>('map member', {
+  fields: [
+    { number: 1, name: 'id', codec: uint(FORMATS.MemberId) },
+    { number: 2, name: 'name', codec: text(FORMATS.NodeName) },
+    { number: 3, name: 'peer', codec: text(FORMATS.PeerId), absent: 'undefined' },
+    { number: 4, name: 'leaving', codec: bool, absent: 'zero' },
+    { number: 5, name: 'leavingProcess', codec: uint(), absent: 'omitted' }
+  ]
+})
+
+export const sealPositionCodec = message<SealPosition>('seal position', {
+  fields: [
+    { number: 1, name: 'index', codec: uint({ min: 1 }) },
+    { number: 2, name: 'term', codec: uint({ min: 1 }) }
+  ]
+})
+
+export const partitionMergeCodec = message<PartitionMerge>('partition merge', {
+  fields: [
+    { number: 1, name: 'epoch', codec: uint() },
+    { number: 2, name: 'sealedAt', codec: sealPositionCodec, absent: 'undefined' }
+  ]
+})
+
+export const groupRecoveryCodec = message<GroupRecovery>('group recovery', {
+  fields: [
+    { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
+    { number: 2, name: 'term', codec: uint({ min: 1 }) },
+    { number: 3, name: 'isEmpty', codec: bool, absent: 'zero' },
+    { number: 4, name: 'lastBucket', codec: uint(FORMATS.Bucket), absent: 'omitted' }
+  ]
+})
+
+export const mapPartitionCodec = message<EncodedMapPartition>('map partition', {
+  fields: [
+    {
+      number: 1,
+      name: 'replicas',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: PARTITION_REPLICA_COUNT_MAX,
+      absent: 'zero'
+    },
+    {
+      number: 2,
+      name: 'initialVoters',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: PARTITION_REPLICA_COUNT_MAX,
+      absent: 'undefined'
+    },
+    { number: 3, name: 'id', codec: uint(FORMATS.PartitionId), absent: 'undefined' },
+    { number: 4, name: 'bucketCount', codec: uint(), absent: 'undefined' },
+    { number: 5, name: 'merge', codec: partitionMergeCodec, absent: 'undefined' },
+    { number: 6, name: 'recovery', codec: groupRecoveryCodec, absent: 'omitted' }
+  ]
+})
+
+export const scalePlanStateCodec = enumeration<ScalePlanState>({ running: 3, cancelling: 4, done: 5, cancelled: 6 })
+
+export const memberGroupCodec = unwrapped<MemberGroup>(
+  message('member group', {
+    fields: [
+      {
+        number: 1,
+        name: 'members',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: PARTITION_REPLICA_COUNT_MAX,
+        absent: 'zero'
+      }
+    ]
+  }),
+  'members'
+)
+
+export const clusterShapeCodec = message<ClusterShape>('cluster shape', {
+  fields: [
+    { number: 1, name: 'partitionCount', codec: uint() },
+    { number: 2, name: 'replicaCount', codec: uint() },
+    { number: 3, name: 'groups', codec: memberGroupCodec, list: 'repeated', countMax: MAP_GROUP_COUNT_MAX }
+  ]
+})
+
+export const scalePlanCodec = message<ScalePlan>('scale plan', {
+  fields: [
+    { number: 1, name: 'epoch', codec: uint() },
+    { number: 2, name: 'state', codec: scalePlanStateCodec, newer: 'refuse' },
+    { number: 3, name: 'from', codec: clusterShapeCodec },
+    { number: 4, name: 'to', codec: clusterShapeCodec },
+    { number: 5, name: 'stepCount', codec: uint() },
+    { number: 6, name: 'sizeBytes', codec: uint() },
+    { number: 7, name: 'reason', codec: text(FORMATS.Reason) },
+    { number: 8, name: 'cancelledByOperator', codec: bool, absent: 'omitted', zeroIsNone: true }
+  ]
+})
+
+export const settingNameCodec = enumeration<SettingName>({ partitions: 1, placement: 2 })
+
+export const settingSourceCodec = enumeration<SettingSource>({ founding: 1, file: 2, command: 3, unknown: 4 })
+
+export const settingStateCodec = enumeration<SettingState>({ waiting: 1, accepted: 2, cancelled: 3, overruled: 4 })
+
+export const settingRequestCodec = message<SettingRequest>('setting request', {
+  fields: [
+    { number: 1, name: 'setting', codec: settingNameCodec },
+    { number: 2, name: 'value', codec: text({ max: SETTING_VALUE_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'source', codec: settingSourceCodec },
+    { number: 4, name: 'state', codec: settingStateCodec },
+    { number: 5, name: 'epoch', codec: uint() },
+    { number: 6, name: 'node', codec: text(FORMATS.NodeName), absent: 'undefined' },
+    { number: 7, name: 'leaving', codec: text(FORMATS.NodeName), list: 'repeated', countMax: SETTING_NAME_COUNT_MAX },
+    { number: 8, name: 'missing', codec: text(FORMATS.NodeName), list: 'repeated', countMax: SETTING_NAME_COUNT_MAX }
+  ]
+})
+
+export const mapTokenCodec = message<MapToken>('map token', {
+  fields: [
+    { number: 1, name: 'name', codec: text({ max: TOKEN_NAME_LENGTH_MAX }) },
+    { number: 2, name: 'hash', codec: text({ max: TOKEN_HASH_LENGTH }) },
+    { number: 3, name: 'createdAtMs', codec: uint() },
+    { number: 4, name: 'expiresAtMs', codec: uint(), absent: 'undefined' },
+    { number: 5, name: 'isAdmin', codec: bool },
+    {
+      number: 6,
+      name: 'read',
+      codec: text({ max: TOKEN_PATTERNS_SIZE_BYTES_MAX }),
+      list: 'repeated',
+      countMax: TOKEN_PATTERN_COUNT_MAX
+    },
+    {
+      number: 7,
+      name: 'write',
+      codec: text({ max: TOKEN_PATTERNS_SIZE_BYTES_MAX }),
+      list: 'repeated',
+      countMax: TOKEN_PATTERN_COUNT_MAX
+    },
+    { number: 8, name: 'databases', codec: uint(), list: 'repeated', countMax: TOKEN_DATABASE_COUNT_MAX }
+  ]
+})
+
+export const mapInviteStateCodec = enumeration<MapInviteState>({ unused: 1, used: 2, cancelled: 3 })
+
+export const mapInviteCodec = message<MapInvite>('map invite', {
+  fields: [
+    { number: 1, name: 'key', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'expiresAtMs', codec: uint() },
+    { number: 3, name: 'state', codec: mapInviteStateCodec, newer: 'refuse' }
+  ]
+})
+
+export const mapAdmissionCodec = message<MapAdmission>('map admission', {
+  fields: [
+    { number: 1, name: 'closedEpoch', codec: uint(), absent: 'undefined', zeroIsNone: true },
+    { number: 2, name: 'invites', codec: mapInviteCodec, list: 'repeated', countMax: INVITE_COUNT_MAX },
+    { number: 3, name: 'revoked', codec: text(FORMATS.PeerId), list: 'repeated', countMax: REVOKED_COUNT_MAX }
+  ]
+})
+
+export const clusterMapCodec = checked(
+  converted(
+    message<EncodedClusterMap>('cluster map', {
+      fields: [
+        { number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) },
+        { number: 2, name: 'clusterName', codec: text({ max: CLUSTER_NAME_SIZE_BYTES_MAX }) },
+        { number: 3, name: 'epoch', codec: uint() },
+        { number: 4, name: 'members', codec: mapMemberCodec, list: 'repeated', countMax: MAP_MEMBER_COUNT_MAX },
+        {
+          number: 5,
+          name: 'systemVoters',
+          codec: uint(FORMATS.MemberId),
+          list: 'packed',
+          countMax: SYSTEM_VOTER_COUNT_MAX
+        },
+        {
+          number: 6,
+          name: 'partitions',
+          codec: mapPartitionCodec,
+          list: 'repeated',
+          countMax: MAP_PARTITION_COUNT_MAX
+        },
+        { number: 7, name: 'replicaCount', codec: uint(), absent: 'undefined' },
+        {
+          number: 8,
+          name: 'systemInitialVoters',
+          codec: uint(FORMATS.MemberId),
+          list: 'packed',
+          countMax: SYSTEM_VOTER_COUNT_MAX,
+          absent: 'undefined'
+        },
+        { number: 9, name: 'memberIdMax', codec: uint(FORMATS.MemberId), absent: 'undefined', zeroIsNone: true },
+        { number: 10, name: 'partitionIdMax', codec: uint(FORMATS.PartitionId), absent: 'undefined' },
+        { number: 11, name: 'foundingPartitionCount', codec: uint(), absent: 'undefined' },
+        { number: 12, name: 'plan', codec: scalePlanCodec, absent: 'undefined' },
+        {
+          number: 13,
+          name: 'requests',
+          codec: settingRequestCodec,
+          list: 'repeated',
+          countMax: SETTING_REQUEST_COUNT_MAX,
+          absent: 'omitted',
+          newer: 'skip-item'
+        },
+        { number: 14, name: 'level', codec: uint(), absent: 'omitted' },
+        {
+          number: 15,
+          name: 'tokens',
+          codec: mapTokenCodec,
+          list: 'repeated',
+          countMax: TOKEN_COUNT_MAX,
+          absent: 'omitted'
+        },
+        { number: 16, name: 'revokedEpoch', codec: uint(), absent: 'omitted', zeroIsNone: true },
+        { number: 17, name: 'admission', codec: mapAdmissionCodec, absent: 'omitted' }
+      ]
+    }),
+    clusterMapConversion
+  ),
+  clusterMapProblem
+)
+
+export const admitRequestCodec = message<AdmitRequest>('admit request', {
+  kind: 'admit-request',
+  fields: [{ number: 1, name: 'name', codec: text(FORMATS.NodeName) }]
+})
+
+export const sliceReportCodec = message<SliceReport>('slice report', {
+  groups: [
+    { ...FORMATS.BucketRange, name: 'range' },
+    { name: 'seal', absent: 'undefined' }
+  ],
+  fields: [
+    { number: 1, group: 'range', name: 'first', codec: uint(FORMATS.Bucket) },
+    { number: 2, group: 'range', name: 'last', codec: uint(FORMATS.Bucket) },
+    { number: 3, name: 'keyCount', codec: uint() },
+    { number: 4, name: 'sizeBytes', codec: uint() },
+    { number: 5, group: 'seal', name: 'epoch', codec: uint({ min: 1 }) },
+    { number: 6, group: 'seal', name: 'at', codec: sealPositionCodec },
+    {
+      number: 7,
+      group: 'seal',
+      name: 'unconfirmed',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: GROUP_MEMBER_COUNT_MAX,
+      absent: 'zero'
+    }
+  ]
+})
+
+export const groupPlacementCodec = checked(
+  message<GroupPlacement>('group placement', {
+    fields: [
+      { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+      { number: 2, name: 'term', codec: uint() },
+      { number: 3, name: 'index', codec: uint() },
+      {
+        number: 4,
+        name: 'voters',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMin: 1,
+        countMax: GROUP_VOTER_COUNT_MAX
+      },
+      {
+        number: 5,
+        name: 'learners',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: PARTITION_REPLICA_COUNT_MAX,
+        absent: 'zero'
+      },
+      { number: 6, name: 'slice', codec: sliceReportCodec, absent: 'undefined' },
+      { number: 7, name: 'mapEpoch', codec: uint(), absent: 'zero' },
+      {
+        number: 8,
+        name: 'full',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: GROUP_MEMBER_COUNT_MAX,
+        absent: 'omitted'
+      },
+      {
+        number: 9,
+        name: 'silent',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: GROUP_MEMBER_COUNT_MAX,
+        absent: 'omitted'
+      },
+      {
+        number: 10,
+        name: 'unavailable',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: GROUP_MEMBER_COUNT_MAX,
+        absent: 'omitted'
+      },
+      {
+        number: 11,
+        name: 'unusable',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: GROUP_MEMBER_COUNT_MAX,
+        absent: 'omitted'
+      },
+      {
+        number: 12,
+        name: 'incomplete',
+        codec: uint(FORMATS.MemberId),
+        list: 'packed',
+        countMax: PARTITION_REPLICA_COUNT_MAX,
+        absent: 'omitted'
+      }
+    ]
+  }),
+  groupPlacementProblem
+)
+
+export const placementReportCodec = message<PlacementReport>('placement report', {
+  kind: 'placement-report',
+  fields: [
+    {
+      number: 1,
+      name: 'placements',
+      codec: groupPlacementCodec,
+      list: 'repeated',
+      countMax: PLACEMENTS_PER_REPORT_MAX
+    },
+    { number: 2, name: 'diskHangsMs', codec: uint(), absent: 'omitted', zeroIsNone: true }
+  ]
+})
+
+export const mapBindingCodec = message<MapBinding>('map binding', {
+  fields: [
+    { number: 1, name: 'name', codec: text(FORMATS.NodeName) },
+    { number: 2, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 3, name: 'invite', codec: text(FORMATS.PeerId), absent: 'omitted' }
+  ]
+})
+
+export const mapPlacementCodec = message<MapPlacement>('map placement', {
+  kind: 'place',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    {
+      number: 2,
+      name: 'from',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: PARTITION_REPLICA_COUNT_MAX
+    },
+    {
+      number: 3,
+      name: 'to',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: PARTITION_REPLICA_COUNT_MAX
+    }
+  ]
+})
+
+export const mapLeavingCodec = message<MapLeaving>('map leaving', {
+  kind: 'leave',
+  fields: [
+    { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
+    { number: 2, name: 'generation', codec: uint(), absent: 'omitted', zeroIsNone: true }
+  ]
+})
+
+export const mapMembershipCodec = message<MapMembership>('map membership', {
+  fields: [{ number: 1, name: 'member', codec: uint(FORMATS.MemberId) }]
+})
+
+export const nameGroupCodec = unwrapped<NameGroup>(
+  message('name group', {
+    fields: [
+      {
+        number: 1,
+        name: 'positions',
+        codec: uint(),
+        list: 'packed',
+        countMax: PARTITION_REPLICA_COUNT_MAX,
+        absent: 'zero'
+      }
+    ]
+  }),
+  'positions'
+)
+
+export const configuredPlacementCodec = checked(
+  message<ConfiguredPlacement>('configured placement', {
+    fields: [
+      { number: 1, name: 'replicaCount', codec: uint() },
+      { number: 2, name: 'names', codec: text(FORMATS.NodeName), list: 'repeated', countMax: MAP_MEMBER_COUNT_MAX },
+      { number: 3, name: 'groups', codec: nameGroupCodec, list: 'repeated', countMax: MAP_GROUP_COUNT_MAX }
+    ]
+  }),
+  placementProblem
+)
+
+export const mapScalingCodec = message<MapScaling>('map scaling', {
+  kind: 'scale',
+  fields: [
+    { number: 1, name: 'partitionCount', codec: uint(FORMATS.PartitionCount) },
+    { number: 2, name: 'stepCount', codec: uint() },
+    { number: 3, name: 'sizeBytes', codec: uint() },
+    { number: 4, name: 'placement', codec: configuredPlacementCodec, absent: 'undefined' }
+  ]
+})
+
+export const mapCancellingCodec = message<MapCancelling>('map cancelling', {
+  kind: 'cancel',
+  fields: [
+    { number: 1, name: 'epoch', codec: uint(), zeroIsNone: true },
+    { number: 2, name: 'reason', codec: text(FORMATS.Reason) },
+    { number: 3, name: 'byOperator', codec: bool, absent: 'omitted', zeroIsNone: true }
+  ]
+})
+
+export const mapFinishCodec = message<MapFinish>('map finish', {
+  kind: 'finish',
+  fields: [{ number: 1, name: 'epoch', codec: uint({ min: 1 }) }]
+})
+
+export const mapSplitCodec = message<MapSplit>('map split', {
+  kind: 'split',
+  fields: [{ number: 1, name: 'partitionCount', codec: uint(FORMATS.PartitionCount) }]
+})
+
+export const mapSealCodec = message<MapSeal>('map seal', {
+  kind: 'seal',
+  fields: [{ number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) }]
+})
+
+export const mapCommitMergeCodec = message<MapCommitMerge>('map commit merge', {
+  kind: 'commit-merge',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'epoch', codec: uint({ min: 1 }) },
+    { number: 3, name: 'sealedAt', codec: sealPositionCodec }
+  ]
+})
+
+export const mapAttemptCodec = message<MapAttempt>('map attempt', {
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'epoch', codec: uint({ min: 1 }) }
+  ]
+})
+
+export const recoveredGroupCodec = message<RecoveredGroup>('recovered group', {
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'recovery', codec: groupRecoveryCodec }
+  ]
+})
+
+export const mapRecoveryCodec = message<MapRecovery>('map recovery', {
+  kind: 'recover',
+  fields: [
+    {
+      number: 1,
+      name: 'lost',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: MAP_MEMBER_COUNT_MAX
+    },
+    { number: 2, name: 'groups', codec: recoveredGroupCodec, list: 'repeated', countMax: MAP_PARTITION_COUNT_MAX }
+  ]
+})
+
+export const mapRaiseCodec = message<MapRaise>('map raise', {
+  kind: 'raise',
+  fields: [
+    { number: 1, name: 'level', codec: uint() },
+    { number: 2, name: 'epoch', codec: uint() }
+  ]
+})
+
+export const mapAddTokenCodec = checked(
+  message<MapAddToken>('map add token', {
+    kind: 'add-token',
+    fields: [
+      { number: 1, name: 'token', codec: mapTokenCodec },
+      { number: 2, name: 'epoch', codec: uint() }
+    ]
+  }),
+  additionProblem
+)
+
+export const mapRevokeTokenCodec = checked(
+  message<MapRevokeToken>('map revoke token', {
+    kind: 'revoke-token',
+    fields: [
+      { number: 1, name: 'name', codec: text({ max: TOKEN_NAME_LENGTH_MAX }) },
+      { number: 2, name: 'hash', codec: text({ max: TOKEN_HASH_LENGTH }) }
+    ]
+  }),
+  revocationProblem
+)
+
+export const mapAddInviteCodec = message<MapAddInvite>('map add invite', {
+  kind: 'add-invite',
+  fields: [
+    { number: 1, name: 'key', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'expiresAtMs', codec: uint() },
+    { number: 3, name: 'createdAtMs', codec: uint() }
+  ]
+})
+
+export const mapCancelInvitesCodec = message<MapCancelInvites>('map cancel invites', {
+  kind: 'cancel-invites',
+  fields: [
+    { number: 1, name: 'epoch', codec: uint() },
+    { number: 2, name: 'reopens', codec: bool }
+  ]
+})
+
+export const mapRevokeNodeCodec = message<MapRevokeNode>('map revoke node', {
+  kind: 'revoke-node',
+  fields: [
+    { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'force', codec: bool }
+  ]
+})
+
+export const mapCommandCodec = oneof<MapCommand>('map command', [
+  { number: 1, kind: 'bind', codec: mapBindingCodec },
+  { number: 2, kind: 'admit', codec: mapBindingCodec },
+  { number: 3, kind: 'place', codec: mapPlacementCodec },
+  { number: 4, kind: 'leave', codec: mapLeavingCodec },
+  { number: 5, kind: 'stay', codec: mapMembershipCodec },
+  { number: 6, kind: 'remove', codec: mapMembershipCodec },
+  { number: 7, kind: 'scale', codec: mapScalingCodec },
+  { number: 8, kind: 'cancel', codec: mapCancellingCodec },
+  { number: 9, kind: 'finish', codec: mapFinishCodec },
+  { number: 10, kind: 'split', codec: mapSplitCodec },
+  { number: 11, kind: 'seal', codec: mapSealCodec },
+  { number: 12, kind: 'commit-merge', codec: mapCommitMergeCodec },
+  { number: 13, kind: 'unseal', codec: mapAttemptCodec },
+  { number: 14, kind: 'merged', codec: mapAttemptCodec },
+  { number: 15, kind: 'lose', codec: mapMembershipCodec },
+  { number: 16, kind: 'recover', codec: mapRecoveryCodec },
+  { number: 17, kind: 'raise', codec: mapRaiseCodec },
+  { number: 18, kind: 'add-token', codec: mapAddTokenCodec },
+  { number: 19, kind: 'revoke-token', codec: mapRevokeTokenCodec },
+  { number: 20, kind: 'add-invite', codec: mapAddInviteCodec },
+  { number: 21, kind: 'cancel-invites', codec: mapCancelInvitesCodec },
+  { number: 22, kind: 'revoke-node', codec: mapRevokeNodeCodec }
+])
+
+export const changeRequestCodec = message<ChangeRequest>('change request', {
+  kind: 'change-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'command', codec: mapCommandCodec, newer: 'refuse' },
+    { number: 3, name: 'revokedEpoch', codec: uint(), absent: 'omitted', zeroIsNone: true }
+  ]
+})
+
+export const changeOutcomeCodeCodec = enumeration<ChangeOutcomeCode>({ done: 1, not_coordinator: 2, refused: 3 })
+
+export const changeReplyCodec = converted(
+  message<EncodedChangeReply>('change reply', {
+    kind: 'change-reply',
+    fields: [
+      { number: 1, name: 'id', codec: uint() },
+      { number: 2, name: 'outcome', codec: changeOutcomeCodeCodec },
+      { number: 3, name: 'refusal', codec: refuseCodec, absent: 'omitted' }
+    ]
+  }),
+  changeReplyConversion
+)
+
+export const planRequestCodec = message<PlanRequest>('plan request', {
+  kind: 'plan-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'partitionCount', codec: uint(FORMATS.PartitionCount), zeroIsNone: true }
+  ]
+})
+
+export const planStateCodec = enumeration<PlanState>({
+  none: 1,
+  proposed: 2,
+  running: 3,
+  cancelling: 4,
+  done: 5,
+  cancelled: 6
+})
+
+export const planStepKindCodec = enumeration<PlanStepKind>({ split: 1, move: 2, merge: 3 })
+
+export const planStageStateCodec = enumeration<PlanStageState>({ waiting: 1, running: 2, done: 3 })
+
+export const planStageCodec = message<PlanStage>('plan stage', {
+  fields: [
+    { number: 1, name: 'kind', codec: planStepKindCodec },
+    { number: 2, name: 'state', codec: planStageStateCodec },
+    { number: 3, name: 'retries', codec: uint() },
+    { number: 4, name: 'deadlineMs', codec: uint(), absent: 'undefined' }
+  ]
+})
+
+export const planStepCodec = message<PlanStep>('plan step', {
+  fields: [
+    { number: 1, name: 'kind', codec: planStepKindCodec },
+    { number: 2, name: 'partition', codec: uint() },
+    { number: 3, name: 'bytes', codec: uint() },
+    {
+      number: 4,
+      name: 'from',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: PARTITION_REPLICA_COUNT_MAX
+    },
+    {
+      number: 5,
+      name: 'to',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: PARTITION_REPLICA_COUNT_MAX
+    }
+  ]
+})
+
+export const planViewCodec = message<PlanView>('plan view', {
+  fields: [
+    { number: 1, name: 'state', codec: planStateCodec },
+    { number: 2, name: 'from', codec: uint() },
+    { number: 3, name: 'to', codec: uint() },
+    { number: 4, name: 'now', codec: uint() },
+    { number: 5, name: 'stepsDone', codec: uint() },
+    { number: 6, name: 'stepsTotal', codec: uint() },
+    { number: 7, name: 'bytesDone', codec: uint() },
+    { number: 8, name: 'bytesTotal', codec: uint() },
+    { number: 9, name: 'waitingFor', codec: text(FORMATS.Reason) },
+    { number: 10, name: 'reason', codec: text(FORMATS.Reason) },
+    { number: 11, name: 'stages', codec: planStageCodec, list: 'repeated', countMax: PLAN_STAGE_COUNT_MAX },
+    { number: 12, name: 'left', codec: planStepCodec, list: 'repeated', countMax: PLAN_STEP_COUNT_MAX }
+  ]
+})
+
+export const planReplyCodec = message<PlanReply>('plan reply', {
+  kind: 'plan-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'plan', codec: planViewCodec },
+    { number: 3, name: 'underReplicatedCount', codec: uint(), absent: 'omitted' },
+    { number: 4, name: 'tolerance', codec: uint(), absent: 'omitted' }
+  ]
+})
+
+export const mapChangesCodec = message<MapChanges>('map changes', {
+  kind: 'map-changes',
+  fields: [
+    { number: 1, name: 'after', codec: uint() },
+    {
+      number: 2,
+      name: 'commands',
+      codec: mapCommandCodec,
+      list: 'repeated',
+      countMax: MAP_CHANGE_COUNT_MAX,
+      newer: 'end-list'
+    }
+  ]
+})
+
+export const welcomeCodec = message<Welcome>('welcome', {
+  kind: 'welcome',
+  fields: [{ number: 1, name: 'clock', codec: clockReadingCodec, absent: 'omitted' }]
+})
+
+export const doubledCodec = message<Doubled>('doubled', {
+  kind: 'doubled',
+  fields: [{ number: 1, name: 'multiaddr', codec: text(FORMATS.Multiaddr) }]
+})
+
+export const markCodec = message<Mark>('mark', {
+  kind: 'mark',
+  groups: [{ name: 'mark' }],
+  fields: [
+    { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 2, group: 'mark', name: 'position', codec: uint({ min: 1 }) },
+    { number: 3, group: 'mark', name: 'mark', codec: uint({ max: LINEAGE_MARK_MAX - 1 }) }
+  ]
+})
+
+export const copiesRequestCodec = message<CopiesRequest>('copies request', {
+  kind: 'copies-request',
+  fields: [{ number: 1, name: 'id', codec: uint() }]
+})
+
+export const groupCopyCodec = message<GroupCopy>('group copy', {
+  groups: [{ ...FORMATS.BucketRange, name: 'range', absent: 'undefined' }],
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'term', codec: uint() },
+    { number: 3, name: 'lastTerm', codec: uint() },
+    { number: 4, name: 'lastIndex', codec: uint() },
+    { number: 5, name: 'hasState', codec: bool, absent: 'zero' },
+    {
+      number: 6,
+      name: 'voters',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: GROUP_VOTER_COUNT_MAX,
+      absent: 'zero'
+    },
+    { number: 7, group: 'range', name: 'first', codec: uint(FORMATS.Bucket) },
+    { number: 8, group: 'range', name: 'last', codec: uint(FORMATS.Bucket) },
+    { number: 9, name: 'isMaster', codec: bool, absent: 'zero' },
+    { number: 10, name: 'isBarred', codec: bool, absent: 'zero' },
+    { number: 11, name: 'mapEpoch', codec: uint(), absent: 'undefined', zeroIsNone: true }
+  ]
+})
+
+export const copiesReplyCodec = message<CopiesReply>('copies reply', {
+  kind: 'copies-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'copies', codec: groupCopyCodec, list: 'repeated', countMax: PLACEMENTS_PER_REPORT_MAX },
+    { number: 3, name: 'epoch', codec: uint() }
+  ]
+})
+
+export const surveyRequestCodec = message<SurveyRequest>('survey request', {
+  kind: 'survey-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'wantsReported', codec: bool }
+  ]
+})
+
+export const freeSpaceCodec = enumeration<FreeSpace>({ ample: 1, short: 2, none: 3 })
+
+export const masteredPartitionCodec = message<MasteredPartition>('mastered partition', {
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'term', codec: uint() },
+    { number: 3, name: 'commitIndex', codec: uint() },
+    { number: 4, name: 'appliedIndex', codec: uint() },
+    { number: 5, name: 'revision', codec: uint() },
+    { number: 6, name: 'keyCount', codec: uint() }
+  ]
+})
+
+export const reportedMasterCodec = message<ReportedMaster>('reported master', {
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'term', codec: uint() },
+    { number: 3, name: 'master', codec: uint(FORMATS.MemberId) },
+    {
+      number: 4,
+      name: 'arriving',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: PARTITION_REPLICA_COUNT_MAX,
+      absent: 'omitted'
+    }
+  ]
+})
+
+export const surveyReplyCodec = message<SurveyReply>('survey reply', {
+  kind: 'survey-reply',
+  groups: [{ name: 'condition' }],
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, group: 'condition', name: 'version', codec: text({ max: VERSION_SIZE_BYTES_MAX, cut: true }) },
+    { number: 3, group: 'condition', name: 'isReady', codec: bool },
+    { number: 4, group: 'condition', name: 'localHealth', codec: uint() },
+    { number: 5, group: 'condition', name: 'room', codec: freeSpaceCodec },
+    { number: 6, group: 'condition', name: 'freeBytes', codec: uint() },
+    {
+      number: 7,
+      name: 'mastered',
+      codec: masteredPartitionCodec,
+      list: 'repeated',
+      countMax: SURVEY_PARTITION_COUNT_MAX
+    },
+    { number: 8, name: 'reported', codec: reportedMasterCodec, list: 'repeated', countMax: SURVEY_PARTITION_COUNT_MAX },
+    {
+      number: 9,
+      group: 'condition',
+      name: 'unreached',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: MAP_MEMBER_COUNT_MAX,
+      absent: 'zero'
+    }
+  ]
+})
+
+export const settingEditCodec = message<SettingEdit>('setting edit', {
+  fields: [
+    { number: 1, name: 'setting', codec: settingNameCodec },
+    {
+      number: 2,
+      name: 'before',
+      codec: text({ max: SETTING_VALUE_SIZE_BYTES_MAX }),
+      list: 'repeated',
+      countMax: SETTING_NAME_COUNT_MAX
+    }
+  ]
+})
+
+export const fileSettingsCodec = checked(
+  message<FileSettings>('file settings', {
+    fields: [
+      { number: 1, name: 'partitionCount', codec: uint(FORMATS.PartitionCount) },
+      { number: 2, name: 'placement', codec: configuredPlacementCodec },
+      {
+        number: 3,
+        name: 'edits',
+        codec: settingEditCodec,
+        list: 'repeated',
+        countMax: SETTING_REQUEST_COUNT_MAX,
+        newer: 'skip-item'
+      }
+    ]
+  }),
+  editsProblem
+)
+
+export const settingsRequestCodec = message<SettingsRequest>('settings request', {
+  kind: 'settings-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'file', codec: fileSettingsCodec, absent: 'undefined' }
+  ]
+})
+
+export const settingsReplyCodec = message<SettingsReply>('settings reply', {
+  kind: 'settings-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'epoch', codec: uint() },
+    { number: 3, name: 'refusal', codec: text(FORMATS.Reason) },
+    {
+      number: 4,
+      name: 'requests',
+      codec: settingRequestCodec,
+      list: 'repeated',
+      countMax: SETTING_REQUEST_COUNT_MAX,
+      newer: 'skip-item'
+    }
+  ]
+})
+
+export const levelRequestCodec = message<LevelRequest>('level request', {
+  kind: 'level-request',
+  fields: [{ number: 1, name: 'promise', codec: uint() }]
+})
+
+export const levelReplyCodec = message<LevelReply>('level reply', {
+  kind: 'level-reply',
+  fields: [
+    { number: 1, name: 'known', codec: uint() },
+    { number: 2, name: 'promised', codec: uint() }
+  ]
+})
+
+export const activityRequestCodec = message<ActivityRequest>('activity request', {
+  kind: 'activity-request',
+  fields: [{ number: 1, name: 'id', codec: uint() }]
+})
+
+export const hotKeyCodec = message<HotKey>('hot key', {
+  fields: [
+    { number: 1, name: 'database', codec: uint({ max: DATABASE_MAX }) },
+    { number: 2, name: 'key', codec: bytes({ max: KEY_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'count', codec: uint() }
+  ]
+})
+
+export const slowKeyCodec = message<SlowKey>('slow key', {
+  fields: [
+    { number: 1, name: 'database', codec: uint({ max: DATABASE_MAX }) },
+    { number: 2, name: 'key', codec: bytes({ max: KEY_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'micros', codec: uint() },
+    { number: 4, name: 'agoMs', codec: uint() },
+    { number: 5, name: 'isWrite', codec: bool }
+  ]
+})
+
+export const bucketLoadCodec = message<BucketLoad>('bucket load', {
+  fields: [
+    { number: 1, name: 'bucket', codec: uint(FORMATS.Bucket) },
+    { number: 2, name: 'count', codec: uint() },
+    { number: 3, name: 'meanMicros', codec: uint() },
+    { number: 4, name: 'maxMicros', codec: uint() }
+  ]
+})
+
+export const activityReplyCodec = message<ActivityReply>('activity reply', {
+  kind: 'activity-reply',
+  groups: [{ name: 'activity' }],
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, group: 'activity', name: 'ratesMs', codec: uint() },
+    { number: 3, group: 'activity', name: 'failures', codec: uint() },
+    {
+      number: 4,
+      group: 'activity',
+      name: 'reads',
+      codec: uint(),
+      list: 'packed',
+      countMax: LATENCY_BOUNDS_MS.length + 1,
+      absent: 'zero'
+    },
+    {
+      number: 5,
+      group: 'activity',
+      name: 'writes',
+      codec: uint(),
+      list: 'packed',
+      countMax: LATENCY_BOUNDS_MS.length + 1,
+      absent: 'zero'
+    },
+    { number: 6, group: 'activity', name: 'windowMs', codec: uint() },
+    {
+      number: 7,
+      group: 'activity',
+      name: 'hotKeys',
+      codec: hotKeyCodec,
+      list: 'repeated',
+      countMax: ACTIVITY_KEY_COUNT_MAX
+    },
+    {
+      number: 8,
+      group: 'activity',
+      name: 'slowKeys',
+      codec: slowKeyCodec,
+      list: 'repeated',
+      countMax: ACTIVITY_KEY_COUNT_MAX
+    },
+    {
+      number: 9,
+      group: 'activity',
+      name: 'loads',
+      codec: bucketLoadCodec,
+      list: 'repeated',
+      countMax: ACTIVITY_LOAD_COUNT_MAX
+    }
+  ]
+})
+
+export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable message', [
+  { number: 8, kind: 'placement-report', codec: placementReportCodec },
+  { number: 9, kind: 'change-request', codec: changeRequestCodec },
+  { number: 10, kind: 'change-reply', codec: changeReplyCodec },
+  { number: 11, kind: 'plan-request', codec: planRequestCodec },
+  { number: 12, kind: 'plan-reply', codec: planReplyCodec },
+  { number: 18, kind: 'copies-request', codec: copiesRequestCodec },
+  { number: 19, kind: 'copies-reply', codec: copiesReplyCodec },
+  { number: 20, kind: 'survey-request', codec: surveyRequestCodec },
+  { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
+  { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
+  { number: 23, kind: 'settings-reply', codec: settingsReplyCodec },
+  { number: 24, kind: 'level-request', codec: levelRequestCodec },
+  { number: 25, kind: 'level-reply', codec: levelReplyCodec },
+  { number: 26, kind: 'activity-request', codec: activityRequestCodec },
+  { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
+])
+
+export const forwardCodec = message<Forward>('forward', {
+  kind: 'forward',
+  fields: [
+    {
+      number: 1,
+      name: 'to',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMin: 1,
+      countMax: FORWARD_MEMBER_COUNT_MAX
+    },
+    { number: 2, name: 'from', codec: uint(FORMATS.MemberId) },
+    { number: 3, name: 'message', codec: forwardableMessageCodec }
+  ]
+})
+
+export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
+  { number: 1, kind: 'hello', codec: helloCodec },
+  { number: 2, kind: 'refuse', codec: refuseCodec },
+  { number: 3, kind: 'found-propose', codec: foundProposeCodec },
+  { number: 4, kind: 'found-accept', codec: foundAcceptCodec },
+  { number: 5, kind: 'map-request', codec: mapRequestCodec },
+  { number: 6, kind: 'map', codec: clusterMapCodec, name: 'map' },
+  { number: 7, kind: 'admit-request', codec: admitRequestCodec },
+  { number: 8, kind: 'placement-report', codec: placementReportCodec },
+  { number: 9, kind: 'change-request', codec: changeRequestCodec },
+  { number: 10, kind: 'change-reply', codec: changeReplyCodec },
+  { number: 11, kind: 'plan-request', codec: planRequestCodec },
+  { number: 12, kind: 'plan-reply', codec: planReplyCodec },
+  { number: 13, kind: 'map-changes', codec: mapChangesCodec },
+  { number: 14, kind: 'welcome', codec: welcomeCodec },
+  { number: 15, kind: 'doubled', codec: doubledCodec },
+  { number: 16, kind: 'mark', codec: markCodec },
+  { number: 17, kind: 'forward', codec: forwardCodec },
+  { number: 18, kind: 'copies-request', codec: copiesRequestCodec },
+  { number: 19, kind: 'copies-reply', codec: copiesReplyCodec },
+  { number: 20, kind: 'survey-request', codec: surveyRequestCodec },
+  { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
+  { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
+  { number: 23, kind: 'settings-reply', codec: settingsReplyCodec },
+  { number: 24, kind: 'level-request', codec: levelRequestCodec },
+  { number: 25, kind: 'level-reply', codec: levelReplyCodec },
+  { number: 26, kind: 'activity-request', codec: activityRequestCodec },
+  { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
+])
+
+export const inviteCodec = message<Invite>('invite', {
+  fields: [
+    { number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) },
+    {
+      number: 2,
+      name: 'multiaddrs',
+      codec: text(FORMATS.Multiaddr),
+      list: 'repeated',
+      countMin: 1,
+      countMax: MULTIADDR_COUNT_MAX
+    },
+    { number: 3, name: 'certificate', codec: inviteCertificateCodec },
+    { number: 4, name: 'seed', codec: bytes({ min: INVITE_SEED_SIZE_BYTES, max: INVITE_SEED_SIZE_BYTES }) },
+    { number: 5, name: 'secret', codec: text({ max: INVITE_SECRET_SIZE_BYTES_MAX }), absent: 'undefined' }
+  ]
+})
+
+export const admissionCommandCodec = oneof<AdmissionCommand>('admission command', [
+  { number: 20, kind: 'add-invite', codec: mapAddInviteCodec },
+  { number: 21, kind: 'cancel-invites', codec: mapCancelInvitesCodec },
+  { number: 22, kind: 'revoke-node', codec: mapRevokeNodeCodec }
+])
+
+export const mapEntryRequestsCodec = message<MapEntryRequests>('map entry requests', {
+  fields: [
+    {
+      number: 30,
+      name: 'requests',
+      codec: settingRequestCodec,
+      list: 'repeated',
+      countMax: SETTING_REQUEST_COUNT_MAX,
+      newer: 'skip-item'
+    }
+  ]
+})

@@ -1,0 +1,13 @@
+/** The statements that are signed for an invite. */
+import type { ClusterId, PeerId } from '../types/index.js'
+import type { InviteCertificate } from './types.generated.js'
+
+/** The first line of each statement keeps it apart from everything else that a key signs. */
+export const certificateStatement = (
+  clusterId: ClusterId,
+  { key, expiresAtMs, epoch }: Omit<InviteCertificate, 'issuer' | 'signature'>
+): Buffer => Buffer.from(`gokeydb invite 1\n${clusterId}\n${key}\n${expiresAtMs}\n${epoch}`)
+
+/** @param peer the invited node */
+export const proofStatement = (clusterId: ClusterId, peer: PeerId): Buffer =>
+  Buffer.from(`gokeydb invited 1\n${clusterId}\n${peer}`)

@@ -1,0 +1,1221 @@
+// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+import type {
+  BatchNumber,
+  Bucket,
+  BucketRange,
+  ClusterId,
+  Epoch,
+  Generation,
+  Lineage,
+  LineageMark,
+  LogIndex,
+  MemberId,
+  Multiaddr,
+  NodeName,
+  PartitionId,
+  PeerId,
+  Revision,
+  Term
+} from '../types/index.js'
+import type { ClockReading } from '../membership/types.generated.js'
+
+/**
+ * A member's statement that it has made an invite. A node whose map is too old to have the invite can still verify
+ * this.
+ */
+export interface InviteCertificate {
+  /** As in `MapInvite`, like `expiresAtMs`. */
+  readonly key: PeerId
+  readonly expiresAtMs: number
+  /** Maps have the invite from this epoch on. */
+  readonly epoch: Epoch
+  readonly issuer: PeerId
+  /** By `issuer`, of `certificateStatement`. */
+  readonly signature: Uint8Array
+}
+
+/** What an invited node shows in its handshake. It is of no use to a node with another peer id. */
+export interface InviteProof {
+  readonly certificate: InviteCertificate
+  /** By the invite's key, of `proofStatement`. */
+  readonly signature: Uint8Array
+}
+
+/**
+ * The first message in each direction of every connection. These fields keep their meaning in every version, so that
+ * nodes of any two versions can tell each other why they disconnect.
+ */
+export interface Hello {
+  readonly kind: 'hello'
+  /** The level of the sender's cluster, or 1 if it has none. A receiver that does not know it refuses the sender. */
+  readonly version: number
+  readonly clusterName: string
+  /** Undefined if the sender belongs to no cluster yet. */
+  readonly clusterId: ClusterId | undefined
+  readonly name: NodeName
+  readonly generation: Generation
+  readonly multiaddrs: readonly Multiaddr[]
+  /** `http://HOST:PORT`, or empty if there is none. */
+  readonly http: string
+  /** That of the sender's copy of the cluster map, or 0 if it has none. */
+  readonly epoch: Epoch
+  /** The number of the sender's newest synced disk write. */
+  readonly durableBatch: BatchNumber
+  /**
+   * The highest `durableBatch` that the sender has ever heard from the receiver. If the receiver's current
+   * `durableBatch` is lower, its disk was rolled back.
+   */
+  readonly heardBatch: BatchNumber
+  /** The highest level of commands that the sender knows. Absent if that is 1. */
+  readonly level?: number
+  /** The sender's monotonic time. It asks for the receiver's clock, which comes with its `welcome`. */
+  readonly askedMs?: number
+  /** Present if the sender has joined with an invite, or wants to. */
+  readonly invite?: InviteProof
+  /**
+   * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
+   * disk from copies of it.
+   */
+  readonly lineage?: Lineage
+}
+
+/**
+ * Why a node refuses a peer, or a change that the peer requested. The connection stays open long enough for the peer to
+ * read the reason.
+ */
+export type RefusalCode =
+  /** One of the two nodes does not know the level of the other's cluster. */
+  | 'version'
+  /** The peer belongs to another cluster. */
+  | 'foreign_cluster'
+  /** The `cluster` section of the peer's configuration differs. */
+  | 'configuration_differs'
+  /** The sender has accepted the id of another cluster, or takes no part in founding a cluster. */
+  | 'founding_refused'
+  /** The peer's name is bound to another peer id. */
+  | 'name_taken'
+  /** The peer's disk no longer contains writes that the peer has announced as durable. */
+  | 'disk_rolled_back'
+  /** The cluster has as many members as it can have. */
+  | 'cluster_full'
+  /** There is no such member. */
+  | 'unknown_member'
+  /** The state that the change was based on has changed. */
+  | 'outdated'
+  /** The change would leave a partition with fewer copies than desired, or without a quorum. */
+  | 'placement_impossible'
+  /** Another process has the peer's identity: one of the two runs on a copy of the other's disk. */
+  | 'identity_in_use'
+  /**
+   * The peer accepted a proposed cluster id, but that cluster will never be founded: the proposer now belongs to
+   * another cluster.
+   */
+  | 'founding_withdrawn'
+  /** The cluster admits only invited nodes, and the peer is no member and has no valid invite. */
+  | 'not_invited'
+  /** An operator has shut the peer out. */
+  | 'revoked'
+
+export interface Refuse {
+  readonly code: RefusalCode
+  readonly reason: string
+  /** Undefined if the sender belongs to no cluster yet. */
+  readonly clusterId: ClusterId | undefined
+  /**
+   * Present only if the peer is refused because of its disk: the newest mark of that disk. When the refusal arrives,
+   * the connection may already lead to another process with the same identity. That process ignores the refusal if the
+   * newest mark of its own disk is different.
+   */
+  readonly mark?: number
+}
+
+/**
+ * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept
+ * its new cluster id. Normally, the sender founds the cluster once a majority of the other nodes has accepted.
+ */
+export interface FoundPropose {
+  readonly kind: 'found-propose'
+  readonly clusterId: ClusterId
+  readonly configuration: string
+  /**
+   * An earlier cluster id that the receiver accepted, and should now give up. If there is one, all other nodes have to
+   * accept the new id first, because some may already belong to a cluster with the earlier id.
+   */
+  readonly supersedes: ClusterId | undefined
+}
+
+export interface FoundAccept {
+  readonly kind: 'found-accept'
+  readonly clusterId: ClusterId
+}
+
+/**
+ * Requests the changes of the cluster map after an epoch, or the whole map if `epoch` is undefined. There is no answer
+ * if the receiver's map is not newer.
+ */
+export interface MapRequest {
+  readonly kind: 'map-request'
+  readonly epoch: Epoch | undefined
+  /**
+   * Applies if the receiver no longer has all of these changes. If true, it then does not answer. If false, it sends
+   * the whole map.
+   */
+  readonly changesOnly: boolean
+}
+
+/** A member in the cluster map. */
+export interface MapMember {
+  readonly id: MemberId
+  readonly name: NodeName
+  /** Undefined if the configuration file lists the name, but no process has joined with it yet. */
+  readonly peer: PeerId | undefined
+  /** The member is leaving: it gets no new replicas, and is removed from the map once it holds none. */
+  readonly leaving: boolean
+  /**
+   * The generation (start count) of the process that asked to leave the cluster while shutting down. If this process
+   * exits before the member has left, the member stays. Absent if the member is not leaving, or is leaving at an
+   * operator's request.
+   */
+  readonly leavingProcess?: Generation
+}
+
+/**
+ * A position in the log of a sealed partition, at or after the entry that sealed it. The partition's keys no longer
+ * change from there on.
+ */
+export interface SealPosition {
+  readonly index: LogIndex
+  readonly term: Term
+}
+
+/** One attempt to merge a partition into its left neighbour. */
+export interface PartitionMerge {
+  /** The epoch of the map that began the attempt. It identifies the attempt. */
+  readonly epoch: Epoch
+  /**
+   * The log position as of which the left neighbour takes over the partition's state. A merge first seals the partition
+   * with a log entry, after which the partition accepts no reads or writes. This field is undefined until that entry is
+   * on the disks of all replicas that are expected to return. Once the field is set, the merge cannot be revoked.
+   */
+  readonly sealedAt: SealPosition | undefined
+}
+
+/**
+ * How a group continues after its quorum is lost permanently: with one member as its only voter, until others are
+ * added.
+ */
+export interface GroupRecovery {
+  readonly member: MemberId
+  /**
+   * The group's first term after the recovery, higher than any term of the lost replicas. A member has carried out the
+   * recovery once its replica has this term or a later one.
+   */
+  readonly term: Term
+  /** True if no copy was left, so that the partition starts again without keys. */
+  readonly isEmpty: boolean
+  /**
+   * The last bucket that the partition has after the recovery. The copy on `member` can end at a different bucket, if
+   * it predates a split or a merge. Defaults to the last bucket of `MapPartition.range`.
+   */
+  readonly lastBucket?: Bucket
+}
+
+/** A range of buckets and its replica set. */
+export interface MapPartition {
+  /**
+   * The members that should hold replicas, the preferred master first. The partition's master moves the replicas there,
+   * one at a time.
+   */
+  readonly replicas: readonly MemberId[]
+  /**
+   * The voters with which the partition's Raft group started. Later voters follow from the configuration entries in its
+   * log.
+   */
+  readonly initialVoters: readonly MemberId[]
+  readonly id: PartitionId
+  /**
+   * The buckets (fixed parts of the key space) that the partition should hold. Their number is a power of two. The
+   * partition's own log decides which buckets it actually holds: the partition splits, or takes over its right
+   * neighbour's buckets, once its master has this map.
+   */
+  readonly range: BucketRange
+  /** Present while the partition is being merged into its left neighbour, which has the same replicas. */
+  readonly merge: PartitionMerge | undefined
+  /** How the group continued after it had lost its quorum permanently. Absent if this has never happened. */
+  readonly recovery?: GroupRecovery
+}
+
+/** `MapPartition` as it is sent. */
+export interface EncodedMapPartition {
+  readonly replicas: readonly MemberId[]
+  readonly initialVoters: readonly MemberId[] | undefined
+  readonly id: PartitionId | undefined
+  readonly bucketCount: number | undefined
+  readonly merge: PartitionMerge | undefined
+  readonly recovery?: GroupRecovery
+}
+
+/** The values of `PlanState` that a plan can have once it has begun. */
+export type ScalePlanState = 'running' | 'cancelling' | 'done' | 'cancelled'
+
+export type MemberGroup = readonly MemberId[]
+
+/** The number of partitions, and how their replicas are placed. */
+export interface ClusterShape {
+  /** A power of two. */
+  readonly partitionCount: number
+  /**
+   * The number of replicas per partition. The coordinator chooses their nodes. The special value `PLACED_BY_FILE` means
+   * that `groups` dictates the placement instead.
+   */
+  readonly replicaCount: number
+  /**
+   * Each group lists the members that hold the same partitions, the preferred master first. Partition i belongs to
+   * group i modulo the number of groups. Empty unless `replicaCount` is `PLACED_BY_FILE`.
+   */
+  readonly groups: readonly MemberGroup[]
+}
+
+/** A plan (a change to the number of partitions), in the form that the cluster map stores. */
+export interface ScalePlan {
+  /** The epoch of the cluster map in which the plan began. Serves as the plan's id. */
+  readonly epoch: Epoch
+  readonly state: ScalePlanState
+  readonly from: ClusterShape
+  readonly to: ClusterShape
+  /** The number of steps and the bytes to be transferred, as estimated when the plan began. */
+  readonly stepCount: number
+  readonly sizeBytes: number
+  /** Why the plan was cancelled; empty if it was not. */
+  readonly reason: string
+  /**
+   * Set if an operator has cancelled the plan, which then must not be restarted automatically. Absent if the
+   * coordinator cancelled it, or if it was not cancelled.
+   */
+  readonly cancelledByOperator?: true
+}
+
+/** What an operator can change, by editing a node's configuration file or by a command. */
+export type SettingName =
+  /** Their number: `cluster.nodes`. */
+  | 'partitions'
+  /** Of the replicas: `cluster.replicas` or `cluster.master_slaves`. */
+  | 'placement'
+
+export type SettingSource =
+  | 'founding'
+  | 'file'
+  | 'command'
+  /** The setting was changed, but no request was recorded. */
+  | 'unknown'
+
+export type SettingState =
+  /**
+   * Only for file edits. The request cannot be carried out yet, or the coordinator gave up its plan (the steps that
+   * take the cluster to the new value). Once there is a newer request for the same setting, the waiting one is never
+   * carried out.
+   */
+  | 'waiting'
+  /** The cluster has the value, or began a plan for it. */
+  | 'accepted'
+  /** Its plan was cancelled, and is not begun again. */
+  | 'cancelled'
+  /**
+   * The request was for a placement with `groups`, and while it waited, a node in one of these groups was asked to
+   * leave the cluster.
+   */
+  | 'overruled'
+
+/** A value that was requested for a setting, and what came of it. */
+export interface SettingRequest {
+  readonly setting: SettingName
+  /** The value as a short text, such as `nodes: 8`. Two values are equal if their texts are. */
+  readonly value: string
+  readonly source: SettingSource
+  readonly state: SettingState
+  /**
+   * The epoch of the cluster map when the request was accepted. If it was never accepted, the epoch when it was
+   * recorded.
+   */
+  readonly epoch: Epoch
+  /** The node whose file was edited, or through which the command was given. */
+  readonly node: NodeName | undefined
+  /**
+   * Members in the requested groups that were leaving the cluster at the time of the request.
+   * If `state` is `overruled`, this lists instead the members that were asked to leave after the request.
+   */
+  readonly leaving: readonly NodeName[]
+  /** Names in the requested groups that no member had at the time of the request. */
+  readonly missing: readonly NodeName[]
+}
+
+/**
+ * What the cluster knows about a client's token. The secret itself is stored nowhere. `tokenProblem` has the rules.
+ */
+export interface MapToken {
+  readonly name: string
+  /** The SHA-256 of the secret, in hexadecimal. */
+  readonly hash: string
+  /** In ms since 1970, by the cluster's time. */
+  readonly createdAtMs: number
+  readonly expiresAtMs: number | undefined
+  /** An administrator may do everything. The three lists are then empty. */
+  readonly isAdmin: boolean
+  /**
+   * The keys that may be read, and those that may be written and read. One that ends with `*` stands for all keys with
+   * that prefix.
+   */
+  readonly read: readonly string[]
+  readonly write: readonly string[]
+  /** The databases in which `read` and `write` hold. Empty for all. */
+  readonly databases: readonly number[]
+}
+
+export type MapInviteState = 'unused' | 'used' | 'cancelled'
+
+/** An invite is a key pair. The cluster has only the public key. */
+export interface MapInvite {
+  /** The public key, in the form of a peer id. */
+  readonly key: PeerId
+  /** In ms since 1970, by the cluster's time. */
+  readonly expiresAtMs: number
+  readonly state: MapInviteState
+}
+
+/**
+ * The part of the cluster map that says who may become a member (`src/core/cluster-map/DESIGN.md`,
+ * "Invites and revoked nodes").
+ */
+export interface MapAdmission {
+  /**
+   * Defined while the cluster is closed, which means that only invited nodes are admitted: the last epoch with a new
+   * invite or a revocation.
+   */
+  readonly closedEpoch: Epoch | undefined
+  /** The oldest first. Used and cancelled invites stay at least until they expire. */
+  readonly invites: readonly MapInvite[]
+  /** The peers that no node talks to any more, the oldest first. */
+  readonly revoked: readonly PeerId[]
+}
+
+/**
+ * The cluster map. It is replicated by a Raft group of its own, the system partition, whose master is called the
+ * coordinator. Every node keeps a copy. The `epoch` is the map's version number.
+ */
+export interface ClusterMap {
+  readonly clusterId: ClusterId
+  readonly clusterName: string
+  readonly epoch: Epoch
+  readonly members: readonly MapMember[]
+  /** The desired voters of the system partition. */
+  readonly systemVoters: readonly MemberId[]
+  /**
+   * In the order of their buckets; together they have all buckets. Their number is a power of two, and all have the
+   * same size, except while a plan changes the number.
+   */
+  readonly partitions: readonly MapPartition[]
+  /**
+   * How many replicas of each partition the coordinator should place. With the value `PLACED_BY_FILE`, the
+   * configuration file places them, and the coordinator does not move them.
+   */
+  readonly replicaCount: number
+  /** The initial voters of the system partition's group. */
+  readonly systemInitialVoters: readonly MemberId[]
+  /** The highest member id assigned so far. Ids are never reused, even after a member has left. */
+  readonly memberIdMax: MemberId
+  /** The highest partition id assigned so far, except the system partition's. */
+  readonly partitionIdMax: PartitionId
+  /**
+   * How many partitions the cluster was founded with. These have the lowest ids, and started without keys. All others
+   * were created by splits.
+   */
+  readonly foundingPartitionCount: number
+  /** The current or the last change of the number of partitions, or undefined if there has never been one. */
+  readonly plan: ScalePlan | undefined
+  /**
+   * The latest requests to change a setting, made by editing a configuration file or by an operator's command. Oldest
+   * first; absent if there are none. The list changes without a new epoch, so only the system partition's own state has
+   * all of it. The effect of a `MapCommand` must not depend on the list.
+   */
+  readonly requests?: readonly SettingRequest[]
+  /**
+   * The level of commands that all members know and that logs may contain (`COMMAND_LEVEL_KNOWN`). It never falls.
+   * Absent at level 1.
+   */
+  readonly level?: number
+  /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
+  readonly tokens?: readonly MapToken[]
+  /** The last epoch in which a token or a node was revoked. Absent if none ever was. */
+  readonly revokedEpoch?: Epoch
+  /** Absent until the first invite or revocation of a node. */
+  readonly admission?: MapAdmission
+}
+
+/** `ClusterMap` as it is sent. */
+export interface EncodedClusterMap {
+  readonly clusterId: ClusterId
+  readonly clusterName: string
+  readonly epoch: Epoch
+  readonly members: readonly MapMember[]
+  readonly systemVoters: readonly MemberId[]
+  readonly partitions: readonly EncodedMapPartition[]
+  readonly replicaCount: number | undefined
+  readonly systemInitialVoters: readonly MemberId[] | undefined
+  readonly memberIdMax: MemberId | undefined
+  readonly partitionIdMax: PartitionId | undefined
+  readonly foundingPartitionCount: number | undefined
+  readonly plan: ScalePlan | undefined
+  readonly requests?: readonly SettingRequest[]
+  readonly level?: number
+  readonly tokens?: readonly MapToken[]
+  readonly revokedEpoch?: Epoch
+  readonly admission?: MapAdmission
+}
+
+/** Asks the coordinator to make the sender a member with this name. */
+export interface AdmitRequest {
+  readonly kind: 'admit-request'
+  readonly name: NodeName
+}
+
+/**
+ * The buckets that a partition holds, and how much data is in them. `seal` is the replication progress of the log entry
+ * that sealed the partition for a merge. It is undefined if there is none, or if it is not on the disks of a majority.
+ */
+export interface SliceReport {
+  readonly keyCount: number
+  /** Approximate bytes of keys and values. */
+  readonly sizeBytes: number
+  readonly range: BucketRange
+  readonly seal: SealReport | undefined
+}
+
+/** The `seal` of `SliceReport`. */
+export interface SealReport {
+  /** The epoch of the map that began the merge. */
+  readonly epoch: Epoch
+  readonly at: SealPosition
+  /**
+   * Replicas that have not confirmed yet that the log up to `at` is on their disks. The partition is merged once they
+   * have all confirmed it, except those that are not expected to return.
+   */
+  readonly unconfirmed: readonly MemberId[]
+}
+
+/**
+ * A master's report about its group: the members with replicas, and the partition's buckets, according to the group's
+ * log.
+ */
+export interface GroupPlacement {
+  readonly partition: PartitionId
+  /** The reporting master's term. Of two reports, the one with the higher (term, index) is newer and counts. */
+  readonly term: Term
+  /** The index of the log entry that contains the group's current, committed configuration. */
+  readonly index: LogIndex
+  readonly voters: readonly MemberId[]
+  readonly learners: readonly MemberId[]
+  /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
+  readonly slice: SliceReport | undefined
+  /** The epoch of the map from which the master took the desired placement, or 0 if the master does not report it. */
+  readonly mapEpoch: Epoch
+  /** Replicas that report a nearly full disk. Absent if there are none, like the other lists below. */
+  readonly full?: readonly MemberId[]
+  /** Replicas that have not answered their master for `replace_after_ms`. */
+  readonly silent?: readonly MemberId[]
+  /**
+   * Replicas on live nodes that have not answered their master for some seconds, or that vote although their data is
+   * incomplete. The group cannot count on them for a quorum if another replica is lost.
+   */
+  readonly unavailable?: readonly MemberId[]
+  /**
+   * Replicas whose nodes the master can reach, but whose data has been unusable for `replace_after_ms`: the data cannot
+   * be read, contradicts the master's log, or has not arrived, for example because it does not fit on the disk.
+   */
+  readonly unusable?: readonly MemberId[]
+  /**
+   * Learners that do not have all of the partition's data yet. They may be on nodes that were lost meanwhile, or have
+   * not joined the cluster yet.
+   */
+  readonly incomplete?: readonly MemberId[]
+}
+
+/**
+ * Reports where the groups that the sender leads have their replicas. Sent to all members that may become the
+ * coordinator.
+ */
+export interface PlacementReport {
+  readonly kind: 'placement-report'
+  readonly placements: readonly GroupPlacement[]
+  /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
+  readonly diskHangsMs?: number
+}
+
+export interface MapBinding {
+  readonly name: NodeName
+  readonly peer: PeerId
+  /** The key of the invite that this uses up. Absent if the cluster needs none. */
+  readonly invite?: PeerId
+}
+
+/**
+ * Changes the desired replicas of a partition, or the desired voters of the system partition, from `from` to `to`. Has
+ * no effect if the present ones differ from `from`.
+ */
+export interface MapPlacement {
+  readonly kind: 'place'
+  readonly partition: PartitionId
+  readonly from: readonly MemberId[]
+  readonly to: readonly MemberId[]
+}
+
+/** The member starts to leave. */
+export interface MapLeaving {
+  readonly kind: 'leave'
+  readonly member: MemberId
+  /** Becomes its `MapMember.leavingProcess`. Absent if an operator asked. */
+  readonly generation?: Generation
+}
+
+export interface MapMembership {
+  readonly member: MemberId
+}
+
+export type NameGroup = readonly number[]
+
+/** How a configuration file places replicas. */
+export interface ConfiguredPlacement {
+  /**
+   * The number of replicas of each partition. The coordinator chooses their nodes. The special value `PLACED_BY_FILE`
+   * means that `groups` gives the nodes instead.
+   */
+  readonly replicaCount: number
+  /** The nodes that `groups` refer to. Names that the cluster map lacks are added to the map. */
+  readonly names: readonly NodeName[]
+  /**
+   * The groups listed in `cluster.master_slaves`. Each is a list of positions in `names`: first the preferred master,
+   * then its slaves.
+   */
+  readonly groups: readonly NameGroup[]
+}
+
+/** Begins a plan to change the number of partitions. */
+export interface MapScaling {
+  readonly kind: 'scale'
+  readonly partitionCount: number
+  /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
+  readonly stepCount: number
+  readonly sizeBytes: number
+  /** Without it, replicas are placed as before. */
+  readonly placement: ConfiguredPlacement | undefined
+}
+
+/** Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. */
+export interface MapCancelling {
+  readonly kind: 'cancel'
+  readonly epoch: Epoch | undefined
+  readonly reason: string
+  /** Without it, it is the coordinator that abandons the plan. */
+  readonly byOperator?: true
+}
+
+/** The plan that began with `epoch` has been carried out, or reverted. */
+export interface MapFinish {
+  readonly kind: 'finish'
+  readonly epoch: Epoch
+}
+
+/** Halves every partition that is too large for a cluster of `partitionCount` equal partitions. */
+export interface MapSplit {
+  readonly kind: 'split'
+  readonly partitionCount: number
+}
+
+/** Begins a merge: the partition should be sealed, and then merged into its left neighbour. */
+export interface MapSeal {
+  readonly kind: 'seal'
+  readonly partition: PartitionId
+}
+
+/**
+ * Makes the merge with this `epoch` final, so that it can no longer be revoked: the seal is on the disks of all
+ * replicas that are expected to return.
+ */
+export interface MapCommitMerge {
+  readonly kind: 'commit-merge'
+  readonly partition: PartitionId
+  readonly epoch: Epoch
+  readonly sealedAt: SealPosition
+}
+
+export interface MapAttempt {
+  readonly partition: PartitionId
+  /** That of the map that began the merge. */
+  readonly epoch: Epoch
+}
+
+export interface RecoveredGroup {
+  readonly partition: PartitionId
+  readonly recovery: GroupRecovery
+}
+
+/** Removes permanently lost members from the map. */
+export interface MapRecovery {
+  readonly kind: 'recover'
+  readonly lost: readonly MemberId[]
+  /**
+   * The groups that have no quorum without these members, and continue from remaining copies. In a request, the list is
+   * empty: only the coordinator can fill it in.
+   */
+  readonly groups: readonly RecoveredGroup[]
+}
+
+/** Raises `ClusterMap.level`. */
+export interface MapRaise {
+  readonly kind: 'raise'
+  readonly level: number
+  /** All members of the map with this epoch have promised the level, so any other map refuses the command. */
+  readonly epoch: Epoch
+}
+
+export interface MapAddToken {
+  readonly kind: 'add-token'
+  readonly token: MapToken
+  /**
+   * That of the asking node's map. The command is refused if a token was revoked since, so that a late copy brings none
+   * back.
+   */
+  readonly epoch: Epoch
+}
+
+export interface MapRevokeToken {
+  readonly kind: 'revoke-token'
+  readonly name: string
+  /** Says which token, so that a late copy of the command spares a newer token of the same name. */
+  readonly hash: string
+}
+
+/** Adds an invite and closes the cluster. */
+export interface MapAddInvite {
+  readonly kind: 'add-invite'
+  readonly key: PeerId
+  readonly expiresAtMs: number
+  /** Invites that had expired by then are dropped. */
+  readonly createdAtMs: number
+}
+
+/** Cancels all unused invites. */
+export interface MapCancelInvites {
+  readonly kind: 'cancel-invites'
+  /** That of the asking node's map: a late copy of the command must not undo a newer invite or revocation. */
+  readonly epoch: Epoch
+  /** Nodes need no invite from now on. */
+  readonly reopens: boolean
+}
+
+/** Shuts a peer out for good, declares its member lost, cancels all unused invites, and closes the cluster. */
+export interface MapRevokeNode {
+  readonly kind: 'revoke-node'
+  readonly peer: PeerId
+  /**
+   * In a request, it allows that groups lose their quorum. In the log it says that they do: the member is then not
+   * declared lost, so that a `recover` command can still name it.
+   */
+  readonly force: boolean
+}
+
+/**
+ * A change of the map, one log entry of the system partition. In a log, an unknown kind is an error, because a replica
+ * must understand its whole log.
+ */
+export type MapCommand =
+  /** Binds a name from the configuration file to the first peer that joins with this name. */
+  | ({ readonly kind: 'bind' } & MapBinding)
+  /**
+   * Admits a peer as a new member. The name is new to the map, or belongs to a leaving member, which the peer then
+   * replaces.
+   */
+  | ({ readonly kind: 'admit' } & MapBinding)
+  | MapPlacement
+  | MapLeaving
+  /** Cancels a member's request to leave. */
+  | ({ readonly kind: 'stay' } & MapMembership)
+  /** Removes a member that has finished leaving: the map places no replicas on it any more. */
+  | ({ readonly kind: 'remove' } & MapMembership)
+  | MapScaling
+  | MapCancelling
+  | MapFinish
+  | MapSplit
+  | MapSeal
+  | MapCommitMerge
+  /** Revokes the merge. */
+  | ({ readonly kind: 'unseal' } & MapAttempt)
+  /** Completes the merge: the left neighbour has absorbed the partition. */
+  | ({ readonly kind: 'merged' } & MapAttempt)
+  /**
+   * The member is lost permanently, so it cannot hand over its data. If the configuration file places replicas on
+   * this member's name, the next node that joins with the name gets them.
+   */
+  | ({ readonly kind: 'lose' } & MapMembership)
+  | MapRecovery
+  | MapRaise
+  | MapAddToken
+  | MapRevokeToken
+  | MapAddInvite
+  | MapCancelInvites
+  | MapRevokeNode
+
+/** Asks the coordinator to make a change that was requested at the sender. */
+export interface ChangeRequest {
+  readonly kind: 'change-request'
+  readonly id: number
+  readonly command: MapCommand
+  /** That of the map by which the sender has judged its client. */
+  readonly revokedEpoch?: Epoch
+}
+
+export type ChangeOutcomeCode = 'done' | 'not_coordinator' | 'refused'
+
+/** The answer to the change request with this `id`. */
+export interface ChangeReply {
+  readonly kind: 'change-reply'
+  readonly id: number
+  /** `done` means that the change is in effect, and on the disks of a majority. */
+  readonly outcome:
+    | { readonly kind: 'done' }
+    | { readonly kind: 'not-coordinator' }
+    | { readonly kind: 'refused'; readonly code: RefusalCode; readonly reason: string }
+}
+
+/** `ChangeReply` as it is sent. */
+export interface EncodedChangeReply {
+  readonly kind: 'change-reply'
+  readonly id: number
+  readonly outcome: ChangeOutcomeCode
+  readonly refusal?: Refuse
+}
+
+/**
+ * Asks the coordinator for a preview of a plan for `partitionCount` partitions or, if that is undefined, for the
+ * progress of the current plan.
+ */
+export interface PlanRequest {
+  readonly kind: 'plan-request'
+  readonly id: number
+  readonly partitionCount: number | undefined
+}
+
+export type PlanState =
+  /** There has never been a plan. */
+  | 'none'
+  /** A preview, which changes nothing. */
+  | 'proposed'
+  | 'running'
+  | 'cancelling'
+  | 'done'
+  | 'cancelled'
+
+export type PlanStepKind = 'split' | 'move' | 'merge'
+
+export type PlanStageState = 'waiting' | 'running' | 'done'
+
+/** All steps of one kind. */
+export interface PlanStage {
+  readonly kind: PlanStepKind
+  readonly state: PlanStageState
+  /** How often a part of the stage had to be restarted. */
+  readonly retries: number
+  /**
+   * How long until the plan is cancelled for lack of progress, in ms. Undefined if the stage is not running, or if the
+   * plan is already being cancelled.
+   */
+  readonly deadlineMs: number | undefined
+}
+
+export interface PlanStep {
+  readonly kind: PlanStepKind
+  /**
+   * The partition's position in the key space, from 0, at the time of this step. For a merge, the position of the left
+   * partition.
+   */
+  readonly partition: number
+  /** Approximate bytes of keys and values to be transferred. */
+  readonly bytes: number
+  /** The members with replicas before and after the step. */
+  readonly from: readonly MemberId[]
+  readonly to: readonly MemberId[]
+}
+
+/** The current state of a plan, as the coordinator sees it. */
+export interface PlanView {
+  readonly state: PlanState
+  /** The number of partitions before the plan (`from`), after it (`to`), and `now`. */
+  readonly from: number
+  readonly to: number
+  readonly now: number
+  readonly stepsDone: number
+  readonly stepsTotal: number
+  readonly bytesDone: number
+  readonly bytesTotal: number
+  /** Why the plan makes no progress at the moment, as text for people; empty if it makes progress. */
+  readonly waitingFor: string
+  /** Why the plan was cancelled; empty if it was not. */
+  readonly reason: string
+  readonly stages: readonly PlanStage[]
+  /** The remaining steps, as far as they are known. */
+  readonly left: readonly PlanStep[]
+}
+
+/** The coordinator's answer to a plan request. */
+export interface PlanReply {
+  readonly kind: 'plan-reply'
+  readonly id: number
+  readonly plan: PlanView
+  /**
+   * How many partitions have fewer copies than desired although more could be made. Includes the system partition.
+   * Absent if there are none.
+   */
+  readonly underReplicatedCount?: number
+  /** How many nodes may fail, no matter which ones, while everything can still be read and written. */
+  readonly tolerance?: number
+}
+
+/** The changes of the map after epoch `after`, each of which led to the next epoch. */
+export interface MapChanges {
+  readonly kind: 'map-changes'
+  readonly after: Epoch
+  /** Ends before a change that only a newer version understands, because each change builds on the one before. */
+  readonly commands: readonly MapCommand[]
+}
+
+/** The sender has accepted the receiver's identity. */
+export interface Welcome {
+  readonly kind: 'welcome'
+  readonly clock?: ClockReading
+}
+
+/** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
+export interface Doubled {
+  readonly kind: 'doubled'
+  readonly multiaddr: Multiaddr
+}
+
+/**
+ * The newest known mark (see `Hello.lineage`) of the disk of member `peer`. The receiver needs the mark to recognize a
+ * copy of that disk, and may not have it yet if it has not been connected to `peer` since `peer` last started.
+ */
+export interface Mark {
+  readonly kind: 'mark'
+  readonly peer: PeerId
+  readonly mark: LineageMark
+}
+
+/** Requests a list of the receiver's replicas, after quorums were lost. */
+export interface CopiesRequest {
+  readonly kind: 'copies-request'
+  readonly id: number
+}
+
+/** A member's replica of one partition, as it is reported after quorums were lost. */
+export interface GroupCopy {
+  readonly partition: PartitionId
+  readonly term: Term
+  /**
+   * `lastTerm` and `lastIndex`: the last entry of the copy's log. The copy with the newest last entry has all committed
+   * entries of the others.
+   */
+  readonly lastTerm: Term
+  readonly lastIndex: LogIndex
+  /**
+   * False if the group cannot continue from this replica, because it has no complete state. True if the state exists,
+   * even if it is old, or cannot be read at the moment.
+   */
+  readonly hasState: boolean
+  /** The group's voters according to the newest configuration in the copy's log. */
+  readonly voters: readonly MemberId[]
+  /**
+   * True if the copy is the group's master and has no stuck voter, which shows that the group still has a quorum. A
+   * voter is stuck if it waits for a snapshot on a full disk: it still answers the master, but stores no entries.
+   */
+  readonly isMaster: boolean
+  /**
+   * Whether the group cannot count on this copy to elect a master, for one of three reasons:
+   * - The copy has stopped at a log entry that its version cannot decode.
+   * - The group has removed an earlier replica from this member, and the copy's log has not reached the position of
+   * that removal yet.
+   * - The copy could not carry out a merge, because this member does not have the state of the other partition. Such a
+   * copy cannot become the master, but a recovery can continue from its state before the merge.
+   */
+  readonly isBarred: boolean
+  /** The epoch of the map on which the copy's last split or merge was based, or undefined if there was none. */
+  readonly mapEpoch: Epoch | undefined
+  /** The buckets that the copy holds; undefined for the system partition, which holds none. */
+  readonly range: BucketRange | undefined
+}
+
+/** The answer to a copies request: all replicas that the sender has. */
+export interface CopiesReply {
+  readonly kind: 'copies-reply'
+  readonly id: number
+  readonly copies: readonly GroupCopy[]
+  /** That of the sender's copy of the cluster map. */
+  readonly epoch: Epoch
+}
+
+/** Asks a member for its `NodeCondition`, and which partitions it is the master of. */
+export interface SurveyRequest {
+  readonly kind: 'survey-request'
+  readonly id: number
+  /** Whether the answer should also name the masters that have reported to the receiver. */
+  readonly wantsReported: boolean
+}
+
+/** How much free space a node's disk has. The values mean the same as in the replication protocol. */
+export type FreeSpace = 'ample' | 'short' | 'none'
+
+/** A partition whose master is the sender, with the progress of the sender's replica. */
+export interface MasteredPartition {
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly commitIndex: LogIndex
+  readonly appliedIndex: LogIndex
+  readonly revision: Revision
+  readonly keyCount: number
+}
+
+/**
+ * A partition's master, according to the last report that the sender received from a master. Another member may have
+ * taken over since.
+ */
+export interface ReportedMaster {
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly master: MemberId
+  /** The members that are to get a replica, and do not have all of it yet. Absent if there are none. */
+  readonly arriving?: readonly MemberId[]
+}
+
+/**
+ * The answer to the survey request with this `id`. When an operator asks a node for a report, that node collects these
+ * answers from the other members. No decision of the cluster depends on them.
+ */
+export interface SurveyReply {
+  readonly kind: 'survey-reply'
+  readonly id: number
+  readonly mastered: readonly MasteredPartition[]
+  /** The list is empty unless the request asked for it. */
+  readonly reported: readonly ReportedMaster[]
+  readonly condition: NodeCondition
+}
+
+/** The `condition` of `SurveyReply`. */
+export interface NodeCondition {
+  /** The version of the node's program, as text for people. */
+  readonly version: string
+  /** Whether the node's `/readyz` would answer 200. */
+  readonly isReady: boolean
+  /** From 0 (healthy) to 8 (the node's event loop is busy, or its network is bad). */
+  readonly localHealth: number
+  readonly room: FreeSpace
+  readonly freeBytes: number
+  /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. */
+  readonly unreached: readonly MemberId[]
+}
+
+/** A setting that was edited in a node's file. */
+export interface SettingEdit {
+  readonly setting: SettingName
+  /**
+   * The setting's earlier values in this file: more than one if the file was edited again before the coordinator
+   * answered. The coordinator uses them to decide whether the edit is a new request, and never treats an edit with an
+   * empty list as new. The node empties the list once it has an answer. So if it sends the edit again, for example
+   * because the edit had to wait, the coordinator does not mistake it for a new request.
+   */
+  readonly before: readonly string[]
+}
+
+/** The settings of a node's file, and the edits that the node proposes to the coordinator. */
+export interface FileSettings {
+  readonly partitionCount: number
+  readonly placement: ConfiguredPlacement
+  /** At most one for each setting. */
+  readonly edits: readonly SettingEdit[]
+}
+
+/**
+ * Asks the coordinator to consider the edits in `file`, if given, and then to reply with all recorded
+ * `SettingRequest`s.
+ */
+export interface SettingsRequest {
+  readonly kind: 'settings-request'
+  readonly id: number
+  readonly file: FileSettings | undefined
+}
+
+/** The coordinator's answer to the settings request with this `id`. */
+export interface SettingsReply {
+  readonly kind: 'settings-reply'
+  readonly id: number
+  /** The epoch of the coordinator's map. */
+  readonly epoch: Epoch
+  /** Why the file's edits have to wait; empty if they do not. */
+  readonly refusal: string
+  /**
+   * The recorded requests, oldest first. For each setting, the cluster follows the value of the last accepted request.
+   */
+  readonly requests: readonly SettingRequest[]
+}
+
+/** The coordinator asks a member about its level of commands. */
+export interface LevelRequest {
+  readonly kind: 'level-request'
+  /** If the member knows this level, it first records on its disk that no version below that level may start there. */
+  readonly promise: number
+}
+
+export interface LevelReply {
+  readonly kind: 'level-reply'
+  /** The highest level that the sender's version knows. */
+  readonly known: number
+  /** No version that knows less can start on the sender's disk. */
+  readonly promised: number
+}
+
+/** Asks a member for its `NodeActivity`. Only members are answered, because the reply names keys. */
+export interface ActivityRequest {
+  readonly kind: 'activity-request'
+  readonly id: number
+}
+
+export interface HotKey {
+  readonly database: number
+  readonly key: Uint8Array
+  /** Estimated from a sample. */
+  readonly count: number
+}
+
+/** The slowest request for a key. */
+export interface SlowKey {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly micros: number
+  readonly agoMs: number
+  readonly isWrite: boolean
+}
+
+/** The requests for one partition, estimated from a sample. */
+export interface BucketLoad {
+  /** The partition's first bucket, which the receiver understands even if it has another map. */
+  readonly bucket: Bucket
+  readonly count: number
+  readonly meanMicros: number
+  readonly maxMicros: number
+}
+
+/** What the clients of one node have asked lately. No decision of the cluster depends on it. */
+export interface ActivityReply {
+  readonly kind: 'activity-reply'
+  readonly id: number
+  readonly activity: NodeActivity
+}
+
+/** The `activity` of `ActivityReply`. */
+export interface NodeActivity {
+  /** `failures`, `reads` and `writes` cover this many ms, up to now. */
+  readonly ratesMs: number
+  readonly failures: number
+  /**
+   * Histograms of latency: the number of requests up to each of `LATENCY_BOUNDS_MS` and above the one before, and then
+   * the number above the last. Zeros at the end may be left out.
+   */
+  readonly reads: readonly number[]
+  readonly writes: readonly number[]
+  /** The next three lists cover this many ms, up to now. */
+  readonly windowMs: number
+  readonly hotKeys: readonly HotKey[]
+  readonly slowKeys: readonly SlowKey[]
+  readonly loads: readonly BucketLoad[]
+}
+
+/** Some kinds of `ClusterMessage`. */
+export type ForwardableMessage =
+  | PlacementReport
+  | ChangeRequest
+  | ChangeReply
+  | PlanRequest
+  | PlanReply
+  | CopiesRequest
+  | CopiesReply
+  | SurveyRequest
+  | SurveyReply
+  | SettingsRequest
+  | SettingsReply
+  | LevelRequest
+  | LevelReply
+  | ActivityRequest
+  | ActivityReply
+
+/**
+ * Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it
+ * on once to each of them.
+ */
+export interface Forward {
+  readonly kind: 'forward'
+  readonly to: readonly MemberId[]
+  /** The member that wrote the message. If it is not the sender, the receiver does not forward the message again. */
+  readonly from: MemberId
+  readonly message: ForwardableMessage
+}
+
+/** A `ForwardableMessage` may be passed on by another member. */
+export type ClusterMessage =
+  | Hello
+  | ({ readonly kind: 'refuse' } & Refuse)
+  | FoundPropose
+  | FoundAccept
+  | MapRequest
+  | { readonly kind: 'map'; readonly map: ClusterMap }
+  | AdmitRequest
+  | PlacementReport
+  | ChangeRequest
+  | ChangeReply
+  | PlanRequest
+  | PlanReply
+  | MapChanges
+  | Welcome
+  | Doubled
+  | Mark
+  | Forward
+  | CopiesRequest
+  | CopiesReply
+  | SurveyRequest
+  | SurveyReply
+  | SettingsRequest
+  | SettingsReply
+  | LevelRequest
+  | LevelReply
+  | ActivityRequest
+  | ActivityReply
+
+/**
+ * Everything that a new node needs to join. It passes from `gokeydb invite` to `gokeydb join`, after "gkdb_invite." and
+ * in base64url, never between nodes.
+ */
+export interface Invite {
+  readonly clusterId: ClusterId
+  /** Addresses of members, each ending with `/p2p/…`. */
+  readonly multiaddrs: readonly Multiaddr[]
+  readonly certificate: InviteCertificate
+  /** The invite's private Ed25519 key. */
+  readonly seed: Uint8Array
+  /** The cluster's secret, if it has one. */
+  readonly secret: string | undefined
+}
+
+/** Some kinds of `MapCommand`. */
+export type AdmissionCommand = MapAddInvite | MapCancelInvites | MapRevokeNode
+
+/** The payload of a `map` log entry is a `MapCommand`, followed by the fields of this message. */
+export interface MapEntryRequests {
+  /** If not empty, this list replaces `ClusterMap.requests`, whatever the command does. */
+  readonly requests: readonly SettingRequest[]
+}

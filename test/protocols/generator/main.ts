@@ -1,0 +1,5 @@
+/** `npm run suite -- messages`: writes the files that are generated from the `.proto` files. */
+import { writeFileSync } from 'node:fs'
+import { generatedFiles } from './files.js'
+
+for (const [path, text] of await generatedFiles()) writeFileSync(path, text)
