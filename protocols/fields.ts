@@ -124,9 +124,6 @@ export function memberFrom(uint: number): MemberId {
 /** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
 export const optionalMemberFrom = (uint: number): MemberId | undefined => (uint === 0 ? undefined : memberFrom(uint))
 
-/** Like `epochFrom`, but returns undefined for 0, which stands for no epoch. */
-export const optionalEpochFrom = (uint: number): Epoch | undefined => (uint === 0 ? undefined : epochFrom(uint))
-
 /** Nearly every log entry and forwarded request names a peer, and most name the same one as the one before. */
 let lastPeer: PeerId | undefined
 

@@ -1,5 +1,6 @@
 /** Changes of keys as watches get them. The same encoding is used between nodes and in a node's history on disk. */
 import { bucketFrom, fieldSet, markSeen, namesByNumber, requireFields, revisionFrom } from '../fields.js'
+import { messageCodec } from '../table-codec.js'
 import { DecodeError } from '../types/index.js'
 import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
@@ -100,6 +101,8 @@ export function readChangeSpan(reader: Reader): ChangeSpan {
   }
   return { range: bucketRangeFrom(first, last), after: revisionFrom(after), upTo: revisionFrom(upTo), changes }
 }
+
+export const changeSpanCodec = messageCodec('change span', writeChangeSpan, readChangeSpan)
 
 /** @throws {DecodeError} */
 export function bucketRangeFrom(first: number, last: number): BucketRange {

@@ -1,11 +1,13 @@
+import { decode, encode } from '../table-codec.js'
 import { unreachable } from '../types/index.js'
-import type { Bytes } from '../types/index.js'
+import type { Bytes, Reader, Writer } from '../types/index.js'
 import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
+import { spanBytes } from './changes.js'
+import { keepHistoryCodec, sideMessageCodec, sliceCommandCodec } from './codecs.generated.js'
 import { commandSizeGuess } from './commands.js'
-import { readInquiry, readInquiryReply, writeInquiryMessage } from './inquiries.js'
 import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
-import type { KvMessage } from './messages.js'
+import type { KvMessage, SideMessage, SliceCommand, WatchedRange } from './messages.js'
 import { queryResultSizeGuess, querySizeGuess } from './queries.js'
 import { readGet, readQueryRequest, readWrite, writeRequest } from './requests.js'
 import {
@@ -20,14 +22,6 @@ import {
   writeResponse
 } from './responses.js'
 import { resultSizeGuess } from './result-codec.js'
-import {
-  readKeepHistory,
-  readPull,
-  readPulled,
-  readPullRefused,
-  watchMessageSizeGuess,
-  writeWatchMessage
-} from './watch-messages.js'
 
 const GET = 1
 const WRITE = 2
@@ -40,19 +34,11 @@ const FAILED = 8
 const STORE_RESULT = 9
 const QUERY = 10
 const QUERY_RESULT = 11
-const OTHER_FIELDS = {
-  pull: 12,
-  pulled: 13,
-  'pull-refused': 14,
-  'keep-history': 15,
-  inquiry: 16,
-  'inquiry-reply': 17
-} as const
 
 function kindField(message: KvMessage): number {
   if (message.kind === 'request')
     return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
-  if (message.kind !== 'response') return OTHER_FIELDS[message.kind]
+  if (message.kind !== 'response') return sideMessageCodec.kinds.kindField(message)
   const { response } = message
   switch (response.kind) {
     case 'value':
@@ -92,10 +78,7 @@ export function kvMessageSizeGuess(message: KvMessage): number {
           : querySizeGuess(request.query))
     )
   }
-  if (message.kind !== 'response')
-    return message.kind === 'inquiry' || message.kind === 'inquiry-reply'
-      ? 4 + 8 * message.ids.length
-      : watchMessageSizeGuess(message)
+  if (message.kind !== 'response') return sideMessageSizeGuess(message)
   const { response } = message
   switch (response.kind) {
     case 'value':
@@ -115,6 +98,20 @@ export function kvMessageSizeGuess(message: KvMessage): number {
   }
 }
 
+function sideMessageSizeGuess(message: SideMessage): number {
+  switch (message.kind) {
+    case 'inquiry':
+    case 'inquiry-reply':
+      return 4 + 8 * message.ids.length
+    case 'pulled':
+      return 16 + spanBytes(message.span)
+    case 'keep-history':
+      return 16 * message.watched.length
+    default:
+      return 48
+  }
+}
+
 const codec: FrameCodec<KvMessage> = {
   frameSizeBytesMax: KV_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: KV_FRAME_SIZE_BYTES_TARGET,
@@ -122,8 +119,7 @@ const codec: FrameCodec<KvMessage> = {
   write: (writer, message) => {
     if (message.kind === 'request') writeRequest(writer, message.request)
     else if (message.kind === 'response') writeResponse(writer, message.response)
-    else if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') writeInquiryMessage(writer, message)
-    else writeWatchMessage(writer, message)
+    else sideMessageCodec.kinds.write(writer, message)
   },
   kindField,
   decoders: [
@@ -139,12 +135,7 @@ const codec: FrameCodec<KvMessage> = {
     readStoreResponse,
     readQueryRequest,
     readQueryResponse,
-    readPull,
-    readPulled,
-    readPullRefused,
-    readKeepHistory,
-    readInquiry,
-    readInquiryReply
+    ...sideMessageCodec.kinds.decoders.slice(QUERY_RESULT + 1)
   ]
 }
 
@@ -161,3 +152,16 @@ export const encodeKvFrameParts = (messages: readonly KvMessage[], revokedEpoch?
 
 /** Decodes the messages of a frame. Keys and values are views of the frame. @throws {DecodeError} */
 export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(codec, payload)
+
+/** Returns the payload of a `slice` log entry. Asserts that the command is valid. */
+export const encodeSliceCommand = (command: SliceCommand): Buffer => encode(sliceCommandCodec, command)
+
+/** @throws {DecodeError} also if the kind is unknown, because a replica must understand its whole log */
+export const decodeSliceCommand = (payload: Uint8Array): SliceCommand => decode(sliceCommandCodec, payload)
+
+export const writeWatchedRanges = (writer: Writer, watched: readonly WatchedRange[]): void =>
+  keepHistoryCodec.writeFields(writer, { kind: 'keep-history', watched })
+
+/** @throws {DecodeError} */
+export const readWatchedRanges = (reader: Reader): readonly WatchedRange[] =>
+  keepHistoryCodec.readFields(reader)?.watched ?? []

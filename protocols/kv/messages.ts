@@ -1,59 +1,14 @@
-import type {
-  Bucket,
-  Epoch,
-  Generation,
-  LogIndex,
-  MemberId,
-  PartitionId,
-  PeerId,
-  Revision,
-  Term
-} from '../types/index.js'
+import type { Bucket, Epoch, Generation, MemberId, PartitionId, PeerId, Revision } from '../types/index.js'
 import type { Command } from './commands.js'
-import type { InquiryMessage } from './inquiries.js'
 import type { Query, QueryResult } from './queries.js'
-import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
-import type { WatchMessage } from './watch-messages.js'
+import type { Pulled, PullRefused, ReplicaTrace, SideMessage } from './types.generated.js'
 
-/**
- * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition
- * holds a range of buckets, which are fixed parts of the key space. Its master is its Raft leader.
- */
-export type SliceCommand = {
-  /**
-   * The epoch (version) of the cluster map that the master acted on when it proposed the entry. The entry is ignored if
-   * an earlier `slice` entry has a higher epoch.
-   */
-  readonly mapEpoch: Epoch
-} &
-  /**
-   * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions
-   * (results of recent writes). `master` is the member that proposed the entry. Applying the entry counts as a vote for
-   * that member as the first master of `right`.
-   */
-  (
-    | { readonly kind: 'split'; readonly at: Bucket; readonly right: PartitionId; readonly master: MemberId }
-    /**
-     * The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the
-     * epoch that began the merge.
-     */
-    | { readonly kind: 'seal'; readonly seal: Epoch }
-    /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
-    | { readonly kind: 'unseal'; readonly seal: Epoch }
-    /**
-     * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state
-     * that `right` had at the entry (`index`, `term`) of `right`'s log.
-     */
-    | {
-        readonly kind: 'absorb'
-        readonly right: PartitionId
-        readonly seal: Epoch
-        readonly last: Bucket
-        readonly index: LogIndex
-        readonly term: Term
-      }
-  )
+export type * from './types.generated.js'
+
+export type InquiryMessage = Extract<SideMessage, { readonly kind: 'inquiry' | 'inquiry-reply' }>
+export type WatchMessage = Exclude<SideMessage, InquiryMessage>
+export type PullAnswer = Pulled | PullRefused
 
 /** The state machine's answer to a command. */
 export type CommandResult =
@@ -144,5 +99,4 @@ export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaT
 export type KvMessage =
   | { readonly kind: 'request'; readonly request: KvRequestMessage }
   | { readonly kind: 'response'; readonly response: KvResponseMessage }
-  | InquiryMessage
-  | WatchMessage
+  | SideMessage

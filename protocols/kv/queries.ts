@@ -1,74 +1,39 @@
 /**
- * Reads other than a plain get. To add a kind: extend both types, give it the same field number in both codecs, and
- * answer it in `Queries` of src/node.
+ * Reads other than a plain get. To add a kind: add it to `Query` and `QueryResult` of `kv.proto`, give it a size below,
+ * and answer it in `Queries` of src/node.
  */
-import type { BucketRange, Reader, Revision, Writer } from '../types/index.js'
-import { readUints, revisionFrom } from '../fields.js'
+import type { Reader, Writer } from '../types/index.js'
 import { decodeOneof } from '../frames.js'
-import { bucketRangeFrom } from './changes.js'
-import {
-  HELD_OVERHEAD_BYTES_MAX,
-  readHeldQuery,
-  readHeldResult,
-  readHoldResult,
-  writeHeldQuery,
-  writeHeldResult,
-  writeHoldResult
-} from './held-snapshots.js'
-import type { HeldQuery, HeldResult, HoldResult } from './held-snapshots.js'
+import { infrequentQueryCodec, infrequentQueryResultCodec } from './codecs.generated.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
 import {
-  readCountQuery,
-  readCountResult,
-  readPlaceQuery,
-  readPlaceResult,
   readScanQuery,
   readScanResult,
   SCAN_OVERHEAD_BYTES_MAX,
   scanQuerySizeGuess,
   scanResultSizeGuess,
-  writeCountQuery,
-  writeCountResult,
-  writePlaceQuery,
-  writePlaceResult,
   writeScanQuery,
   writeScanResult
 } from './scans.js'
-import type { CountQuery, CountResult, PlaceQuery, PlaceResult, ScanQuery, ScanResult } from './scans.js'
+import type { ScanQuery, ScanResult } from './scans.js'
 import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
 import type { StoreResult, Transaction } from './transaction.js'
+import type { InfrequentQuery, InfrequentQueryResult } from './types.generated.js'
 
 export type Query =
   /** A transaction that only reads. */
-  | { readonly kind: 'transaction'; readonly transaction: Transaction }
-  | ScanQuery
-  | CountQuery
-  | PlaceQuery
-  /** The partition's buckets and its newest revision, from which a watch begins. */
-  | { readonly kind: 'head' }
-  /** Keeps the partition's present state for a backup. */
-  | { readonly kind: 'hold' }
-  | HeldQuery
+  { readonly kind: 'transaction'; readonly transaction: Transaction } | ScanQuery | InfrequentQuery
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
   | ScanResult
-  | CountResult
-  | PlaceResult
-  | HoldResult
-  | HeldResult
-  | { readonly kind: 'head'; readonly range: BucketRange; readonly revision: Revision }
+  | InfrequentQueryResult
 
-const fieldByKind = {
-  transaction: 1,
-  scan: 2,
-  count: 3,
-  place: 4,
-  head: 5,
-  hold: 6,
-  held: 7
-} as const satisfies Record<Query['kind'], number>
+const TRANSACTION = 1
+const SCAN = 2
+/** An upper bound on the encoded bytes of a backup's queries and results, without their fields of bytes. */
+const HELD_OVERHEAD_BYTES_MAX = 128
 
 /** An upper bound on a query's encoded size, in bytes. */
 export function querySizeGuess(query: Query): number {
@@ -110,97 +75,42 @@ export function queryResultSizeGuess(result: QueryResult): number {
 export function writeQuery(writer: Writer, field: number, query: Query): void {
   const size = querySizeGuess(query)
   const outer = writer.begin(field, size)
-  const inner = writer.begin(fieldByKind[query.kind], size)
-  switch (query.kind) {
-    case 'transaction':
-      writeTransaction(writer, query.transaction)
-      break
-    case 'scan':
-      writeScanQuery(writer, query)
-      break
-    case 'count':
-      writeCountQuery(writer, query)
-      break
-    case 'place':
-      writePlaceQuery(writer, query)
-      break
-    case 'held':
-      writeHeldQuery(writer, query)
-      break
-    case 'hold':
-    case 'head':
-      break
-  }
-  writer.end(inner).end(outer)
+  if (query.kind === 'transaction' || query.kind === 'scan') {
+    const inner = writer.begin(query.kind === 'scan' ? SCAN : TRANSACTION, size)
+    if (query.kind === 'scan') writeScanQuery(writer, query)
+    else writeTransaction(writer, query.transaction)
+    writer.end(inner)
+  } else infrequentQueryCodec.writeFields(writer, query)
+  writer.end(outer)
 }
 
 export function writeQueryResult(writer: Writer, field: number, result: QueryResult): void {
   const size = queryResultSizeGuess(result)
   const outer = writer.begin(field, size)
-  const inner = writer.begin(fieldByKind[result.kind], size)
-  switch (result.kind) {
-    case 'transaction':
-      writeStoreResult(writer, result.result)
-      break
-    case 'scan':
-      writeScanResult(writer, result)
-      break
-    case 'count':
-      writeCountResult(writer, result)
-      break
-    case 'place':
-      writePlaceResult(writer, result)
-      break
-    case 'hold':
-      writeHoldResult(writer, result)
-      break
-    case 'held':
-      writeHeldResult(writer, result)
-      break
-    case 'head':
-      writer.uint(1, result.range.first).uint(2, result.range.last).uint(3, result.revision)
-      break
-  }
-  writer.end(inner).end(outer)
-}
-
-function readHeadQuery(reader: Reader): Query {
-  readUints('HeadQuery', reader, 0)
-  return { kind: 'head' }
-}
-
-function readHoldQuery(reader: Reader): Query {
-  readUints('HoldQuery', reader, 0)
-  return { kind: 'hold' }
-}
-
-function readHead(reader: Reader): QueryResult {
-  const [first, last, revision] = readUints('Head', reader, 3)
-  return { kind: 'head', range: bucketRangeFrom(first, last), revision: revisionFrom(revision) }
+  if (result.kind === 'transaction' || result.kind === 'scan') {
+    const inner = writer.begin(result.kind === 'scan' ? SCAN : TRANSACTION, size)
+    if (result.kind === 'scan') writeScanResult(writer, result)
+    else writeStoreResult(writer, result.result)
+    writer.end(inner)
+  } else infrequentQueryResultCodec.writeFields(writer, result)
+  writer.end(outer)
 }
 
 /** The decoders, by field number. */
-const queryDecoders: ReadonlyArray<((reader: Reader) => Query) | undefined> = [
+const queryDecoders = [
   undefined,
   (reader: Reader): Query => ({ kind: 'transaction', transaction: readTransaction(reader) }),
   readScanQuery,
-  readCountQuery,
-  readPlaceQuery,
-  readHeadQuery,
-  readHoldQuery,
-  readHeldQuery
+  ...infrequentQueryCodec.kinds.decoders.slice(SCAN + 1)
 ]
-const resultDecoders: ReadonlyArray<((reader: Reader) => QueryResult) | undefined> = [
+const resultDecoders = [
   undefined,
   (reader: Reader): QueryResult => ({ kind: 'transaction', result: readStoreResult(reader) }),
   readScanResult,
-  readCountResult,
-  readPlaceResult,
-  readHead,
-  readHoldResult,
-  readHeldResult
+  ...infrequentQueryResultCodec.kinds.decoders.slice(SCAN + 1)
 ]
 
 /** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */
-export const readQuery = (reader: Reader): Query | undefined => decodeOneof(queryDecoders, reader)
-export const readQueryResult = (reader: Reader): QueryResult | undefined => decodeOneof(resultDecoders, reader)
+export const readQuery = (reader: Reader): Query | undefined => decodeOneof<Query>(queryDecoders, reader)
+export const readQueryResult = (reader: Reader): QueryResult | undefined =>
+  decodeOneof<QueryResult>(resultDecoders, reader)

@@ -16,8 +16,8 @@ import { readQueryResult, writeQueryResult } from './queries.js'
 import type { QueryResult } from './queries.js'
 import { withExpiry } from './operations.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
-import { readTrace, writeTrace } from './trace.js'
-import type { ReplicaTrace } from './trace.js'
+import { replicaTraceCodec } from './codecs.generated.js'
+import type { ReplicaTrace } from './types.generated.js'
 import type { StoreResult } from './transaction.js'
 
 /** Failure code 7 is reserved. */
@@ -50,14 +50,14 @@ export function writeResponse(writer: Writer, response: KvResponseMessage): void
         const begun = writer.begin(2, resultSizeGuess(result))
         writeStoreResult(writer, result)
         writer.end(begun)
-        writeTrace(writer, 3, response.trace)
+        if (response.trace !== undefined) replicaTraceCodec.write(writer, 3, response.trace)
       }
       return
     }
     case 'query':
       writer.uint(2, wholeAgeMs(response.ageMsMax))
       writeQueryResult(writer, 3, response.result)
-      writeTrace(writer, 4, response.trace)
+      if (response.trace !== undefined) replicaTraceCodec.write(writer, 4, response.trace)
       return
     case 'value':
       writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
@@ -117,7 +117,7 @@ export function readStoreResponse(reader: Reader): KvMessage | undefined {
         result = readStoreResult(reader.message())
         break
       case 3:
-        trace = readTrace(reader.message())
+        trace = replicaTraceCodec.read(reader)
         break
       default:
         reader.skip()
@@ -151,7 +151,7 @@ export function readQueryResponse(reader: Reader): KvMessage | undefined {
         result = readQueryResult(reader.message())
         break
       case 4:
-        trace = readTrace(reader.message())
+        trace = replicaTraceCodec.read(reader)
         break
       default:
         reader.skip()

@@ -5,9 +5,10 @@
  */
 import { DecodeError } from '../types/index.js'
 import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
-import { bucketFrom, fieldSet, markSeen, readUints, requireFields, revisionFrom } from '../fields.js'
+import { bucketFrom, fieldSet, markSeen, requireFields, revisionFrom } from '../fields.js'
+import { bucketRangeFrom } from './changes.js'
 import { readAnyKey, readDatabase, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
-import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, SCAN_BYTES_MAX, SCAN_COUNT_MAX } from './limits.js'
+import { KEY_SIZE_BYTES_MAX, SCAN_BYTES_MAX, SCAN_COUNT_MAX } from './limits.js'
 
 /**
  * Clients' keys from `from` (included) to `to` (excluded), in byte order. Without `to` there is no upper end. Both have
@@ -55,37 +56,6 @@ export interface ScanResult {
   readonly after: Uint8Array | undefined
 }
 
-export interface CountQuery {
-  readonly kind: 'count'
-  readonly database: number
-  readonly buckets: BucketRange
-}
-
-/** The keys of the database in the buckets up to `last`, and the bytes of these keys and their values. */
-export interface CountResult {
-  readonly kind: 'count'
-  readonly last: Bucket
-  readonly keyCount: number
-  readonly sizeBytes: number
-}
-
-/**
- * Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. `subject` is a
- * checksum of what is scanned.
- */
-export interface PlaceQuery {
-  readonly kind: 'place'
-  readonly bucket: Bucket
-  readonly subject: number
-  readonly place: number
-}
-
-/** `after` is undefined if the node does not have the key any more. */
-export interface PlaceResult {
-  readonly kind: 'place'
-  readonly after: Uint8Array | undefined
-}
-
 /**
  * Upper bounds on the encoded bytes of a query or result without its keys and values, and of one found key without
  * them.
@@ -119,11 +89,6 @@ export function writeScanQuery(writer: Writer, query: ScanQuery): void {
     .bytes(9, query.span.from)
   if (query.span.to !== undefined) writer.bytes(10, query.span.to)
   if (query.after !== undefined) writeKey(writer, 11, query.after)
-}
-
-function bucketsFrom(first: number, last: number): BucketRange {
-  if (first > last) throw new DecodeError(`buckets from ${first} down to ${last}`)
-  return { first: bucketFrom(first), last: bucketFrom(last) }
 }
 
 const SCAN_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7, 8, 9)
@@ -182,7 +147,7 @@ export function readScanQuery(reader: Reader): ScanQuery {
   return {
     kind: 'scan',
     database,
-    buckets: bucketsFrom(first, last),
+    buckets: bucketRangeFrom(first, last),
     span: { from, to },
     reverse,
     order: isAnyOrder ? 'any' : 'bytes',
@@ -273,52 +238,4 @@ export function foundKey(
 ): FoundKey {
   if (value === undefined) return expiresAtMs === undefined ? { key, revision } : { key, revision, expiresAtMs }
   return expiresAtMs === undefined ? { key, revision, value } : { key, revision, value, expiresAtMs }
-}
-
-export function writeCountQuery(writer: Writer, { database, buckets }: CountQuery): void {
-  writer.uint(1, database).uint(2, buckets.first).uint(3, buckets.last)
-}
-
-/** @throws {DecodeError} */
-export function readCountQuery(reader: Reader): CountQuery {
-  const [database, first, last] = readUints('count', reader, 3)
-  if (database > DATABASE_MAX) throw new DecodeError(`there is no database ${database}`)
-  return { kind: 'count', database, buckets: bucketsFrom(first, last) }
-}
-
-export function writeCountResult(writer: Writer, { last, keyCount, sizeBytes }: CountResult): void {
-  writer.uint(1, last).uint(2, keyCount).uint(3, sizeBytes)
-}
-
-/** @throws {DecodeError} */
-export function readCountResult(reader: Reader): CountResult {
-  const [last, keyCount, sizeBytes] = readUints('count result', reader, 3)
-  return { kind: 'count', last: bucketFrom(last), keyCount, sizeBytes }
-}
-
-export function writePlaceQuery(writer: Writer, { bucket, subject, place }: PlaceQuery): void {
-  writer.uint(1, bucket).uint(2, subject).uint(3, place)
-}
-
-/** @throws {DecodeError} */
-export function readPlaceQuery(reader: Reader): PlaceQuery {
-  const [bucket, subject, place] = readUints('place', reader, 3)
-  return { kind: 'place', bucket: bucketFrom(bucket), subject, place }
-}
-
-export function writePlaceResult(writer: Writer, { after }: PlaceResult): void {
-  if (after !== undefined) writeKey(writer, 1, after)
-}
-
-/** @throws {DecodeError} */
-export function readPlaceResult(reader: Reader): PlaceResult {
-  let seen = 0
-  let after: Uint8Array | undefined
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) {
-      seen = markSeen(seen, field)
-      after = readAnyKey(reader)
-    } else reader.skip()
-  }
-  return { kind: 'place', after }
 }

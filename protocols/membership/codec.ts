@@ -3,23 +3,15 @@ import type { PeerId, Reader, Writer } from '../types/index.js'
 import { batchNumberFrom, epochFrom, fieldSet, markSeen, readPeerId, requireFields } from '../fields.js'
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
-import { clockReadingCodec } from './codecs.generated.js'
+import { clockReadingCodec, digestCodec } from './codecs.generated.js'
 import {
-  DIGEST_VERSION_COUNT_MAX,
   MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
   MEMBERSHIP_FRAME_SIZE_BYTES_TARGET,
   PROBE_UPDATE_COUNT_MAX,
   SYNC_RECORD_COUNT_MAX
 } from './limits.js'
-import type { ClockReading, MemberRecord, MembershipMessage, MemberVersion, ProbeHeader } from './messages.js'
-import {
-  readRecord,
-  readVersion,
-  recordsSizeGuess,
-  VERSION_SIZE_GUESS,
-  writeRecord,
-  writeVersion
-} from './record-codec.js'
+import type { ClockReading, MemberRecord, MembershipMessage, ProbeHeader } from './messages.js'
+import { readRecord, recordsSizeGuess, writeRecord } from './record-codec.js'
 
 const fieldByKind = { ping: 1, ack: 2, 'ping-request': 3, nack: 4, sync: 5, digest: 6 } as const satisfies Record<
   MembershipMessage['kind'],
@@ -117,49 +109,8 @@ function readSync(reader: Reader): MembershipMessage {
   return { kind: 'sync', records }
 }
 
-const DIGEST_REQUIRED = fieldSet(1)
-
-function readDigest(reader: Reader): MembershipMessage {
-  const listed: MemberVersion[] = []
-  const remembered: MemberVersion[] = []
-  let seen = 0
-  let reply = false
-  let listedCount = 0
-  let rememberedCount = 0
-  for (;;) {
-    const field = reader.field()
-    switch (field) {
-      case 0:
-        requireFields('digest', seen, DIGEST_REQUIRED)
-        return { kind: 'digest', reply, listed, remembered }
-      case 1:
-        reply = reader.bool()
-        seen = markSeen(seen, field)
-        break
-      case 2:
-      case 3: {
-        const count = field === 2 ? ++listedCount : ++rememberedCount
-        if (count > DIGEST_VERSION_COUNT_MAX) throw new DecodeError('too many versions in a digest')
-        const version = readVersion(reader.message())
-        if (version !== undefined) (field === 2 ? listed : remembered).push(version)
-        break
-      }
-      default:
-        reader.skip()
-    }
-  }
-}
-
-function writeDigest(writer: Writer, digest: MembershipMessage & { readonly kind: 'digest' }): void {
-  const { reply, listed, remembered } = digest
-  assert(
-    Math.max(listed.length, remembered.length) <= DIGEST_VERSION_COUNT_MAX,
-    'a digest with more versions than a receiver accepts'
-  )
-  writer.bool(1, reply)
-  for (const version of listed) writeVersion(writer, 2, version)
-  for (const version of remembered) writeVersion(writer, 3, version)
-}
+/** The estimated encoded size of a `MemberVersion` in bytes. */
+const VERSION_SIZE_GUESS = 70
 
 function write(writer: Writer, message: MembershipMessage): void {
   switch (message.kind) {
@@ -176,7 +127,7 @@ function write(writer: Writer, message: MembershipMessage): void {
       for (const record of message.records) writeRecord(writer, 1, record)
       return
     case 'digest':
-      writeDigest(writer, message)
+      digestCodec.writeFields(writer, message)
   }
 }
 
@@ -204,7 +155,7 @@ const codec: FrameCodec<MembershipMessage> = {
     readTargeted('ping-request'),
     readTargeted('nack'),
     readSync,
-    readDigest
+    digestCodec.readFields
   ]
 }
 

@@ -1,10 +1,7 @@
 import type { BatchNumber, Epoch, Generation, Incarnation, Multiaddr, NodeName, PeerId } from '../types/index.js'
-import type { ClockReading } from './types.generated.js'
+import type { ClockReading, Digest, MemberHealth } from './types.generated.js'
 
-export type { ClockReading }
-
-/** A member's state according to the failure detector (SWIM sections 4.2 and 4.3; `left` is serf's graceful leave). */
-export type MemberHealth = 'alive' | 'suspect' | 'dead' | 'left'
+export type * from './types.generated.js'
 
 /**
  * One statement about one member. `alive` and `left` are announced by the member itself. `suspect` and `dead` are
@@ -32,14 +29,6 @@ export interface MemberRecord {
   readonly accuser?: PeerId | undefined
 }
 
-/** A `MemberRecord` without name, addresses and signature: enough to see which of two nodes has the newer record. */
-export interface MemberVersion {
-  readonly peer: PeerId
-  readonly generation: Generation
-  readonly incarnation: Incarnation
-  readonly health: MemberHealth
-}
-
 /** The common fields of probes and their answers. */
 export interface ProbeHeader {
   /** The number of the ping, repeated in its answer; unique per sender and generation. */
@@ -64,21 +53,7 @@ export type MembershipMessage =
   | ({ readonly kind: 'ack' } & ProbeHeader)
   | ({ readonly kind: 'ping-request'; readonly target: PeerId } & ProbeHeader)
   | ({ readonly kind: 'nack'; readonly target: PeerId } & ProbeHeader)
-  /**
-   * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a
-   * digest with the versions of all A's records, and sets `reply` to true. B answers with two messages: a `sync` with
-   * the records that are newer on B, and a digest that requests the records that are newer on A. In this second digest,
-   * `reply` is false.
-   * `listed` names current members, whose records can be requested. `remembered` names former members. The receiver
-   * sends its record of a former member only if that record is newer than the version in the digest, or has the same
-   * version and says `alive` or `suspect`.
-   */
-  | {
-      readonly kind: 'digest'
-      readonly reply: boolean
-      readonly listed: readonly MemberVersion[]
-      readonly remembered: readonly MemberVersion[]
-    }
+  | Digest
   /**
    * Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just
    * connected.

@@ -4,7 +4,6 @@ import {
   fieldSet,
   generationFrom,
   incarnationFrom,
-  namesByNumber,
   markSeen,
   readHttp,
   readMultiaddr,
@@ -14,13 +13,9 @@ import {
   writeHttp,
   writeMultiaddrs
 } from '../fields.js'
+import { memberHealthCodec } from './codecs.generated.js'
 import { SIGNATURE_SIZE_BYTES } from './limits.js'
-import type { MemberHealth, MemberRecord, MemberVersion } from './messages.js'
-
-/** This file encodes and decodes `MemberRecord` and `MemberVersion` of membership.proto. */
-
-const numberByHealth = { alive: 1, suspect: 2, dead: 3, left: 4 } as const satisfies Record<MemberHealth, number>
-const healthByNumber = namesByNumber<MemberHealth>(numberByHealth)
+import type { MemberHealth, MemberRecord } from './messages.js'
 
 /**
  * Estimates a record's encoded size in bytes: 166 for the peer id, the counters and the signature, plus the parts that
@@ -43,7 +38,7 @@ export function recordsSizeGuess(records: readonly MemberRecord[]): number {
 export function writeRecord(writer: Writer, field: number, record: MemberRecord): void {
   const begun = writer.begin(field, recordSizeGuess(record))
   writer.string(1, record.peer).string(2, record.name).uint(3, record.generation).uint(4, record.incarnation)
-  writer.uint(5, numberByHealth[record.health])
+  memberHealthCodec.write(writer, 5, record.health)
   writeMultiaddrs(writer, 6, record.multiaddrs)
   writeHttp(writer, 7, record.http)
   assert(
@@ -68,7 +63,7 @@ export function readRecord(reader: Reader): MemberRecord | undefined {
   let name: NodeName | undefined
   let generation = 0
   let incarnation = 0
-  let healthNumber = 0
+  let health: MemberHealth | undefined
   let http = ''
   let signature: Uint8Array | undefined
   let accuser: PeerId | undefined
@@ -77,7 +72,6 @@ export function readRecord(reader: Reader): MemberRecord | undefined {
     switch (field) {
       case 0: {
         requireFields('member record', seen, RECORD_REQUIRED)
-        const health = healthByNumber[healthNumber]
         if (peer === undefined || name === undefined || signature === undefined || health === undefined)
           return undefined
         const record = {
@@ -105,7 +99,7 @@ export function readRecord(reader: Reader): MemberRecord | undefined {
         incarnation = reader.uint()
         break
       case 5:
-        healthNumber = reader.uint()
+        health = memberHealthCodec.read(reader)
         break
       case 6:
         readMultiaddr(reader, multiaddrs)
@@ -132,57 +126,4 @@ function readSignature(reader: Reader): Uint8Array {
   const signature = reader.bytes(SIGNATURE_SIZE_BYTES)
   if (signature.length !== SIGNATURE_SIZE_BYTES) throw new DecodeError(`a signature of ${signature.length} bytes`)
   return new Uint8Array(signature)
-}
-
-export function writeVersion(writer: Writer, field: number, version: MemberVersion): void {
-  const begun = writer.begin(field, VERSION_SIZE_GUESS)
-  writer
-    .string(1, version.peer)
-    .uint(2, version.generation)
-    .uint(3, version.incarnation)
-    .uint(4, numberByHealth[version.health])
-  writer.end(begun)
-}
-
-/** The estimated encoded size of a `MemberVersion` in bytes. */
-export const VERSION_SIZE_GUESS = 70
-const VERSION_REQUIRED = fieldSet(1, 2, 3, 4)
-
-/**
- * Decodes a `MemberVersion`. Returns undefined if its `health` is one that only a newer version of the program knows.
- * @throws {DecodeError}
- */
-export function readVersion(reader: Reader): MemberVersion | undefined {
-  let seen = 0
-  let peer: PeerId | undefined
-  let generation = 0
-  let incarnation = 0
-  let healthNumber = 0
-  for (;;) {
-    const field = reader.field()
-    switch (field) {
-      case 0: {
-        requireFields('member version', seen, VERSION_REQUIRED)
-        const health = healthByNumber[healthNumber]
-        if (peer === undefined || health === undefined) return undefined
-        return { peer, generation: generationFrom(generation), incarnation: incarnationFrom(incarnation), health }
-      }
-      case 1:
-        peer = readPeerId(reader)
-        break
-      case 2:
-        generation = reader.uint()
-        break
-      case 3:
-        incarnation = reader.uint()
-        break
-      case 4:
-        healthNumber = reader.uint()
-        break
-      default:
-        reader.skip()
-        continue
-    }
-    seen = markSeen(seen, field)
-  }
 }

@@ -18,23 +18,12 @@ export function findConfigurationProblem({ voters, learners }: Configuration): s
 
 /** Returns the payload of a `configuration` log entry. The order of the members makes no difference to the bytes. */
 export function encodeConfiguration(configuration: Configuration): Buffer {
-  const writer = new Writer(64)
-  writeConfiguration(writer, configuration, 1, 2)
-  return writer.finish()
-}
-
-/** Writes a configuration as two packed fields of the message that contains it. */
-export function writeConfiguration(
-  writer: Writer,
-  configuration: Configuration,
-  votersField: number,
-  learnersField: number
-): void {
   const problem = findConfigurationProblem(configuration)
   assert(problem === undefined, `a configuration ${problem}`)
-  const { voters, learners } = configuration
-  writeMembers(writer, votersField, voters)
-  if (learners.length > 0) writeMembers(writer, learnersField, learners)
+  const writer = new Writer(64)
+  writeMembers(writer, 1, configuration.voters)
+  if (configuration.learners.length > 0) writeMembers(writer, 2, configuration.learners)
+  return writer.finish()
 }
 
 function writeMembers(writer: Writer, field: number, members: readonly MemberId[]): void {
@@ -63,14 +52,13 @@ export function decodeConfiguration(payload: Uint8Array): Configuration {
     }
     seen = markSeen(seen, field)
   }
-  return readConfiguration(voters, learners)
+  const problem = findConfigurationProblem({ voters, learners })
+  if (problem !== undefined) throw new DecodeError(`a configuration ${problem}`)
+  return { voters, learners }
 }
 
-/**
- * Reads one of the two fields that `writeConfiguration` writes.
- * @throws {DecodeError} if there are too many members, or they are out of order
- */
-export function readMembers(reader: Reader, countMax: number): MemberId[] {
+/** @throws {DecodeError} if there are too many members, or they are out of order */
+function readMembers(reader: Reader, countMax: number): MemberId[] {
   const members: MemberId[] = []
   while (reader.remaining > 0) {
     if (members.length === countMax) throw new DecodeError(`more than ${countMax} members of a kind in a configuration`)
@@ -80,14 +68,4 @@ export function readMembers(reader: Reader, countMax: number): MemberId[] {
     members.push(member)
   }
   return members
-}
-
-/**
- * Combines the two fields after `readMembers` has read them.
- * @throws {DecodeError} if there is no voter, or a member is in both fields
- */
-export function readConfiguration(voters: readonly MemberId[], learners: readonly MemberId[]): Configuration {
-  const problem = findConfigurationProblem({ voters, learners })
-  if (problem !== undefined) throw new DecodeError(`a configuration ${problem}`)
-  return { voters, learners }
 }

@@ -174,7 +174,7 @@ suite('hostile counts', ({ test }) => {
     for (const field of [2, 3]) {
       expect.throws(
         () => decodeMembershipFrame(frameOf(6, hex('0801'), repeat(versionField(field), 1025))),
-        /too many versions/
+        /too many \w+ in digest/
       )
       expect.is(decodeMembershipFrame(frameOf(6, hex('0801'), repeat(versionField(field), 1024))).length, 1)
     }

@@ -74,5 +74,5 @@ export const encodeWatched = (watched: readonly WatchedRange[]): Buffer =>
     writeWatchedRanges(writer, watched)
   })
 
-export const decodeWatched = (record: Uint8Array): WatchedRange[] =>
+export const decodeWatched = (record: Uint8Array): readonly WatchedRange[] =>
   decodeWithChecksum(watchedKey(), record, readWatchedRanges)

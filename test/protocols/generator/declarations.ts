@@ -2,6 +2,7 @@
  * Turns messages with the options of `options.proto` into TypeScript: a type, and a table for `table-codec.ts`. protons
  * cannot take its place (`docs/internals/measured.md`, "Protobuf by hand").
  */
+import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import protobuf from 'protobufjs'
 import type { Enum, Field, Namespace, ReflectionObject, Root, Type } from 'protobufjs'
@@ -83,6 +84,7 @@ function itemCodec(field: Field): string {
   const as = option(field, 'as')
   if (field.resolvedType !== null) return codecName(as ?? field.resolvedType.name)
   if (field.type === 'bool') return 'bool'
+  if (field.type === 'bytes' && as !== undefined && formatOf(as) === undefined) return codecName(as)
   const factory = { uint32: 'uint', uint64: 'uint', string: 'text', bytes: 'bytes' }[field.type]
   if (factory === undefined) throw new Error(`${field.fullName}: the type ${field.type} is not supported`)
   const own = Object.fromEntries(['min', 'max', 'cut', 'view'].map((name) => [name, option(field, name)]))
@@ -99,7 +101,6 @@ function property(field: Field, context: Context): string {
 }
 
 function row(field: Field): string {
-  if (field.repeated && option(field, 'count_max') === undefined) throw new Error(`${field.fullName} needs a count_max`)
   const { group, name } = pathOf(field)
   const isPacked = field.packed && field.type.startsWith('uint')
   return object({
@@ -211,6 +212,24 @@ const messagesIn = (namespace: Namespace): Type[] =>
     each instanceof protobuf.Type ? each : each instanceof protobuf.Namespace ? messagesIn(each) : []
   )
 
+/** protobufjs takes any option, so a misspelled limit would be no limit. */
+function checkOptions(type: Type, { sharedTypes }: Context): void {
+  const declarations = readFileSync('protocols/options.proto', 'utf8')
+  for (const each of [type, ...type.fieldsArray]) {
+    for (const [, name] of Object.keys(each.options ?? {})
+      .join()
+      .matchAll(/\((\w+)\)/g))
+      if (!declarations.includes(` ${name} = 50`)) throw new Error(`${each.fullName}: there is no option ${name}`)
+  }
+  for (const field of type.fieldsArray) {
+    const as = option(field, 'as')
+    if (as !== undefined && field.resolvedType === null && !sharedTypes.has(as) && formatOf(as) === undefined)
+      throw new Error(`${field.fullName}: ${as} is neither a type nor a format`)
+    if (field.repeated && option(field, 'count_max') === undefined)
+      throw new Error(`${field.fullName} needs a count_max`)
+  }
+}
+
 /** The messages with the option `generate`, the subsets, and all that they contain: each after what it contains. */
 export function declarationsOf(root: Root, sharedTypes: ReadonlySet<string>): Declaration[] {
   const messages = messagesIn(root)
@@ -226,6 +245,7 @@ export function declarationsOf(root: Root, sharedTypes: ReadonlySet<string>): De
     }
     const fields = type.fieldsArray.filter((field) => subset === undefined || option(field, 'subset') === subset)
     if (subset !== undefined && fields.length === 0) return // its codec is written by hand
+    checkOptions(type, context)
     for (const field of fields) if (field.resolvedType !== null) add(field.resolvedType, option(field, 'as'))
     const comment = subset === undefined ? type.comment : `Some kinds of \`${type.name}\`.`
     const code = isOneof(type) ? unionOf(subset ?? type.name, comment, fields, context) : messageOf(type, context)

@@ -1,0 +1,245 @@
+// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+import type { Bucket, BucketRange, Epoch, LogIndex, MemberId, PartitionId, Revision, Term } from '../types/index.js'
+import type { ChangeSpan } from './changes.js'
+
+/**
+ * Asks for the changes of `bucket` after a revision, for watches. Any node may have them (src/node/watches/DESIGN.md).
+ * The answer also covers the other buckets that its partition had at that revision.
+ */
+export interface PullRequest {
+  readonly kind: 'pull'
+  readonly id: number
+  /** `recoveryCountOf` of the sender's map. Revisions before and after a recovery cannot be compared. */
+  readonly recoveryCount: number
+  readonly bucket: Bucket
+  readonly after: Revision
+  /** If there are no changes yet, a replica may wait for some, but only while it has all of `range`. */
+  readonly mayWait: boolean
+  /** Contains `bucket`. */
+  readonly range: BucketRange
+}
+
+export interface Pulled {
+  readonly kind: 'pulled'
+  readonly id: number
+  /** If its `after` equals its `upTo`, nothing has changed, and the replica has a master. */
+  readonly span: ChangeSpan
+}
+
+/** Why a node has no changes for a pull. */
+export type PullRefusal =
+  /** Its replica is beyond the revision, and its history does not go back that far. */
+  | 'forgotten'
+  /** Its replica has not heard from a master for some seconds. */
+  | 'masterless'
+  /** It has no replica of the bucket. */
+  | 'elsewhere'
+
+export interface PullRefused {
+  readonly kind: 'pull-refused'
+  readonly id: number
+  readonly reason: PullRefusal
+}
+
+/** Buckets whose history has to be kept for another `forMs`. */
+export interface WatchedRange {
+  readonly forMs: number
+  readonly range: BucketRange
+}
+
+/** These buckets are watched, so their changes have to be kept. A node also stores this message. */
+export interface KeepHistory {
+  readonly kind: 'keep-history'
+  readonly watched: readonly WatchedRange[]
+}
+
+/** With these a node finds out whether forwarded requests were lost. */
+export interface RequestIds {
+  readonly ids: readonly number[]
+}
+
+/** Some kinds of `KvMessage`. */
+export type SideMessage =
+  | PullRequest
+  | Pulled
+  | PullRefused
+  | KeepHistory
+  /** Names unanswered requests that were sent earlier on the same stream. */
+  | ({ readonly kind: 'inquiry' } & RequestIds)
+  /**
+   * Names those of them that do not wait at the sender of this reply: they have never arrived, or were answered. If
+   * there are any, the reply is sent on both streams, behind their answers.
+   */
+  | ({ readonly kind: 'inquiry-reply' } & RequestIds)
+
+/**
+ * How a replica's answer came about, for the HTTP header Server-Timing. It is sent if the request has `isTraced`.
+ */
+export interface ReplicaTrace {
+  /** Whole µs from the request's arrival at the replica's node to the answer. */
+  readonly micros: number
+  readonly term: Term
+  /** Undefined if the replica knows no master. */
+  readonly master: MemberId | undefined
+  /** How many voters the master knew to have the write on their disks. 0 for a read. */
+  readonly acknowledgements: number
+  readonly voters: number
+}
+
+/** Addressed like `ScanQuery`. */
+export interface CountQuery {
+  readonly kind: 'count'
+  readonly database: number
+  readonly buckets: BucketRange
+}
+
+/** Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. */
+export interface PlaceQuery {
+  readonly kind: 'place'
+  readonly bucket: Bucket
+  /** A checksum of the scan's database, range, direction and order. */
+  readonly subject: number
+  readonly place: number
+}
+
+export interface HeadQuery {
+  readonly kind: 'head'
+}
+
+/**
+ * A linearizable read with which a backup gets a partition at one point of its log: the replica that answers keeps its
+ * state of that moment under a number.
+ */
+export interface HoldQuery {
+  readonly kind: 'hold'
+}
+
+/** Asks the node that holds a snapshot for a page of it. That node needs no replica. */
+export interface HeldQuery {
+  readonly kind: 'held'
+  readonly snapshot: number
+  /** The snapshot is released, and the result has no keys. */
+  readonly isRelease: boolean
+  /** From the page before. Empty for the first page. */
+  readonly cursor: Uint8Array
+}
+
+/** Some kinds of `Query`. */
+export type InfrequentQuery = CountQuery | PlaceQuery | HeadQuery | HoldQuery | HeldQuery
+
+/** The keys of the database in the buckets up to `last`, and the bytes of these keys and their values. */
+export interface CountResult {
+  readonly kind: 'count'
+  readonly last: Bucket
+  readonly keyCount: number
+  readonly sizeBytes: number
+}
+
+export interface PlaceResult {
+  readonly kind: 'place'
+  /** Undefined if the node does not have the key any more. */
+  readonly after: Uint8Array | undefined
+}
+
+/** A partition's buckets and its newest revision, from which a watch begins. */
+export interface HeadResult {
+  readonly kind: 'head'
+  readonly revision: Revision
+  readonly range: BucketRange
+}
+
+export interface HoldResult {
+  readonly kind: 'hold'
+  /** The member id of the node that holds the snapshot. */
+  readonly member: number
+  /** The snapshot's number there. */
+  readonly snapshot: number
+  readonly partition: number
+  /** The last log entry that the snapshot contains. */
+  readonly index: number
+  readonly revision: number
+  /** The cluster's time at that moment, in ms since 1970. */
+  readonly timeMs: number
+  /** The keys in these buckets, also those that have ended but are not removed yet. */
+  readonly keyCount: number
+  /** The databases that have such keys, in rising order. Each is sent as two bytes, big-endian. */
+  readonly databases: readonly number[]
+  /** From the bucket of the query to the partition's last one. */
+  readonly buckets: BucketRange
+}
+
+/** `HoldResult` as it is sent. */
+export interface EncodedHoldResult {
+  readonly kind: 'hold'
+  readonly member: number
+  readonly snapshot: number
+  readonly partition: number
+  readonly index: number
+  readonly revision: number
+  readonly timeMs: number
+  readonly keyCount: number
+  readonly databases: Uint8Array
+  /** From the bucket of the query to the partition's last one. */
+  readonly buckets: BucketRange
+}
+
+export interface HeldResult {
+  readonly kind: 'held'
+  /** The CRC-32 of `keys`, which the backup command checks. */
+  readonly checksum: number
+  /** Encoded by `encodeSavedKeys`. May be empty although more pages follow. */
+  readonly keys: Uint8Array
+  /** Undefined if this is the last page. */
+  readonly cursor: Uint8Array | undefined
+}
+
+/** Some kinds of `QueryResult`. */
+export type InfrequentQueryResult = CountResult | PlaceResult | HeadResult | HoldResult | HeldResult
+
+/**
+ * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions
+ * (results of recent writes).
+ */
+export interface SliceSplit {
+  readonly kind: 'split'
+  readonly mapEpoch: Epoch
+  readonly at: Bucket
+  readonly right: PartitionId
+  /** The member that proposed the entry. Applying the entry counts as a vote for it as the first master of `right`. */
+  readonly master: MemberId
+}
+
+export interface SliceSeal {
+  readonly mapEpoch: Epoch
+  /** The epoch that began the merge. */
+  readonly seal: Epoch
+}
+
+/**
+ * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state that
+ * `right` had at the entry (`index`, `term`) of `right`'s log.
+ */
+export interface SliceAbsorb {
+  readonly kind: 'absorb'
+  readonly mapEpoch: Epoch
+  readonly right: PartitionId
+  /** The epoch that began the merge. */
+  readonly seal: Epoch
+  readonly last: Bucket
+  readonly index: LogIndex
+  readonly term: Term
+}
+
+/**
+ * The payload of a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition
+ * holds a range of buckets, which are fixed parts of the key space. Its master is its Raft leader.
+ * In all kinds, `mapEpoch` is the epoch of the cluster map that the master acted on when it proposed the entry. The
+ * entry is ignored if an earlier `slice` entry has a higher epoch.
+ */
+export type SliceCommand =
+  | SliceSplit
+  /** The partition accepts no more reads or writes, because it will be merged into its left neighbour. */
+  | ({ readonly kind: 'seal' } & SliceSeal)
+  /** The partition accepts reads and writes again, because the merge was revoked. */
+  | ({ readonly kind: 'unseal' } & SliceSeal)
+  | SliceAbsorb
