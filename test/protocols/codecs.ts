@@ -38,17 +38,14 @@ import {
 } from './arbitraries.js'
 import { encodeLogEntries } from './log-entries.js'
 import {
-  clusterMapPlain,
-  clusterPlain,
   hardStatePlain,
   kvPlain,
   logRunPlain,
-  mapCommandPlain,
   membershipPlain,
   commandEntryPlain,
   replicationPlain,
+  schemaDecode,
   schemaType,
-  sliceCommandPlain,
   snapshotPlain
 } from './schema.js'
 import type { Plain } from './schema.js'
@@ -74,17 +71,20 @@ interface Codec<Value> {
   readonly arbitrary: Arbitrary<Value>
   encode(value: Value): Buffer
   decode(bytes: Uint8Array): Value
-  plain(value: Value): Plain
+  /** A second opinion on a codec that is written by hand. Without it, protobufjs' reading of the bytes is taken. */
+  plain?(value: Value): Plain
 }
 
 function codecCase<Value>(protocol: string, message: string, codec: Codec<Value>): CodecCase {
+  const type = schemaType(protocol, message)
   return {
     name: `${protocol} ${message}`,
-    type: schemaType(protocol, message),
+    type,
     each: (seed, runs, check) => {
       fc.assert(
         fc.property(codec.arbitrary, (value) => {
-          check({ value, bytes: codec.encode(value), plain: codec.plain(value) })
+          const bytes = codec.encode(value)
+          check({ value, bytes, plain: codec.plain?.(value) ?? schemaDecode(type, bytes) })
         }),
         { seed, numRuns: runs }
       )
@@ -122,8 +122,7 @@ export const codecCases: readonly CodecCase[] = [
   codecCase('cluster', 'ClusterFrame', {
     arbitrary: several(clusterMessage),
     encode: encodeClusterFrame,
-    decode: decodeClusterFrame,
-    plain: clusterPlain
+    decode: decodeClusterFrame
   }),
   codecCase('snapshot', 'SnapshotFrame', {
     arbitrary: snapshotFrame,
@@ -149,22 +148,7 @@ export const codecCases: readonly CodecCase[] = [
     decode: decodeCommandEntry,
     plain: commandEntryPlain
   }),
-  codecCase('kv', 'SliceCommand', {
-    arbitrary: sliceCommand,
-    encode: encodeSliceCommand,
-    decode: decodeSliceCommand,
-    plain: sliceCommandPlain
-  }),
-  codecCase('cluster', 'ClusterMap', {
-    arbitrary: clusterMap,
-    encode: encodeClusterMap,
-    decode: decodeClusterMap,
-    plain: clusterMapPlain
-  }),
-  codecCase('cluster', 'MapCommand', {
-    arbitrary: mapCommand,
-    encode: encodeMapCommand,
-    decode: decodeMapCommand,
-    plain: mapCommandPlain
-  })
+  codecCase('kv', 'SliceCommand', { arbitrary: sliceCommand, encode: encodeSliceCommand, decode: decodeSliceCommand }),
+  codecCase('cluster', 'ClusterMap', { arbitrary: clusterMap, encode: encodeClusterMap, decode: decodeClusterMap }),
+  codecCase('cluster', 'MapCommand', { arbitrary: mapCommand, encode: encodeMapCommand, decode: decodeMapCommand })
 ]

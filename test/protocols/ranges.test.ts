@@ -9,8 +9,11 @@ import {
   decodeMembershipFrame,
   decodeReplicationFrame,
   decodeSliceCommand,
-  decodeSnapshotFrame
+  decodeSnapshotFrame,
+  encodeClusterFrame,
+  encodeClusterMap
 } from '../../protocols/index.js'
+import type { ClusterMap, ClusterMessage } from '../../protocols/index.js'
 import { decodeOriginCommands } from './origins.js'
 import { expect, suite } from '../harness.js'
 import {
@@ -29,12 +32,11 @@ import {
   sync
 } from './samples.js'
 import {
-  clusterMapPlain,
-  clusterPlain,
   kvPlain,
   membershipPlain,
   originCommandsPlain,
   replicationPlain,
+  schemaDecode,
   schemaEncode,
   schemaType,
   snapshotPlain
@@ -43,6 +45,11 @@ import type { Plain } from './schema.js'
 
 const TOO_LARGE = 2 ** 53
 const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(0x61)
+const frameType = schemaType('cluster', 'ClusterFrame')
+const mapType = schemaType('cluster', 'ClusterMap')
+const clusterPlain = (messages: readonly ClusterMessage[]): Plain =>
+  schemaDecode(frameType, encodeClusterFrame(messages))
+const clusterMapPlain = (map: ClusterMap): Plain => schemaDecode(mapType, encodeClusterMap(map))
 
 /** Returns a copy of `plain` with new values at the given dotted paths. The value `undefined` removes a field. */
 function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plain {
