@@ -27,11 +27,11 @@ suite('gokeydb config', ({ test }) => {
         '\n'
       ),
       [
-        'THE CLUSTER FOLLOWS  FROM                                   EPOCH',
+        'THE CLUSTER FOLLOWS  FROM                                   MAP VERSION',
         'nodes: 8             the command "gokeydb scale" through a  12',
         '',
-        'OTHER REQUESTS  FROM           EPOCH  OUTCOME',
-        'nodes: 4        the file of b  7      replaced',
+        'OTHER REQUESTS  FROM           MAP VERSION  OUTCOME',
+        'nodes: 4        the file of b  7            replaced',
         '',
         'the file of b said "nodes: 4" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start',
         ''

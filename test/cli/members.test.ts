@@ -66,11 +66,22 @@ suite('gokeydb members', ({ test }) => {
       ...UNTOLD
     }
     expect.equal(renderMembers([MEMBER, other]).split('\n'), [
-      'NAME           STATE    SINCE  VERSION  READY    DISK FREE  GEN.INC  RTT MS  HEALTH  HTTP            ADDRESS                  PEER',
-      'node1 *        alive    1m5s   0.1.0    yes      1.5 GiB    3.2      -       0       127.0.0.1:8080  /ip4/127.0.0.1/tcp/9080  12D3KooWA',
-      'a-longer-name  unknown  1d1h   unknown  unknown  unknown    3.2      0.3     -       -               -                        -',
+      'NAME           STATE    SINCE  VERSION  READY    DISK FREE  CLIENT ADDRESS  PEER ADDRESS',
+      'node1 *        alive    1m5s   0.1.0    yes      1.5 GiB    127.0.0.1:8080  127.0.0.1:9080',
+      'a-longer-name  unknown  1d1h   unknown  unknown  unknown    -               -',
       ''
     ])
+  })
+
+  test('fits 100 columns with long names and addresses', () => {
+    const host = 'gokeydb-0.gokeydb.default.svc.cluster.local'
+    const long = {
+      ...MEMBER,
+      name: 'n'.repeat(64),
+      http: `https://${host}:8080`,
+      multiaddrs: [`/dns/${host}/tcp/9080`]
+    }
+    for (const line of renderMembers([long]).split('\n')) expect.ok(line.length <= 100, line)
   })
 
   test('a dead peer that is no longer a member is shown as gone', () => {

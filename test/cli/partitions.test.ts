@@ -23,11 +23,11 @@ suite('gokeydb partitions', ({ test }) => {
       { ...UNTOLD, partition: 3, masterState: 'unknown' }
     ]
     expect.equal(renderPartitions(partitions, 'host:1').split('\n'), [
-      'PARTITION  MASTER   SLAVES  PREFERRED  TERM     REVISION  KEYS',
-      '0          a        b,c     a          2        40        0',
-      '1          a ?      b,c     a          unknown  unknown   unknown',
-      '2          none     b,c     a          unknown  unknown   unknown',
-      '3          unknown  b,c     a          unknown  unknown   unknown',
+      'PARTITION  MASTER   SLAVES  PREFERRED MASTER  REVISION  KEYS',
+      '0          a        b,c     a                 40        0',
+      '1          a ?      b,c     a                 unknown   unknown',
+      '2          none     b,c     a                 unknown   unknown',
+      '3          unknown  b,c     a                 unknown   unknown',
       '',
       '1 of 4 partitions: the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost',
       '1 of 4 partitions: none of the replicas is the master now; an election takes a few seconds',

@@ -155,3 +155,16 @@ function listedUrls(readFile: () => string, port: string | undefined): string[] 
     .filter(({ host, httpPort }) => isLoopbackHost(host) && httpPort !== 0)
     .map(({ host, httpPort }) => `http://${host === '::1' ? '[::1]' : host}:${httpPort}`)
 }
+
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
+export function endpointOf(multiaddr: string): Endpoint {
+  const [, , host = '', , port = '0'] = multiaddr.split('/')
+  return { host, port: Number(port) }
+}
+
+export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`

@@ -10,6 +10,7 @@ import type { Condition } from '../data/writes.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
 import type { Source } from '../output/streams.js'
 import { Table } from '../output/table.js'
+import type { Cell } from '../output/table.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
 /** A batch has up to 4 MiB of keys and values, which JSON's escapes can make six times as long. */
@@ -97,12 +98,12 @@ function parseBatch(bytes: Buffer): JsonObject {
 const objectsOf = (list: unknown): JsonObject[] =>
   Array.isArray(list) ? list.map((item) => (isObject(item) ? item : {})) : []
 
-function resultCells(result: JsonObject | undefined, answer: JsonObject): [revision: string, result: string] {
+function resultCells(result: JsonObject | undefined, answer: JsonObject): [revision: string, result: Cell] {
   const revision = result?.['revision'] ?? answer['revision']
   const revisionCell = typeof revision === 'number' ? String(revision) : '-'
   if (result === undefined || result['answerLost'] === true) return [revisionCell, '(done, but the answer was lost)']
   const error = errorIn(result)
   if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
   if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]
-  return [revisionCell, escapedText(bytesIn(result, 'value') ?? Buffer.from('(done)'))]
+  return [revisionCell, bytesIn(result, 'value') ?? '(done)']
 }

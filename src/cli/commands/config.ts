@@ -2,7 +2,7 @@ import { isObject } from '../../client/http/index.js'
 import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
-import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+import { jsonText, tableText, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -95,8 +95,8 @@ export function renderConfig({ node, confirmed, changing, settings, requests }: 
     )
   ]
   return [
-    alignedText([['THE CLUSTER FOLLOWS', 'FROM', 'EPOCH'], ...followed]),
-    ...(others.length === 0 ? [] : [alignedText([['OTHER REQUESTS', 'FROM', 'EPOCH', 'OUTCOME'], ...others])]),
+    tableText([['THE CLUSTER FOLLOWS', 'FROM', 'MAP VERSION'], ...followed]),
+    ...(others.length === 0 ? [] : [tableText([['OTHER REQUESTS', 'FROM', 'MAP VERSION', 'OUTCOME'], ...others])]),
     ...(notes.length === 0 ? [] : [notes.join('')])
   ].join('\n')
 }

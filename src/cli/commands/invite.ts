@@ -4,7 +4,7 @@ import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { timeText } from './token.js'
 import { Terminal } from '../output/terminal.js'
-import { alignedText, jsonText } from '../output/text.js'
+import { jsonText, tableText } from '../output/text.js'
 import type { Arguments } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
@@ -93,7 +93,7 @@ async function inviteOutput(
 function listText({ required, invites, revoked }: Listed): string {
   const rows = invites.map(({ key, state, expiresAt }) => [key, state, timeText(expiresAt)])
   return (
-    `${required ? 'only invited nodes are admitted' : 'nodes need no invite'}\n${rows.length === 0 ? '' : alignedText([['INVITE', 'STATE', 'EXPIRES'], ...rows])}` +
+    `${required ? 'only invited nodes are admitted' : 'nodes need no invite'}\n${rows.length === 0 ? '' : tableText([['INVITE', 'STATE', 'EXPIRES'], ...rows])}` +
     revoked.map((peer) => `revoked: ${peer}\n`).join('')
   )
 }

@@ -1,11 +1,11 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../config/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { endpointOf, endpointText, firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from '../output/advice.js'
 import type { AdvisedStatus } from '../output/advice.js'
-import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from '../output/text.js'
+import { durationText, jsonText, sizeText, tableText, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -19,13 +19,9 @@ interface Member {
   readonly revoked?: boolean
   readonly health: string
   readonly sinceMs: number
-  readonly generation: number
-  readonly incarnation: number
   readonly multiaddrs: readonly string[]
   readonly http: string
   readonly self: boolean
-  readonly rttMs?: number | null
-  readonly localHealth?: number | null
   readonly answer?: string
   readonly version?: string | null
   readonly ready?: boolean | null
@@ -40,12 +36,8 @@ const COLUMN_NAMES = [
   'VERSION',
   'READY',
   'DISK FREE',
-  'GEN.INC',
-  'RTT MS',
-  'HEALTH',
-  'HTTP',
-  'ADDRESS',
-  'PEER'
+  'CLIENT ADDRESS',
+  'PEER ADDRESS'
 ] as const
 
 export const membersCommand = defineCommand({
@@ -55,8 +47,7 @@ export const membersCommand = defineCommand({
 
 The asked node is marked with *. SINCE is how long it has seen the member in that state, not the
 uptime.
-GEN.INC counts the starts of a member, and how often it has refuted a suspicion since the last one.
-HEALTH is 0 if all is well; a higher number suggests that the member itself is slow.`,
+--json also has peer ids, multiaddrs, round trip times, and how often each member has started.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
   run: async ({ urls, json }, { present }) => membersText(await firstAnswering(urls), { json, ...(await present()) })
@@ -128,6 +119,12 @@ function diskText({ room, freeBytes }: Member): string {
   return `${sizeText(freeBytes)}${room === 'none' ? ' (full)' : room === 'short' ? ' (nearly full)' : ''}`
 }
 
+/** As `--join` takes it. */
+function peerAddressText({ multiaddrs }: Member): string {
+  const multiaddr = multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? multiaddrs[0]
+  return multiaddr === undefined ? '-' : endpointText(endpointOf(multiaddr))
+}
+
 /** Renders one line per member. The queried node comes first, and is marked with `*`. */
 export function renderMembers(members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
@@ -142,12 +139,8 @@ export function renderMembers(members: readonly Member[]): string {
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',
     diskText(member),
-    `${member.generation}.${member.incarnation}`,
-    typeof member.rttMs === 'number' ? member.rttMs.toFixed(1) : '-',
-    typeof member.localHealth === 'number' ? String(member.localHealth) : '-',
     member.http === '' ? '-' : member.http.replace('http://', ''),
-    member.multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? member.multiaddrs[0] ?? '-',
-    member.peer === '' ? '-' : member.peer
+    peerAddressText(member)
   ])
-  return alignedText([COLUMN_NAMES, ...rows])
+  return tableText([COLUMN_NAMES, ...rows])
 }

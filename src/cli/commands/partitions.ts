@@ -1,7 +1,7 @@
 import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
-import { alignedText, jsonText, UNKNOWN } from '../output/text.js'
+import { jsonText, tableText, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -12,12 +12,11 @@ interface Partition {
   readonly masterState: string
   readonly slaves: readonly string[]
   readonly preferred: string | null
-  readonly term: number | null
   readonly revision: number | null
   readonly keyCount: number | null
 }
 
-const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED', 'TERM', 'REVISION', 'KEYS'] as const
+const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED MASTER', 'REVISION', 'KEYS'] as const
 
 export const partitionsCommand = defineCommand({
   usage: 'partitions [HOST:PORT]',
@@ -56,7 +55,7 @@ export function renderPartitions(partitions: readonly Partition[], address: stri
     masterText(each),
     each.slaves.join(',') || '-',
     each.preferred ?? '-',
-    ...[each.term, each.revision, each.keyCount].map((figure) => String(figure ?? UNKNOWN))
+    ...[each.revision, each.keyCount].map((figure) => String(figure ?? UNKNOWN))
   ])
   const note = (state: string, text: string): string[] => {
     const count = partitions.filter(({ masterState }) => masterState === state).length
@@ -70,7 +69,7 @@ export function renderPartitions(partitions: readonly Partition[], address: stri
     ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
     ...note('unknown', `the master is unknown, because some replicas did not answer; ${seeMembers}`)
   ]
-  return `${alignedText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
+  return `${tableText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
 }
 
 function masterText({ master, masterState }: Partition): string {

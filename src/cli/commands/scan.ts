@@ -4,7 +4,7 @@ import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
-import { Table, valueCell } from '../output/table.js'
+import { Table } from '../output/table.js'
 import type { Arguments } from '../parsing/arguments.js'
 
 type ScanAction = Omit<ScanRequest, 'database'>
@@ -64,7 +64,7 @@ async function scan(request: ScanAction, { client, database, json, streams }: Se
         escapedText(key),
         String(revision),
         timeCell(expiresAtMs),
-        valueCell(value)
+        value ?? ''
       ])
     )
   }

@@ -3,7 +3,7 @@ import { didYouMean } from '../../base/index.js'
 import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
-import { alignedText, jsonText } from '../output/text.js'
+import { jsonText, tableText } from '../output/text.js'
 import type { Arguments } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
@@ -123,7 +123,7 @@ async function tokenText(
   if (!Array.isArray(tokens)) throw node.unexpectedAnswer(200)
   return tokens.length === 0
     ? `there are no tokens; to make one: ${EXAMPLE}\n`
-    : alignedText([['NAME', 'RIGHTS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
+    : tableText([['NAME', 'RIGHTS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
 }
 
 function rowOf({ name, admin, read, write, db = [], createdAt, expiresAt, expired }: Listed): string[] {

@@ -3,7 +3,8 @@ import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
-import { Table, valueCell } from '../output/table.js'
+import { Table } from '../output/table.js'
+import type { Cell } from '../output/table.js'
 
 interface WatchAction {
   readonly request: Omit<WatchRequest, 'database'>
@@ -50,12 +51,11 @@ async function watch({ request, limit }: WatchAction, { client, database, json, 
     ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious === true ? ['PREVIOUS'] : [])],
     [0, 'expired'.length, 16]
   )
-  const rowOf = ({ revision, kind, key, value, previous }: Change): string[] => [
+  const rowOf = ({ revision, kind, key, value, previous }: Change): Cell[] => [
     String(revision),
     kind,
     escapedText(key),
-    valueCell(value),
-    valueCell(previous)
+    ...(request.withPrevious === true ? [value, previous] : [value]).map((bytes) => bytes ?? Buffer.alloc(0))
   ]
   const folder = request.keys?.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
   if (folder !== undefined)

@@ -1,8 +1,10 @@
 import { execFile } from 'node:child_process'
 import { get } from 'node:http'
-import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import type { Endpoint } from '../asking/addresses.js'
+import { diagnosesOf } from './diagnosis.js'
+import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { type Endpoint, someOf } from './network.js'
+import { someOf } from './network.js'
 
 const { ok, skipped, warning } = diagnosesOf('clock')
 

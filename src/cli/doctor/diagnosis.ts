@@ -2,7 +2,7 @@ import type { Severity } from '../../overview/index.js'
 import { PLUGIN_EXIT } from '../commands/check.js'
 import type { Outcome } from '../output/closed-output.js'
 import { oneLine } from '../output/escapes.js'
-import { countText, jsonText } from '../output/text.js'
+import { COLUMNS_MAX, countText, jsonText, wrappedLines } from '../output/text.js'
 
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const
 export type Area = (typeof AREAS)[number]
@@ -41,11 +41,20 @@ export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
   ]
   const summary = status === 'ok' ? 'No problem was found.' : `Found ${counts.join(' and ')}.`
   const lines = checks.flatMap(({ area, severity, what, next }) => [
-    `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}${oneLine(what)}`,
-    ...(next === '' ? [] : [`${' '.repeat(25)}-> ${oneLine(next)}`])
+    ...hanging(
+      `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}`,
+      what
+    ),
+    ...(next === '' ? [] : hanging(`${' '.repeat(25)}-> `, next))
   ])
   return {
     text: json ? jsonText({ status, summary, checks }) : `${lines.join('\n')}\n\n${summary}\n`,
     code: PLUGIN_EXIT[status]
   }
 }
+
+/** A sentence in the columns to the right of `head`. */
+const hanging = (head: string, sentence: string): string[] =>
+  wrappedLines(oneLine(sentence), COLUMNS_MAX - head.length).map(
+    (line, at) => `${at === 0 ? head : ' '.repeat(head.length)}${line}`
+  )

@@ -1,9 +1,13 @@
-import { type Server, connect, createServer } from 'node:net'
+import { connect, createServer } from 'node:net'
+import type { Server } from 'node:net'
 import { dialableIp, isLoopbackMultiaddr } from '../../config/index.js'
-import type { StartSettings } from '../start/resolve-start.js'
-import { listText } from '../output/text.js'
-import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import { endpointOf, endpointText } from '../asking/addresses.js'
+import type { Endpoint } from '../asking/addresses.js'
+import { diagnosesOf } from './diagnosis.js'
+import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
+import { listText } from '../output/text.js'
+import type { StartSettings } from '../start/resolve-start.js'
 
 const ports = diagnosesOf('ports')
 const reach = diagnosesOf('reachability')
@@ -12,19 +16,6 @@ const DIAL_MS_MAX = 3000
 /** At most this many other nodes are dialled. */
 export const DIALS_MAX = 64
 const NAMED_MAX = 5
-
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
-}
-
-/** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
-export function endpointOf(multiaddr: string): Endpoint {
-  const [, , host = '', , port = '0'] = multiaddr.split('/')
-  return { host, port: Number(port) }
-}
-
-export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 export const someOf = (names: readonly string[]): string =>
   names.length > NAMED_MAX

@@ -1,6 +1,7 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../config/index.js'
 import type { Finding } from '../../overview/index.js'
+import { endpointOf, endpointText } from '../asking/addresses.js'
 import { isLoopback, refusalOf } from '../asking/ask-node.js'
 import type { NodeClient } from '../asking/ask-node.js'
 import { healthIn } from '../commands/check.js'
@@ -8,7 +9,7 @@ import { distanceText, isFar, SET_THE_CLOCK } from './clock.js'
 import { diagnosesOf } from './diagnosis.js'
 import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { dial, DIALS_MAX, endpointOf, endpointText, someOf } from './network.js'
+import { dial, DIALS_MAX, someOf } from './network.js'
 import { countText, messageOf, sizeText } from '../output/text.js'
 
 const ASK_MS_MAX = 6000

@@ -1,5 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { alignedText, barText, countText, durationText, sizeText } from './text.js'
+import { barText, countText, durationText, sizeText, tableText } from './text.js'
 
 /**
  * One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them.
@@ -146,5 +146,5 @@ export function stepsTable({ left, stages }: Plan): string {
     to.join(', '),
     bytes === 0 ? '-' : sizeText(bytes)
   ])
-  return `${retries}${alignedText([COLUMN_NAMES, ...rows])}`
+  return `${retries}${tableText([COLUMN_NAMES, ...rows])}`
 }

@@ -1,7 +1,13 @@
 import { escapedText } from './escapes.js'
+import { COLUMNS_MAX, GAP } from './text.js'
 
 /** A longer cell does not widen its column, so that one long key does not push all values off the screen. */
-const WIDTH_MAX = 60
+const WIDTH_MAX = 40
+/** A value gets this many columns, however wide the other cells are. Those are never cut: a key must stay usable. */
+const VALUE_WIDTH_MIN = 24
+
+/** A text, or a stored value, which is escaped, and cut to fit the line. */
+export type Cell = string | Buffer
 
 /** A table that is printed in parts. A column is as wide as its widest cell so far. */
 export class Table {
@@ -15,31 +21,46 @@ export class Table {
   }
 
   /** The lines of these rows; the first time with the header. */
-  text(rows: ReadonlyArray<readonly string[]>): string {
+  text(rows: ReadonlyArray<readonly Cell[]>): string {
     const all = this.#header === undefined ? rows : [this.#header, ...rows]
     this.#header = undefined
-    for (const row of all)
-      row.forEach((cell, column) => {
-        this.#widths[column] = Math.max(this.#widths[column] ?? 0, cell.length > WIDTH_MAX ? 0 : cell.length)
-      })
-    return all
+    this.#widen(all)
+    const texts = all.map((row) => this.#withValuesCut(row))
+    this.#widen(texts)
+    return texts
       .map((row) => {
         const lastColumn = row.findLastIndex((cell) => cell !== '')
         return `${row
           .slice(0, lastColumn + 1)
           .map((cell, column) => (column === lastColumn ? cell : cell.padEnd(this.#widths[column] ?? 0)))
-          .join('  ')}\n`
+          .join(GAP)}\n`
       })
       .join('')
   }
+
+  #widen(rows: ReadonlyArray<readonly Cell[]>): void {
+    for (const row of rows)
+      row.forEach((cell, column) => {
+        if (typeof cell === 'string' && cell.length <= WIDTH_MAX)
+          this.#widths[column] = Math.max(this.#widths[column] ?? 0, cell.length)
+      })
+  }
+
+  /** The values share the columns that the texts leave. */
+  #withValuesCut(row: readonly Cell[]): string[] {
+    const taken = row.reduce(
+      (sum, cell, column) =>
+        sum + GAP.length + (typeof cell === 'string' ? Math.max(cell.length, this.#widths[column] ?? 0) : 0),
+      -GAP.length
+    )
+    const valueCount = row.filter((cell) => typeof cell !== 'string').length
+    const width = Math.max(VALUE_WIDTH_MIN, Math.floor((COLUMNS_MAX - taken) / valueCount))
+    return row.map((cell) => (typeof cell === 'string' ? cell : valueText(cell, width)))
+  }
 }
 
-/** A table shows this many characters of a value. */
-const VALUE_LENGTH_MAX = 200
-
-export function valueCell(value: Buffer | undefined): string {
-  const text = value === undefined ? '' : escapedText(value)
-  return text.length > VALUE_LENGTH_MAX
-    ? `${text.slice(0, VALUE_LENGTH_MAX).toWellFormed()}… (${value?.length} bytes)`
-    : text
+function valueText(value: Buffer, width: number): string {
+  const text = escapedText(value)
+  const end = `… (${value.length} bytes)`
+  return text.length > width ? `${text.slice(0, width - end.length).toWellFormed()}${end}` : text
 }

@@ -31,22 +31,65 @@ export const listText = (words: readonly string[]): string =>
 /** The width of the help and of tables. */
 export const COLUMNS_MAX = 100
 
-/** Rows of cells as lines with aligned columns. */
-export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
+/** Between two columns. */
+export const GAP = '  '
+
+function widthsOf(rows: ReadonlyArray<readonly string[]>): number[] {
   const widths: number[] = []
   for (const row of rows)
     row.forEach((cell, column) => {
       widths[column] = Math.max(widths[column] ?? 0, cell.length)
     })
+  return widths
+}
+
+/** Rows of cells as lines with aligned columns. */
+export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
+  const widths = widthsOf(rows)
   return rows
     .map(
       (row) =>
         `${row
           .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-          .join('  ')
+          .join(GAP)
           .trimEnd()}\n`
     )
     .join('')
+}
+
+/** A text in lines of at most `columns` characters, broken at spaces and after commas where that is possible. */
+export function wrappedLines(text: string, columns: number): string[] {
+  const width = Math.max(1, columns)
+  const lines: string[] = []
+  let rest = text
+  while (rest.length > width) {
+    const end = Math.max(rest.lastIndexOf(' ', width), rest.lastIndexOf(',', width - 1) + 1) || width
+    lines.push(rest.slice(0, end))
+    rest = rest.slice(end).trimStart()
+  }
+  return [...lines, rest]
+}
+
+/**
+ * Like `alignedText`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells go on in further lines.
+ */
+export function tableText(rows: ReadonlyArray<readonly string[]>): string {
+  const widths = widthsOf(rows)
+  for (
+    let excess = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - COLUMNS_MAX;
+    excess > 0;
+    excess--
+  ) {
+    const widest = Math.max(...widths)
+    widths[widths.indexOf(widest)] = widest - 1
+  }
+  return alignedText(
+    rows.flatMap((row) => {
+      const cells = row.map((cell, column) => wrappedLines(cell, widths[column] ?? 0))
+      const length = Math.max(...cells.map((lines) => lines.length))
+      return Array.from({ length }, (_, line) => cells.map((lines) => lines[line] ?? ''))
+    })
+  )
 }
 
 /** What a table shows for a value that no node has reported. */

@@ -2,7 +2,7 @@ import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/
 import { escapedText, oneLine } from '../output/escapes.js'
 import { progressOf, waitOf } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
-import { alignedText, countText } from '../output/text.js'
+import { alignedText, COLUMNS_MAX, countText, wrappedLines } from '../output/text.js'
 
 /** What `gokeydb top` knows. */
 export interface Picture {
@@ -107,19 +107,9 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
 
 function findings({ health }: Json<Overview>, columns: number): Section {
   return health.findings.flatMap(({ severity, what, next }): Line[] => [
-    ...wrapped(what, columns).map((text) => ({ text, style: severity })),
-    ...wrapped(next, columns - 2).map((text) => ({ text: `  ${text}` }))
+    ...wrappedLines(what, columns).map((text) => ({ text, style: severity })),
+    ...wrappedLines(next, columns - 2).map((text) => ({ text: `  ${text}` }))
   ])
-}
-
-function wrapped(text: string, columns: number): string[] {
-  const lines: string[] = []
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1)
-    if (last !== undefined && last.length + word.length < columns) lines[lines.length - 1] = `${last} ${word}`
-    else lines.push(word)
-  }
-  return lines
 }
 
 const rateText = (perSecond: number | undefined): string =>
@@ -144,7 +134,8 @@ function table(
   return alignedText([heading, ...rows.map((row) => row.map(oneLine))])
     .trimEnd()
     .split('\n')
-    .map((text, at) => {
+    .map((line, at) => {
+      const text = cut(line, COLUMNS_MAX)
       const style = at === 0 ? 'heading' : styleOf(at - 1)
       return style === undefined ? { text } : { text, style }
     })
@@ -183,7 +174,7 @@ const keyText = ({ key, keyEncoding }: Json<ActiveKey>): string =>
 
 const hotKeys = ({ hotKeys: keys }: Json<Activity>): Section =>
   table(
-    ['PER S', 'PARTITION', 'DB', 'HOT KEY'],
+    ['REQUESTS/S', 'PARTITION', 'DB', 'HOT KEY'],
     keys
       .slice(0, HOT_ROWS_MAX)
       .map((key) => [rateText(key.perSecond), String(key.partition), String(key.db), keyText(key)])
@@ -191,7 +182,7 @@ const hotKeys = ({ hotKeys: keys }: Json<Activity>): Section =>
 
 const slowKeys = ({ slowKeys: keys }: Json<Activity>): Section =>
   table(
-    ['MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'],
+    ['TOOK MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'],
     keys
       .slice(0, HOT_ROWS_MAX)
       .map((key) => [
@@ -209,7 +200,7 @@ function hotPartitions(
   overview: Json<Overview> | undefined
 ): Section {
   return table(
-    ['HOT PARTITION', 'PER S', 'MASTER', 'MEAN/MAX MS'],
+    ['HOT PARTITION', 'REQUESTS/S', 'MASTER', 'MEAN/MAX MS'],
     hot.slice(0, HOT_ROWS_MAX).map(({ partition, perSecond }) => {
       const times = slow.find((each) => each.partition === partition)
       return [

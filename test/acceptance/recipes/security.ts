@@ -60,9 +60,16 @@ async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, clien
   await delta.paste(
     `gokeydb join ${(await alpha.paste('gokeydb invite 2> /dev/null')).trim()} --name delta >> gokeydb.log 2>&1 &`
   )
-  await isListed(/^delta +alive .* yes .* 1\.\d+ .* 10\.0\.0\.4:8080 +\/ip4\/10\.0\.0\.4\//m)
+  await isListed(/^delta +alive .* yes .* 10\.0\.0\.4:8080 +10\.0\.0\.4:\d+$/m)
   await delta.paste('kill $!; wait $!; gokeydb >> gokeydb.log 2>&1 &')
-  await isListed(/^delta +alive .* yes .* 2\.\d+ .* 10\.0\.0\.4:8080 /m)
+  const isRestarted = async (): Promise<boolean> => {
+    const { members } = JSON.parse(await alpha.paste('gokeydb members --json')) as {
+      members: Array<{ name: string; generation: number }>
+    }
+    return members.some(({ name, generation }) => name === 'delta' && generation === 2)
+  }
+  await eventually('delta has started again', isRestarted, 60_000, 500)
+  await isListed(/^delta +alive .* yes .* 10\.0\.0\.4:8080 /m)
   await eventually('gamma is revoked', () => alpha.paste('gokeydb revoke gamma').then(() => true), 60_000, 500)
   await eventually('gamma ends', () => gamma.log.includes('this node was revoked'))
   await isListed(/^gamma +revoked [^]*any one node may be lost/m)

@@ -1,0 +1,43 @@
+import { diagnosesOf, reportOf } from '../../src/cli/doctor/diagnosis.js'
+import { Table } from '../../src/cli/output/table.js'
+import { tableText } from '../../src/cli/output/text.js'
+import { expect, suite } from '../harness.js'
+
+const widthOf = (text: string): number => Math.max(...text.split('\n').map(({ length }) => length))
+
+suite('within 100 columns', ({ test }) => {
+  test('a table goes on with its widest cell in further lines, and loses nothing', () => {
+    const names = Array.from({ length: 20 }, (_, index) => `node${index + 10}`)
+    expect.equal(
+      tableText([
+        ['ID', 'SLAVES', 'KEYS'],
+        ['0', names.join(','), '7']
+      ]).split('\n'),
+      [
+        `ID  ${'SLAVES'.padEnd(84)}  KEYS`,
+        `0   ${names.slice(0, 12).join(',')},  7`,
+        `    ${names.slice(12).join(',')}`,
+        ''
+      ]
+    )
+  })
+
+  test('a listing of keys cuts its values, and says how long they are', () => {
+    const value = Buffer.alloc(5000, 'v')
+    for (const row of [
+      ['key', value],
+      ['k'.repeat(45), value, value]
+    ]) {
+      const text = new Table(['KEY', 'VALUE']).text([row])
+      expect.ok(widthOf(text) > 95 && widthOf(text) <= 100, text)
+      expect.match(text, `${row[0] as string}  vvv`)
+      expect.match(text, /v… \(5000 bytes\)\n$/)
+    }
+  })
+
+  test("the doctor's sentences go on below their beginning", () => {
+    const { text } = reportOf([diagnosesOf('disk').warning('code', 'what '.repeat(30), 'next '.repeat(30))], false)
+    expect.ok(widthOf(text) <= 100, text)
+    expect.match(text, /^WARNING {3}disk {11}what.*\n {25}what[^]*\n {25}-> next.*\n {28}next/)
+  })
+})
