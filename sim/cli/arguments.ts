@@ -12,6 +12,8 @@ export interface SimArguments {
   readonly timeUs: number | undefined
   readonly scenario: string | undefined
   readonly list: boolean
+  /** Whether the list is printed as JSON. */
+  readonly json: boolean
   readonly trace: boolean
   readonly report: string | undefined
   /**
@@ -56,7 +58,7 @@ What to run
   --segments           with any of these: nodes run the real log in tiny segments, and some values are long
   --time 30s           how long faults are injected, in virtual time (default 10s)
   --nodes N --ops N    nodes, and operations a second, instead of random numbers
-  --list               lists the scenario files
+  --list               lists the scenario files; with --json, a line of JSON for each
 
 What to see
   --trace              prints one line for each event
@@ -114,6 +116,7 @@ export function parseArguments(args: readonly string[]): SimArguments | { readon
     timeUs: timeUs ?? undefined,
     scenario: values.get('--scenario'),
     list: flags.has('--list'),
+    json: flags.has('--json'),
     trace: flags.has('--trace'),
     report: values.get('--report'),
     shrink: values.get('--shrink'),
@@ -156,6 +159,7 @@ const FLAGGED_KINDS = [
 ] as const
 const FLAGS: ReadonlySet<string> = new Set([
   '--list',
+  '--json',
   '--trace',
   '--first-failure',
   '--kept',

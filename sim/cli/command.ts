@@ -15,6 +15,7 @@ import { runSideBySide, serveJobs, WORKER } from './workers.js'
 const OK = 0
 const FAILED = 1
 const BAD_USAGE = 2
+const LIST_COLUMNS_MAX = 100
 const SEEDS_DEFAULT = 20
 
 /** Runs the command `npm run sim` (or `gokeydb sim`). @returns the exit code */
@@ -32,7 +33,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     process.stderr.write(`${parsed.problem}\n\n${USAGE}`)
     return BAD_USAGE
   }
-  if (parsed.list) return list()
+  if (parsed.list) return list(parsed.json)
   const jobs = jobsOf(parsed)
   if ('problems' in jobs) {
     process.stderr.write(`${jobs.problems.join('\n')}\n`)
@@ -41,12 +42,14 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   return await runJobs(jobs.jobs, parsed)
 }
 
-function list(): number {
+function list(json: boolean): number {
   for (const path of scenarioFiles(SCENARIOS)) {
     const loaded = loadScenario(path)
-    process.stdout.write(
-      `${basename(path, '.yaml').padEnd(34)} ${'scenario' in loaded ? (loaded.scenario.about.split('\n')[0] ?? '') : loaded.problems[0]}\n`
-    )
+    const name = basename(path, '.yaml')
+    const about = 'scenario' in loaded ? loaded.scenario.about : (loaded.problems[0] ?? '')
+    const line = `${name.padEnd(34)} ${about.split('\n')[0] ?? ''}`
+    const shown = line.length > LIST_COLUMNS_MAX ? `${line.slice(0, LIST_COLUMNS_MAX - 1)}…` : line
+    process.stdout.write(`${json ? JSON.stringify({ name, about }) : shown}\n`)
   }
   return OK
 }
