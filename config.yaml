@@ -86,8 +86,8 @@ network:
   #   Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other
   #   nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.
   # join: [/ip4/10.0.0.9/tcp/9080]
-  #   Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster.
-  #   Default: none.
+  #   Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node
+  #   with this setting never founds a cluster. Default: none.
   # drain: 3s
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see

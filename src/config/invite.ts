@@ -27,7 +27,7 @@ export function inviteText(invite: Invite): string {
 export function parseInvite(text: string): Invite | string {
   const joined = text.replace(/\s/g, '')
   if (!joined.startsWith(PREFIX))
-    return `is not what "gokeydb invite" has printed, which begins with "${PREFIX}"; to join by an address, use: gokeydb --join MULTIADDR`
+    return `is not what "gokeydb invite" has printed, which begins with "${PREFIX}"; to join by an address, use: gokeydb --join HOST:PORT`
   const all = Buffer.from(joined.slice(PREFIX.length), 'base64url')
   const bytes = all.subarray(0, -CHECKSUM_BYTES)
   if (!checksumOf(bytes).equals(all.subarray(-CHECKSUM_BYTES)))

@@ -50,6 +50,15 @@ export function parseTcpAddress(text: string): TcpAddressResult {
   return { ok: true, address: { ...address, peer: p2p.value } }
 }
 
+/** Like `parseTcpAddress`, and also takes `HOST:PORT`, with an IPv6 address in brackets. */
+export function parsePeerAddress(text: string): TcpAddressResult {
+  if (text.startsWith('/')) return parseTcpAddress(text)
+  const [, bracketed, plain, port] = /^(?:\[(.+)]|([^:]+)):(\d+)$/.exec(text) ?? []
+  const address = hostAddress(bracketed ?? plain ?? '')
+  if (address === undefined) return { ok: false, reason: 'is neither' }
+  return parseTcpAddress(`/${address.protocol}/${address.host}/tcp/${port}`)
+}
+
 /** The canonical text of an address. This is the only place outside the transport that creates a `Multiaddr`. */
 export function formatTcpAddress({ protocol, host, port, peer }: TcpAddress): Multiaddr {
   const text = `/${protocol}/${host}${port === undefined ? '' : `/tcp/${port}`}${peer === undefined ? '' : `/p2p/${peer}`}`

@@ -4,7 +4,7 @@ import { isNodeName, partitionCountProblem, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
-import { hostAddress, parseTcpAddress } from './multiaddr.js'
+import { hostAddress, parsePeerAddress, parseTcpAddress } from './multiaddr.js'
 import type { TcpAddress } from './multiaddr.js'
 
 /** The validation rule for a single value. Its error message is shown as "<key> <message>, found …". */
@@ -155,7 +155,7 @@ export type MultiaddrUse = 'listen' | 'join' | 'announce'
 
 const EXAMPLES: Record<MultiaddrUse, string> = {
   listen: 'must be a multiaddr such as /ip4/0.0.0.0/tcp/9080',
-  join: 'must be a multiaddr such as /ip4/10.0.0.4/tcp/9080 or /ip4/10.0.0.4/tcp/9080/p2p/ID',
+  join: 'must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as /ip4/10.0.0.4/tcp/9080/p2p/ID',
   announce: 'must be a multiaddr such as /ip4/203.0.113.7/tcp/9080 or /dns4/db.example.org/tcp/9080'
 }
 
@@ -163,7 +163,7 @@ export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
   return v.pipe(
     v.string(EXAMPLES[use]),
     v.rawTransform(({ dataset, addIssue, NEVER }) => {
-      const parsed = parseTcpAddress(dataset.value)
+      const parsed = (use === 'join' ? parsePeerAddress : parseTcpAddress)(dataset.value)
       const reason = parsed.ok ? unfit(parsed.address, use) : parsed.reason
       if (parsed.ok && reason === undefined) return parsed.address
       addIssue({ message: `${EXAMPLES[use]}; it ${reason ?? ''}` })

@@ -246,7 +246,7 @@ export const SETTINGS = {
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
-      'Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
+      'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
   },
   'network.announce': {
     usedIn: 'src/net/transport/libp2p-node.ts',

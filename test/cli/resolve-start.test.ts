@@ -377,9 +377,9 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
     ]
   },
   {
-    line: '--listen=/ip4/1.2.3.4/tcp/99999 --join=1.2.3.4:9080',
+    line: '--listen=/ip4/1.2.3.4/tcp/99999 --join=1.2.3.4',
     problems: [
-      '--join: must be a multiaddr such as /ip4/10.0.0.4/tcp/9080 or /ip4/10.0.0.4/tcp/9080/p2p/ID; it is malformed (String multiaddr must start with "/"), found "1.2.3.4:9080"',
+      '--join: must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as /ip4/10.0.0.4/tcp/9080/p2p/ID; it is neither, found "1.2.3.4"',
       '--listen: must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it is malformed (Value must be smaller than or equal to 65535), found "/ip4/1.2.3.4/tcp/99999"'
     ]
   },

@@ -13,7 +13,7 @@ export const startCommand = defineCommand({
   summary: 'starts one node',
   details: `  gokeydb -config=config.yaml -node=node1
       starts one node of the file
-  gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080
+  gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join 127.0.0.1:9080
       starts a node without a file; without --join it founds a cluster
 
 A flag overrides the environment, which overrides the file, which overrides the default.

@@ -78,9 +78,9 @@ export const START_FLAGS = {
     help: `where libp2p listens; repeatable (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})`
   },
   join: {
-    value: 'MULTIADDR',
+    value: 'HOST:PORT',
     key: 'network.join',
-    help: 'a node of the cluster to join, with or without /p2p/ID; repeatable'
+    help: 'the peer port of a node of the cluster to join, or its multiaddr; repeatable'
   },
   announce: {
     value: 'MULTIADDR',
