@@ -9,6 +9,7 @@ import {
   printStartLines,
   resolveStart,
   runCommandLine,
+  startFailureText,
   STOP_SIGNALS,
   StopSignals,
   surviveClosedOutput
@@ -174,6 +175,6 @@ async function runNode(options: Options): Promise<number> {
     )
     return STOPPED
   } catch (error) {
-    return fail(error instanceof Error ? error.message : String(error))
+    return fail(startFailureText(error, settings))
   }
 }

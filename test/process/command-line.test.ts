@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
 import { RawClient } from '../server/http/fixture.js'
@@ -103,35 +103,6 @@ suite('the command line, in real processes', ({ test }) => {
     expect.is((await ask(listening.http, 'GET', '/readyz')).status, 200)
     expect.is(founder.exit, undefined, founder.err)
     await Promise.all([joiner.kill(), founder.kill()])
-  })
-
-  test('a port in use is named, for HTTP and for libp2p; the exit code is 1', async () => {
-    const port = await freePorts(1)
-    const holder = createServer()
-    await new Promise<void>((resolve) => {
-      holder.listen(port, '127.0.0.1', resolve)
-    })
-    const http = new NodeProcess([
-      '--data',
-      join(temporaryDirectory(), 'data'),
-      '--port',
-      String(port),
-      '--listen',
-      '/ip4/127.0.0.1/tcp/0'
-    ])
-    expect.equal(await http.exited, { code: 1, signal: null })
-    expect.match(http.err, new RegExp(`127\\.0\\.0\\.1:${port}`))
-    const p2p = new NodeProcess([
-      '--data',
-      join(temporaryDirectory(), 'data'),
-      '--port',
-      '0',
-      '--listen',
-      `/ip4/127.0.0.1/tcp/${port}`
-    ])
-    expect.equal(await p2p.exited, { code: 1, signal: null })
-    expect.match(p2p.err, new RegExp(`/ip4/127\\.0\\.0\\.1/tcp/${port}`))
-    holder.close()
   })
 
   test('gokeydb alone says what it has started; the identity is readable by its owner only, and survives a restart', async () => {

@@ -103,11 +103,7 @@ function listenError(cause: unknown): TransportError {
   }))
   const inUse = failed.find(({ reason }) => reason.includes('EADDRINUSE'))
   if (inUse !== undefined) {
-    return new TransportError(
-      'address_in_use',
-      `${inUse.address} is in use by another process; stop it or choose another port`,
-      { cause }
-    )
+    return new TransportError('address_in_use', `${inUse.address} is in use by another process`, { cause })
   }
   const [first] = failed
   const why = first === undefined ? text : `${first.address}: ${first.reason}`

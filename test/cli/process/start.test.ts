@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import { expect, suite } from '../../harness.js'
 import { json, loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
@@ -12,5 +15,22 @@ suite('a node, as a process', ({ test }) => {
     await Promise.all(joiners.map((joiner) => joiner.ready()))
     expect.is(((await json(http, '/v1/members')) as { members: unknown[] }).members.length, 3)
     await Promise.all([founder, ...joiners].map((node) => node.kill()))
+  })
+
+  test('names a port that is in use, and the flag that changes it; the exit code is 1', async () => {
+    const holder = createServer().listen(0, '127.0.0.1').unref()
+    await once(holder, 'listening')
+    const { port } = holder.address() as AddressInfo
+    const peerAt = (at: number): string => `--listen=/ip4/127.0.0.1/tcp/${at}`
+    for (const [flag, ...args] of [
+      ['--port', `--port=${port}`, peerAt(0)],
+      ['--redis-port', '--port=0', `--redis-port=${port}`, peerAt(0)],
+      ['--listen', '--port=0', peerAt(port)]
+    ]) {
+      const node = new NodeProcess(['--data', temporaryDirectory(), ...args])
+      expect.equal(await node.exited, { code: 1, signal: null })
+      expect.match(node.err, new RegExp(`127\\.0\\.0\\.1(:|/tcp/)${port}\\b.*choose another port with ${flag}`))
+    }
+    holder.close()
   })
 })

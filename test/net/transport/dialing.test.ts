@@ -279,7 +279,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     const error = await failureOf(startTestNode({ listen: ['/ip4/127.0.0.1/tcp/0', taken] }))
     expect.ok(error instanceof TransportError)
     expect.is(error.code, 'address_in_use')
-    expect.is(error.message, `${taken} is in use by another process; stop it or choose another port`)
+    expect.is(error.message, `${taken} is in use by another process`)
     const invalid = await failureOf(startTestNode({ listen: ['127.0.0.1:9080'] }))
     expect.ok(invalid instanceof TransportError && invalid.code === 'address_invalid')
     const foreign = await failureOf(startTestNode({ listen: ['/ip4/192.0.2.1/tcp/0'] }))

@@ -1,0 +1,11 @@
+import { messageOf } from '../output/text.js'
+import type { StartSettings } from './resolve-start.js'
+
+/** Why a node could not start. If one of its ports is in use, the text names the flag that changes that port. */
+export function startFailureText(error: unknown, { redisPort }: Pick<StartSettings, 'redisPort'>): string {
+  // A `TransportError` or a `ListenError`. Their classes are in the bundle of the node, which this file must not load.
+  const { code, port } = Object(error) as { readonly code?: unknown; readonly port?: unknown }
+  if (code !== 'address_in_use' && code !== 'EADDRINUSE') return messageOf(error)
+  const flag = code === 'address_in_use' ? '--listen /ip4/IP/tcp/PORT' : port === redisPort ? '--redis-port' : '--port'
+  return `${messageOf(error)}; stop that process, or choose another port with ${flag}`
+}
