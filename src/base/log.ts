@@ -1,7 +1,9 @@
 /** The fields that a log line may have besides its message. */
 export type LogFields = Readonly<Record<string, string | number | boolean | undefined | readonly string[]>>
 
-/** Receives the log lines of one part of the program; in production, each line is written as one JSON object. */
+/**
+ * Receives the log lines of one part of the program; in production, each is written as JSON, or at a terminal as text.
+ */
 export interface Logger {
   debug(message: string, fields?: LogFields): void
   info(message: string, fields?: LogFields): void

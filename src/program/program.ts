@@ -112,7 +112,11 @@ async function runNode(options: Options): Promise<number> {
     for (const problem of resolved.problems) process.stderr.write(`${formatProblem(problem)}\n`)
     return BAD_USAGE
   }
-  const log = createLogger({ level: resolved.settings.logLevel, stream: stderrStream })
+  const log = createLogger({
+    level: resolved.settings.logLevel,
+    stream: stderrStream,
+    format: isatty(2) ? 'text' : 'json'
+  })
   const settings = limitMemory(resolved.settings, log)
   if (settings === undefined) return BAD_USAGE
   const fail = (reason: string): never => {

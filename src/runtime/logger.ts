@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import type { Logger } from '../base/index.js'
+import type { LogFields, Logger } from '../base/index.js'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 type WrittenLevel = (typeof LEVELS)[number]
@@ -15,6 +15,8 @@ export interface LogStream {
 export interface LoggerOptions {
   readonly level: LogLevel
   readonly stream: LogStream
+  /** `text` is for a person at a terminal. Default: `json`. */
+  readonly format?: 'json' | 'text'
 }
 
 /**
@@ -54,20 +56,20 @@ export const stderrStream: LogStream = {
 
 /**
  * Returns a logger that writes each line as one JSON object: `time` (ISO 8601, UTC), `level`, `msg`, then the caller's
- * fields, which cannot override those three. The logger never throws. If the stream throws (a closed pipe, a full
- * disk), the line is lost and the node continues. The next line that can be written reports the number of lost lines in
- * `linesLost`.
+ * fields, which cannot override those three. Or it writes text: `14:03:59 info  message name=value`, in local time.
+ *
+ * The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues.
+ * The next line that can be written reports the number of lost lines in `linesLost`.
  */
-export function createLogger({ level, stream }: LoggerOptions): Logger {
+export function createLogger({ level, stream, format = 'json' }: LoggerOptions): Logger {
+  const lineOf = format === 'json' ? jsonLine : textLine
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)
   let linesLost = 0
   const writer = (own: WrittenLevel): Logger[WrittenLevel] => {
     if (LEVELS.indexOf(own) < least) return ignore
     return (msg, fields) => {
-      const head = { time: new Date().toISOString(), level: own, msg }
-      const lost = linesLost > 0 ? { linesLost } : undefined
       try {
-        stream.write(`${JSON.stringify(Object.assign({}, head, fields, lost, head))}\n`)
+        stream.write(`${lineOf(own, msg, linesLost > 0 ? { ...fields, linesLost } : fields)}\n`)
         linesLost = 0
       } catch {
         linesLost++
@@ -75,6 +77,28 @@ export function createLogger({ level, stream }: LoggerOptions): Logger {
     }
   }
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
+}
+
+function jsonLine(level: WrittenLevel, msg: string, fields: LogFields | undefined): string {
+  const head = { time: new Date().toISOString(), level, msg }
+  return JSON.stringify(Object.assign({}, head, fields, head))
+}
+
+/** In text, an `info` line leaves out the fields that would pass this column. Lines of other levels have them all. */
+const INFO_COLUMNS_MAX = 100
+
+function textLine(level: WrittenLevel, msg: string, fields: LogFields = {}): string {
+  let line = `${new Date().toTimeString().slice(0, 8)} ${level.padEnd(5)} ${msg}`
+  for (const [name, value] of Object.entries(fields)) {
+    if (value === undefined) continue
+    const text = String(value)
+    const field = ` ${name}=${/\s|^$/.test(text) ? `"${text}"` : text}`
+    if (level !== 'info' || line.length + field.length <= INFO_COLUMNS_MAX) line += field
+  }
+  // Fields may come from other machines, and must not give commands to the terminal. A stack trace keeps its lines.
+  return line.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (character) =>
+    character === '\n' ? '\n    ' : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  )
 }
 
 function ignore(): void {}

@@ -14,6 +14,18 @@ const parse = (line: string | undefined): Record<string, unknown> => JSON.parse(
 const childFile = fileURLToPath(new URL('./child.js', import.meta.url))
 
 suite('logger', ({ test }) => {
+  test('writes short lines of text for a terminal, without control characters; a warning keeps all its fields', () => {
+    const lines: string[] = []
+    const logger = createLogger({ level: 'info', format: 'text', stream: { write: (line) => lines.push(line) } })
+    const long = 'x'.repeat(100)
+    logger.info('joined', { peer: long, names: ['a', 'b'], absent: undefined, why: 'two words' })
+    logger.warn('odd', { peer: long, name: '\u001b[2J', stack: 'a\nb' })
+    expect.equal(
+      lines.map((line) => line.replace(/^\d\d:\d\d:\d\d /, '')),
+      ['info  joined names=a,b why="two words"\n', `warn  odd peer=${long} name=\\u001b[2J stack="a\n    b"\n`]
+    )
+  })
+
   test('writes one JSON object per line, with time, level, message and fields', () => {
     const { lines, logger } = collect('debug')
     logger.warn('two\nlines', { peer: '12D3', count: 3, ok: true, absent: undefined, list: ['a', 'b'] })

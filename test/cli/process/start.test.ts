@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import { expect, suite } from '../../harness.js'
-import { json, loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { expect, skipped, suite } from '../../harness.js'
+import { eventually, json, loneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { hasTerminals, InTerminal } from '../../process/terminal.js'
 
 suite('a node, as a process', ({ test }) => {
   test('joins by HOST:PORT of a peer port, with an address or a name', async () => {
@@ -32,5 +33,14 @@ suite('a node, as a process', ({ test }) => {
       expect.match(node.err, new RegExp(`127\\.0\\.0\\.1(:|/tcp/)${port}\\b.*choose another port with ${flag}`))
     }
     holder.close()
+  })
+
+  test('logs text at a terminal', async () => {
+    if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
+    const terminal = new InTerminal(temporaryDirectory(), [process.execPath, MAIN, ...loneFlags('data')].join(' '))
+    await eventually('it is ready', () => /^ready /m.test(terminal.screen))
+    expect.match(terminal.screen, /^\d\d:\d\d:\d\d info {2}\w/m)
+    expect.not.match(terminal.screen, '"msg"')
+    expect.is(await terminal.close(), 0)
   })
 })
