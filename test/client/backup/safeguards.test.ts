@@ -80,6 +80,15 @@ async function backupOfKey(): Promise<string> {
 }
 
 suite('the safeguards of backups', ({ test }) => {
+  test('verify lists intact backups as JSON', async () => {
+    const path = await backupOfKey()
+    const { file, base, keyCount } = JSON.parse((await run('verify', [path, '--json'])).replace(/^0 /, '')) as Record<
+      string,
+      unknown
+    >
+    expect.equal([file, base, keyCount], [path, null, 1])
+  })
+
   test('a restore exits with 5 if it reads back another value, or an expiry that it has not written', async () => {
     const path = await backupOfKey()
     expect.match(await run('restore', [path]), /^0 /)
