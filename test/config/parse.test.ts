@@ -234,7 +234,7 @@ suite('a value from outside the file', ({ test }) => {
       )
     )
     expect.ok(problems.some((problem) => problem.startsWith('ENV must be a whole number from 0 to 65535, found "x"')))
-    expect.ok(problems.some((problem) => problem.startsWith('ENV must be a multiaddr')))
+    expect.ok(problems.some((problem) => problem.startsWith('ENV must be HOST:PORT')))
   })
 
   test('can replace a secret in the file by a secret file, or the other way round', () => {

@@ -418,7 +418,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     from: 'bind_ip: 0.0.0.0',
     to: `join: [${MULTIADDR}, 10.0.0.4]`,
     problems: [
-      `13:34 network.join[1] must be a multiaddr such as ${MULTIADDR} or ${MULTIADDR}/p2p/ID; it is malformed (String multiaddr must start with "/"), found "10.0.0.4"`
+      `13:34 network.join[1] must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as ${MULTIADDR}/p2p/ID; it is neither, found "10.0.0.4"`
     ]
   },
   {
@@ -426,7 +426,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     from: 'bind_ip: 0.0.0.0',
     to: `join: [${MULTIADDR}/p2p/lO0l]`,
     problems: [
-      `13:10 network.join[0] must be a multiaddr such as ${MULTIADDR} or ${MULTIADDR}/p2p/ID; it has a malformed peer id ("lO0l"), found "${MULTIADDR}/p2p/lO0l"`
+      `13:10 network.join[0] must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as ${MULTIADDR}/p2p/ID; it has a malformed peer id ("lO0l"), found "${MULTIADDR}/p2p/lO0l"`
     ]
   },
   {
