@@ -16,7 +16,7 @@ import { JSON_FLAG } from '../parsing/flag.js'
 /** A batch has up to 4 MiB of keys and values, which JSON's escapes can make six times as long. */
 const TEXT_BYTES_MAX = 32 * 1024 * 1024
 
-interface BatchAction {
+export interface BatchAction {
   readonly source: Source
   readonly conditions: readonly Condition[]
 }

@@ -47,7 +47,7 @@ const LOCK_TTL_MS_MIN = 500
 /** Well below the 24 days that a timer can wait. */
 const LOCK_TTL_MS_MAX = 86_400_000
 
-interface LockAction {
+export interface LockAction {
   readonly key: string
   readonly ttlMs: number
   readonly waitMs: number

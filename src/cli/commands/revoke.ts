@@ -6,8 +6,8 @@ import { defineCommand } from '../parsing/command.js'
 export const revokeCommand = defineCommand({
   usage: 'revoke NODE [HOST:PORT]',
   summary: 'shuts a stolen machine out, and places its copies elsewhere',
-  details: `NODE is a member's name, or a peer id. This cannot be undone: to retire a healthy node, use "gokeydb
-leave".
+  details: `NODE is a member's name, or a peer id. This cannot be undone: to retire a healthy node, use
+"gokeydb leave".
 It also cancels all unused invites, and only invited nodes are admitted from then on.`,
   flags: { force: { help: 'revokes the node even if partitions have no quorum without it' }, ...ONE_NODE_FLAGS },
   parse(args) {

@@ -9,7 +9,7 @@ import { selfSigned } from '../../net/certificates/index.js'
 import { shellText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
-interface SelfSignedRequest {
+export interface SelfSignedRequest {
   /** Names and addresses by which clients reach the nodes. If empty, those of this machine. */
   readonly hosts: readonly string[]
   readonly directory: string

@@ -9,7 +9,7 @@ import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
 /** As in the body of `POST /v1/tokens`. */
-interface TokenRequest {
+export interface TokenRequest {
   readonly name: string
   readonly admin: boolean
   readonly read: readonly string[]

@@ -6,7 +6,7 @@ import { escapedText, jsonLine } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 import type { Cell } from '../output/table.js'
 
-interface WatchAction {
+export interface WatchAction {
   readonly request: Omit<WatchRequest, 'database'>
   readonly limit: number
 }
