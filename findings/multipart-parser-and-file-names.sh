@@ -2,7 +2,7 @@
 # @remix-run/multipart-parser 1.1.1 reads the headers of a part only as UTF-8. For a file name in Latin-1, which RFC 7578 section 4.2 says that
 # senders use, even `part.name` throws an error, and it is a `TypeError` and no `MultipartParseError`. For a `filename*` in a charset that Node.js does
 # not know, such as the registered UTF-7, `part.filename` prints a warning with a stack trace (@remix-run/headers).
-# We had expected the field's name, or else a parse error, and no output. Workarounds: src/server/http/multipart.ts.
+# We had expected the field's name, or else a parse error, and no output. Workarounds: src/server/http/request/multipart.ts.
 # Needs node and npm.
 set -euo pipefail
 work=$(mktemp -d)

@@ -102,7 +102,7 @@ export const TUNING = {
       'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the copies sooner.'
   },
   timeoutMsDefault: {
-    usedIn: 'src/server/http/fields.ts',
+    usedIn: 'src/server/http/request/fields.ts',
     min: 1,
     max: TIMEOUT_MS_MAX,
     default: 5000,

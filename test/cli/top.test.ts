@@ -1,6 +1,6 @@
 import { type Picture, frameOf } from '../../src/cli/top/frame.js'
 import { type Json, type Overview, overviewOf } from '../../src/overview/index.js'
-import { toJson } from '../../src/server/http/to-json.js'
+import { toJson } from '../../src/server/http/answer/to-json.js'
 import { expect, suite } from '../harness.js'
 import { factsOf, wellState, withMembers } from '../overview/states.js'
 

@@ -1,4 +1,4 @@
-import { RequestOrder } from '../../src/server/http/request-order.js'
+import { RequestOrder } from '../../src/server/http/connection/request-order.js'
 import type { KvAnswer } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import { namedOrigin } from '../../sim/world/identities.js'

@@ -1,5 +1,5 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
-import { setBodyBytesMax } from '../../src/server/http/body.js'
+import { setBodyBytesMax } from '../../src/server/http/request/body.js'
 import { httpOptionsDefault } from '../../src/server/http/index.js'
 import {
   defaultTuning,

@@ -9,7 +9,7 @@ import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
  * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
- * The HTTP port lets fewer wait, and shares those among its clients (`src/server/http/lasting-requests.ts`).
+ * The HTTP port lets fewer wait, and shares those among its clients (`src/server/http/connection/lasting-requests.ts`).
  */
 export const MAP_WATCHERS_MAX = 4096
 /**

@@ -1,9 +1,9 @@
 import { type Caller, ANONYMOUS, type Client } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../../base/index.js'
 import type { NodeApi, RequestTrace } from '../../ports/index.js'
-import type { Connection } from './connections.js'
-import { errorText, statusByCode } from './error-status.js'
-import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
+import type { Connection } from './connection/connections.js'
+import { errorText, statusByCode } from './answer/error-status.js'
+import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './answer/large-answer.js'
 import { WATCH_PATH } from './paths.js'
 import {
   type CommonHeaders,
@@ -19,11 +19,11 @@ import {
   readJsonHeaders,
   requestsOverloaded,
   unexpected
-} from './reply.js'
+} from './answer/reply.js'
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
-import type { OrderedRequest } from './request-order.js'
+import type { OrderedRequest } from './connection/request-order.js'
 import type { HeaderName } from './fast/head.js'
-import { serverTiming } from './server-timing.js'
+import { serverTiming } from './answer/server-timing.js'
 import type { HttpShared } from './shared.js'
 
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */

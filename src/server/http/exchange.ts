@@ -2,10 +2,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { type Answer, BaseExchange } from './base-exchange.js'
-import { readBody } from './body.js'
-import type { Connection } from './connections.js'
+import { readBody } from './request/body.js'
+import type { Connection } from './connection/connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
-import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './large-answer.js'
+import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './answer/large-answer.js'
 import { splitPath } from './paths.js'
 import {
   type CommonHeaders,
@@ -15,7 +15,7 @@ import {
   bodiesOverloaded,
   readJsonHeaders,
   reportsOverloaded
-} from './reply.js'
+} from './answer/reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */

@@ -1,4 +1,4 @@
-export { statusByCode } from './error-status.js'
+export { statusByCode } from './answer/error-status.js'
 export { type HttpOptions, httpOptionsDefault } from './options.js'
 export { middlewareOf } from './middleware/middleware.js'
 export { WebPages } from './middleware/web-pages.js'

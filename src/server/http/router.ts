@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { type Route, byPathAndMethod } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import type { Need } from './middleware/access-control.js'
-import { quote } from './refusal.js'
+import { quote } from './request/refusal.js'
 import { routes } from './routes/index.js'
 import { answerReadiness } from './routes/readiness.js'
 

@@ -1,4 +1,4 @@
-import { BodyQueue } from '../../../src/server/http/body-queue.js'
+import { BodyQueue } from '../../../src/server/http/request/body-queue.js'
 import { expect, suite } from '../../harness.js'
 
 const MIB = 1024 * 1024

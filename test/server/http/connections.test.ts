@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
-import { Connections, keepOpen } from '../../../src/server/http/connections.js'
-import type { Connection } from '../../../src/server/http/connections.js'
+import { Connections, keepOpen } from '../../../src/server/http/connection/connections.js'
+import type { Connection } from '../../../src/server/http/connection/connections.js'
 import { expect, suite } from '../../harness.js'
 
 /** Opens a connection that needs no network, and that has been idle since `activeAtMs`. */

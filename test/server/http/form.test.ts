@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import { formFields, parseForm } from '../../../src/server/http/form.js'
-import { Refusal } from '../../../src/server/http/refusal.js'
+import { formFields, parseForm } from '../../../src/server/http/request/form.js'
+import { Refusal } from '../../../src/server/http/request/refusal.js'
 import { expect, suite } from '../../harness.js'
 
 const fields = formFields('key', 'value', 'ttl')

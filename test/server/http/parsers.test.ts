@@ -1,9 +1,15 @@
 import { type KvErrorCode, outcomeByCode } from '../../../src/base/index.js'
-import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from '../../../src/server/http/fields.js'
+import {
+  checkConsistency,
+  checkKey,
+  checkTimeout,
+  checkTtl,
+  checkValue
+} from '../../../src/server/http/request/fields.js'
 import { statusByCode } from '../../../src/server/http/index.js'
-import { parseJsonDelete, parseJsonSet } from '../../../src/server/http/json-body.js'
-import { bodyFormat, charsetProblem, wantsJson } from '../../../src/server/http/media.js'
-import { Refusal } from '../../../src/server/http/refusal.js'
+import { parseJsonDelete, parseJsonSet } from '../../../src/server/http/request/json-body.js'
+import { bodyFormat, charsetProblem, wantsJson } from '../../../src/server/http/request/media.js'
+import { Refusal } from '../../../src/server/http/request/refusal.js'
 import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
 

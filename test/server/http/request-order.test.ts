@@ -1,5 +1,5 @@
-import { RequestOrder } from '../../../src/server/http/request-order.js'
-import type { OrderedRequest } from '../../../src/server/http/request-order.js'
+import { RequestOrder } from '../../../src/server/http/connection/request-order.js'
+import type { OrderedRequest } from '../../../src/server/http/connection/request-order.js'
 import { expect, suite } from '../../harness.js'
 import { RawClient, post, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'

@@ -1,13 +1,13 @@
 /** Reads the fields of a request, and checks them against their schemas. */
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
-import { keyBodyBytesMax } from '../body.js'
+import { keyBodyBytesMax } from '../request/body.js'
 import type { Exchange } from '../exchange.js'
-import { DECIMAL_NUMBER } from '../fields.js'
-import { type FormFields, formFields, parseForm, parseQuery } from '../form.js'
-import { checkObject, parseJson, parseJsonFields } from '../json-body.js'
-import { charsetProblem, formatOf, onlyFormatProblem } from '../media.js'
-import { Refusal, badRequest, quote } from '../refusal.js'
+import { DECIMAL_NUMBER } from '../request/fields.js'
+import { type FormFields, formFields, parseForm, parseQuery } from '../request/form.js'
+import { checkObject, parseJson, parseJsonFields } from '../request/json-body.js'
+import { charsetProblem, formatOf, onlyFormatProblem } from '../request/media.js'
+import { Refusal, badRequest, quote } from '../request/refusal.js'
 import { type Fields, type Schema, timeout } from './schemas.js'
 
 /** What a handler gets for these fields. */

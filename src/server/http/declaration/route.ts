@@ -1,11 +1,11 @@
 /** A route is declared once. The router, the checks of its fields and the OpenAPI document all come from that. */
 import type * as v from 'valibot'
 import { type KvErrorDetail, assert } from '../../../base/index.js'
-import { keyBodyBytesMax } from '../body.js'
+import { keyBodyBytesMax } from '../request/body.js'
 import type { Exchange } from '../exchange.js'
-import { queryBytes } from '../form.js'
+import { queryBytes } from '../request/form.js'
 import type { Need } from '../middleware/access-control.js'
-import { badRequest } from '../refusal.js'
+import { badRequest } from '../request/refusal.js'
 import { FieldReader, type Input } from './input.js'
 import { type Fields, type Schema, errorSchema, object } from './schemas.js'
 

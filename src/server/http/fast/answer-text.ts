@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http'
-import { headerLines, flatten } from '../reply.js'
+import { headerLines, flatten } from '../answer/reply.js'
 import type { Answer } from '../base-exchange.js'
 
 /** Writes the status lines and headers of answers, byte for byte as node:http does. */

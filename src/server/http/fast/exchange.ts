@@ -1,5 +1,5 @@
 import { type Answer, BaseExchange } from '../base-exchange.js'
-import type { Connection } from '../connections.js'
+import type { Connection } from '../connection/connections.js'
 import type { HttpShared } from '../shared.js'
 import type { HeadReader, HeaderName } from './head.js'
 

@@ -1,6 +1,6 @@
 import { ANONYMOUS, type QuietLog, withoutSecrets } from '../../access/index.js'
 import type { Logger } from '../../../base/index.js'
-import { quote } from '../refusal.js'
+import { quote } from '../request/refusal.js'
 import type { AnsweredRequest, Middleware } from './hooks.js'
 
 /** The statuses of requests that no limit of their client bounds. */

@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { wantsPage } from '../media.js'
-import { quote } from '../refusal.js'
+import { wantsPage } from '../request/media.js'
+import { quote } from '../request/refusal.js'
 import type { ArrivingRequest, Middleware } from './hooks.js'
 
 /** Names of the response headers that an allowed page's script may read. */

@@ -1,8 +1,8 @@
 import * as v from 'valibot'
 import { memoized } from '../../../base/index.js'
 import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
-import { mentions } from '../form.js'
-import { jsonBytes } from '../to-json.js'
+import { mentions } from '../request/form.js'
+import { jsonBytes } from '../answer/to-json.js'
 import { freeSpace } from './status.js'
 
 /** `src/ports/node-api.ts` explains each field. */

@@ -2,9 +2,9 @@ import * as v from 'valibot'
 import { BUCKET_COUNT, partitionCountProblem } from '../../../base/index.js'
 import { answerChange, changeAnswers, changeRoute, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
-import { quote } from '../refusal.js'
-import { reportsOverloaded } from '../reply.js'
-import { jsonBytes } from '../to-json.js'
+import { quote } from '../request/refusal.js'
+import { reportsOverloaded } from '../answer/reply.js'
+import { jsonBytes } from '../answer/to-json.js'
 
 export const planState = s.oneOfWords('none', 'proposed', 'running', 'cancelling', 'done', 'cancelled')
 const stepKind = s.oneOfWords('split', 'move', 'merge')

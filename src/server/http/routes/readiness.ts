@@ -2,10 +2,10 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import type { ReadinessReport } from '../../../ports/index.js'
 import { ANONYMOUS } from '../../access/index.js'
 import { type Route, jsonAnswer, route, s } from '../declaration/index.js'
-import { errorObject } from '../error-status.js'
+import { errorObject } from '../answer/error-status.js'
 import type { Exchange } from '../exchange.js'
-import { mentions } from '../form.js'
-import { toJson } from '../to-json.js'
+import { mentions } from '../request/form.js'
+import { toJson } from '../answer/to-json.js'
 
 const readinessChecksSchema = s.named(
   'ReadinessChecks',

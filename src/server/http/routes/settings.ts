@@ -1,6 +1,6 @@
 import { route, s, timeout } from '../declaration/index.js'
-import { withoutCluster } from '../reply.js'
-import { jsonBytes } from '../to-json.js'
+import { withoutCluster } from '../answer/reply.js'
+import { jsonBytes } from '../answer/to-json.js'
 import { askCoordinator } from './plans.js'
 
 const setting = s.oneOfWords('partitions', 'placement')

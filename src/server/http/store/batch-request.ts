@@ -16,7 +16,7 @@ import {
   TRANSACTION_SIZE_BYTES_MAX,
   transactionBytes
 } from '../../../../protocols/kv/index.js'
-import { badValue, checkDatabase, checkTtl, checkWhole } from '../fields.js'
+import { badValue, checkDatabase, checkTtl, checkWhole } from '../request/fields.js'
 import {
   type JsonFields,
   checkObject,
@@ -26,15 +26,15 @@ import {
   parseJson,
   quoteLongIntegers,
   refuseRepeatedName
-} from '../json-body.js'
-import { Refusal, badRequest } from '../refusal.js'
+} from '../request/json-body.js'
+import { Refusal, badRequest } from '../request/refusal.js'
 import { revisionCheck } from './conditions.js'
 
 /** Parses the body of `POST /v1/batch`. */
 
 /**
- * The most bytes outside a batch's strings, for the reason given in `json-body.ts`: 256 for each operation and check,
- * enough for any indentation.
+ * The most bytes outside a batch's strings, for the reason given in `request/json-body.ts`: 256 for each operation and
+ * check, enough for any indentation.
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
 /**

@@ -1,8 +1,8 @@
 import { toRevision } from '../../../base/index.js'
 import { type Check, IDEMPOTENCY_KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { badValue } from '../fields.js'
-import { Refusal, badRequest } from '../refusal.js'
+import { badValue } from '../request/fields.js'
+import { Refusal, badRequest } from '../request/refusal.js'
 
 /**
  * The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its

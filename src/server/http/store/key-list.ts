@@ -4,7 +4,7 @@
  */
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
 import type { ScannedKey } from '../../../ports/index.js'
-import { JsonWriter, Literal } from '../json-writer.js'
+import { JsonWriter, Literal } from '../answer/json-writer.js'
 
 const KEY = new Literal('{"key":')
 const REVISION = new Literal(',"revision":')

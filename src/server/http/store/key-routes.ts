@@ -1,5 +1,5 @@
 import { type KvAnswer, VALUE_BYTES_MAX } from '../../../ports/index.js'
-import { type ReadForm, answerGet, valueHeaders } from '../answers.js'
+import { type ReadForm, answerGet, valueHeaders } from './get-set-answers.js'
 import type { BaseExchange } from '../base-exchange.js'
 import {
   type AnswerShape,
@@ -11,11 +11,11 @@ import {
   timeout,
   withoutBody
 } from '../declaration/index.js'
-import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, checkTtl } from '../fields.js'
-import { formFields, parseForm, queryBytes, unescapePath } from '../form.js'
-import { encodingProblem, wantsJson } from '../media.js'
+import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, checkTtl } from '../request/fields.js'
+import { formFields, parseForm, queryBytes, unescapePath } from '../request/form.js'
+import { encodingProblem, wantsJson } from '../request/media.js'
 import { KEY_PATH } from '../paths.js'
-import { Refusal, badRequest } from '../refusal.js'
+import { Refusal, badRequest } from '../request/refusal.js'
 import { type Revisions, matches, revisionsIn } from './conditions.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 import { failedCondition } from './outcomes.js'

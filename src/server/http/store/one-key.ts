@@ -9,9 +9,9 @@ import {
 } from '../../../ports/index.js'
 import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { JsonWriter } from '../json-writer.js'
-import { Refusal } from '../refusal.js'
-import { type Header, jsonHeaders } from '../reply.js'
+import { JsonWriter } from '../answer/json-writer.js'
+import { Refusal } from '../request/refusal.js'
+import { type Header, jsonHeaders } from '../answer/reply.js'
 import { checksOf, idempotencyKeyOf } from './conditions.js'
 import { ANSWER_LOST, errorOf } from './outcomes.js'
 

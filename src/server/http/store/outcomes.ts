@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { TransactionAnswer } from '../../../ports/index.js'
 import { INVALID_REASONS, type InvalidReason, type Transaction } from '../../../../protocols/kv/index.js'
-import { quote } from '../refusal.js'
+import { quote } from '../request/refusal.js'
 
 /** The errors that HTTP makes of a transaction that was not committed. */
 

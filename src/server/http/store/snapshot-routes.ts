@@ -3,8 +3,8 @@ import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../../ports/index.js'
 import { errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { CommonHeaders } from '../reply.js'
-import { MANY_KEYS } from '../request-order.js'
+import { CommonHeaders } from '../answer/reply.js'
+import { MANY_KEYS } from '../connection/request-order.js'
 
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
 

@@ -1,5 +1,5 @@
-import { DecodeError, decodeUtf8 } from '../../base/index.js'
-import type { Expiry } from '../../../protocols/kv/index.js'
+import { DecodeError, decodeUtf8 } from '../../../base/index.js'
+import type { Expiry } from '../../../../protocols/kv/index.js'
 import { checkKey, checkTtl, checkValue } from './fields.js'
 import type { FormFields } from './form.js'
 import { Refusal, badRequest } from './refusal.js'

@@ -1,13 +1,13 @@
 /** The routes with which administrators manage the tokens of clients (`docs/reference/security.md`). */
 import * as v from 'valibot'
-import type { MapToken } from '../../../protocols/cluster/index.js'
-import type { KvErrorDetail } from '../../base/index.js'
-import { isOwnSecret, newSecret } from '../access/index.js'
-import { type Input, answerChange, errorAnswer, jsonAnswer, route, s, timeout } from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { quote } from './refusal.js'
-import { readJsonHeaders, withoutCluster } from './reply.js'
-import { toJson } from './to-json.js'
+import type { MapToken } from '../../../../protocols/cluster/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import { isOwnSecret, newSecret } from '../../access/index.js'
+import { type Input, answerChange, errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { quote } from '../request/refusal.js'
+import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
+import { toJson } from '../answer/to-json.js'
 
 /** A hundred years. */
 const TTL_MS_MAX = 36_500 * 86_400_000

@@ -2,17 +2,17 @@
  * `/set`, `/get` and `/delete` as node:http delivers them. They are too frequent for schemas, and have their own
  * parsers.
  */
-import { keyBodyBytesMax, readBody, setBodyBytesMax } from './body.js'
-import { checkSet, parseSet, parseSetQuery, setFields } from './data-requests.js'
-import { type Route, jsonAnswer, s, timeout } from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { checkKey, checkTimeout } from './fields.js'
-import { formFields, parseForm, parseQuery, queryBytes } from './form.js'
-import { deleteValue, getValue, setValue } from './hot-routes.js'
-import { parseJsonDelete } from './json-body.js'
-import { FORM, bodyFormat, charsetProblem, formatOf } from './media.js'
-import { readMultipart } from './multipart.js'
-import { Refusal } from './refusal.js'
+import { keyBodyBytesMax, readBody, setBodyBytesMax } from '../request/body.js'
+import { checkSet, parseSet, parseSetQuery, setFields } from './get-set-requests.js'
+import { type Route, jsonAnswer, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { checkKey, checkTimeout } from '../request/fields.js'
+import { formFields, parseForm, parseQuery, queryBytes } from '../request/form.js'
+import { deleteValue, getValue, setValue } from './get-set-handlers.js'
+import { parseJsonDelete } from '../request/json-body.js'
+import { FORM, bodyFormat, charsetProblem, formatOf } from '../request/media.js'
+import { readMultipart } from '../request/multipart.js'
+import { Refusal } from '../request/refusal.js'
 import {
   conflict,
   consistency,
@@ -25,7 +25,7 @@ import {
   valueInJson,
   writeHeaders,
   writtenSchema
-} from './store/schemas.js'
+} from './schemas.js'
 
 const deleteFields = formFields('key')
 const deleteQueryFields = formFields('timeout')

@@ -1,9 +1,9 @@
 /** The routes of the fault lab, which a node relays to `gokeydb local` (`src/client/lab/DESIGN.md`). */
 import * as v from 'valibot'
-import { FAULT_KINDS, type LabAnswer, type LabCall, type LabStatus } from '../../client/lab/index.js'
-import { type Endpoint, type Route, changeRoute, errorAnswer, jsonAnswer, route, s } from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { CommonHeaders, readJsonHeaders } from './reply.js'
+import { FAULT_KINDS, type LabAnswer, type LabCall, type LabStatus } from '../../../client/lab/index.js'
+import { type Endpoint, type Route, changeRoute, errorAnswer, jsonAnswer, route, s } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
 
 /** An hour. */
 const FAULT_MS_MAX = 3_600_000

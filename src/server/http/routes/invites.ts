@@ -1,5 +1,5 @@
 /** The routes with which administrators decide which nodes may be members (`docs/reference/security.md`, "Nodes"). */
-import type { KvErrorDetail } from '../../base/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
 import {
   answerChange,
   changeAnswers,
@@ -9,11 +9,11 @@ import {
   route,
   s,
   timeout
-} from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { readJsonHeaders, withoutCluster } from './reply.js'
-import { toJson } from './to-json.js'
-import { timeMsOf } from './token-routes.js'
+} from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
+import { toJson } from '../answer/to-json.js'
+import { timeMsOf } from './tokens.js'
 
 /** 30 days. */
 const TTL_MS_MAX = 30 * 86_400_000

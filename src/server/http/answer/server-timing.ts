@@ -1,4 +1,4 @@
-import type { RequestTrace } from '../../ports/index.js'
+import type { RequestTrace } from '../../../ports/index.js'
 
 /** The header `Server-Timing` (W3C), which a client asks for with `X-Timing`. */
 

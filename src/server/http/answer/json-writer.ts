@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { assert } from '../../base/index.js'
+import { assert } from '../../../base/index.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c

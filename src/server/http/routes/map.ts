@@ -1,11 +1,11 @@
 import * as v from 'valibot'
-import { memoized } from '../../base/index.js'
-import type { MapAnswer } from '../../ports/index.js'
-import { route, s, timeout } from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { readJsonHeaders, withoutCluster } from './reply.js'
-import { planState } from './routes/plans.js'
-import { jsonBytes } from './to-json.js'
+import { memoized } from '../../../base/index.js'
+import type { MapAnswer } from '../../../ports/index.js'
+import { route, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
+import { planState } from './plans.js'
+import { jsonBytes } from '../answer/to-json.js'
 
 /**
  * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection,

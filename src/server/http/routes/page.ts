@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { type Route, route, s } from './declaration/index.js'
-import type { Exchange } from './exchange.js'
-import { wantsPage } from './media.js'
-import { CommonHeaders } from './reply.js'
-import { answerReadiness } from './routes/readiness.js'
+import { type Route, route, s } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { wantsPage } from '../request/media.js'
+import { CommonHeaders } from '../answer/reply.js'
+import { answerReadiness } from './readiness.js'
 
 const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.css': 'text/css' } as const
 type FileName = keyof typeof TYPES

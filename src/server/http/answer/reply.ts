@@ -1,7 +1,7 @@
-import type { KvErrorDetail, Logger } from '../../base/index.js'
-import { withoutSecrets } from '../access/index.js'
+import type { KvErrorDetail, Logger } from '../../../base/index.js'
+import { withoutSecrets } from '../../access/index.js'
 import { retryAfterSeconds } from './error-status.js'
-import { quote } from './refusal.js'
+import { quote } from '../request/refusal.js'
 
 /**
  * An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list.

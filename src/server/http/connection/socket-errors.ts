@@ -1,10 +1,10 @@
 import { STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
-import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../access/index.js'
-import type { OtherProtocol } from '../../net/sockets/index.js'
+import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../../access/index.js'
+import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { type Connection, hasEarlierUnanswered } from './connections.js'
-import { errorText } from './error-status.js'
-import type { HttpShared } from './shared.js'
+import { errorText } from '../answer/error-status.js'
+import type { HttpShared } from '../shared.js'
 
 /** What middleware is told about a request that could not be parsed. */
 const MALFORMED = {

@@ -1,8 +1,8 @@
 import type { Client } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
-import { LARGE_ANSWER_BYTES_MIN } from '../large-answer.js'
-import type { CommonHeaders } from '../reply.js'
+import { LARGE_ANSWER_BYTES_MIN } from './large-answer.js'
+import type { CommonHeaders } from './reply.js'
 
 /** A stream is full while it holds this many bytes that the kernel has not taken. */
 const FULL_BYTES = 32 * 1024

@@ -1,4 +1,4 @@
-import type { KvErrorDetail } from '../../base/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
 
 /**
  * An HTTP request, possibly pipelined with others on the same connection. Pipelined requests are allowed to run

@@ -1,4 +1,4 @@
-import type { KvErrorDetail } from '../../base/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
 
 /**
  * Why a request is refused. Parsers return a `Refusal` instead of their result. They do not throw, because invalid

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import type { Limits } from '../access/index.js'
-import { keepStreamMethods } from '../../net/sockets/index.js'
+import type { Limits } from '../../access/index.js'
+import { keepStreamMethods } from '../../../net/sockets/index.js'
 import { hasEarlierUnanswered, PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 

@@ -1,6 +1,6 @@
-import type { Client, Gate, Principal } from '../access/index.js'
-import type { KvErrorDetail } from '../../base/index.js'
-import { type Budget, RESOURCES } from '../../ports/index.js'
+import type { Client, Gate, Principal } from '../../access/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import { type Budget, RESOURCES } from '../../../ports/index.js'
 
 /**
  * The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks.

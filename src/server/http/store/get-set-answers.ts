@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer'
-import { assert, keyText } from '../../base/index.js'
-import type { KvAnswer } from '../../ports/index.js'
-import { JsonWriter } from './json-writer.js'
-import { CommonHeaders, readJsonHeaders } from './reply.js'
-import type { Header, Reply } from './reply.js'
+import { assert, keyText } from '../../../base/index.js'
+import type { KvAnswer } from '../../../ports/index.js'
+import { JsonWriter } from '../answer/json-writer.js'
+import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
+import type { Header, Reply } from '../answer/reply.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 

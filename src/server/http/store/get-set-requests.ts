@@ -1,9 +1,9 @@
-import type { Consistency } from '../../../protocols/kv/messages.js'
-import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from './fields.js'
-import { formFields, parseForm } from './form.js'
-import { type SetRequest, parseJsonSet } from './json-body.js'
-import type { BodyFormat } from './media.js'
-import { Refusal } from './refusal.js'
+import type { Consistency } from '../../../../protocols/kv/messages.js'
+import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from '../request/fields.js'
+import { formFields, parseForm } from '../request/form.js'
+import { type SetRequest, parseJsonSet } from '../request/json-body.js'
+import type { BodyFormat } from '../request/media.js'
+import { Refusal } from '../request/refusal.js'
 
 /** Parses and checks requests to `/get` and `/set`. */
 

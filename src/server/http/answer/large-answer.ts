@@ -1,6 +1,6 @@
-import type { Client } from '../access/index.js'
-import type { Connection } from './connections.js'
-import type { HttpShared } from './shared.js'
+import type { Client } from '../../access/index.js'
+import type { Connection } from '../connection/connections.js'
+import type { HttpShared } from '../shared.js'
 
 /**
  * Answers (HTTP responses) of this size or larger count against the server's memory limit for large answers.

@@ -1,4 +1,4 @@
-import type { Logger } from '../../base/index.js'
+import type { Logger } from '../../../base/index.js'
 import {
   Elections,
   type Facts,
@@ -7,9 +7,9 @@ import {
   informants,
   isPlanActive,
   overviewOf
-} from '../../overview/index.js'
-import type { ClusterState, NodeApi } from '../../ports/index.js'
-import { toJson } from './to-json.js'
+} from '../../../overview/index.js'
+import type { ClusterState, NodeApi } from '../../../ports/index.js'
+import { toJson } from '../answer/to-json.js'
 
 /**
  * The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost

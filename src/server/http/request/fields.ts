@@ -1,5 +1,5 @@
-import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../../protocols/kv/index.js'
-import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../../ports/index.js'
+import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../../../ports/index.js'
 import { Refusal, badRequest, quote } from './refusal.js'
 
 /** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */

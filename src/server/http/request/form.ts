@@ -1,4 +1,4 @@
-import { viewOf } from '../../base/index.js'
+import { viewOf } from '../../../base/index.js'
 import { Refusal, badRequest } from './refusal.js'
 
 /**

@@ -1,11 +1,11 @@
-import { isTextKey } from '../../ports/index.js'
-import { answerDelete, answerGet, answerSet } from './answers.js'
-import type { BaseExchange } from './base-exchange.js'
-import { type SetQuery, parseGet } from './data-requests.js'
-import type { SetRequest } from './json-body.js'
-import { wantsJson } from './media.js'
-import { Refusal, badRequest } from './refusal.js'
-import { readKey, setOperation, writeKey } from './store/one-key.js'
+import { isTextKey } from '../../../ports/index.js'
+import { answerDelete, answerGet, answerSet } from './get-set-answers.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { type SetQuery, parseGet } from './get-set-requests.js'
+import type { SetRequest } from '../request/json-body.js'
+import { wantsJson } from '../request/media.js'
+import { Refusal, badRequest } from '../request/refusal.js'
+import { readKey, setOperation, writeKey } from './one-key.js'
 
 /**
  * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the

@@ -1,5 +1,5 @@
-import { Semaphore } from '../../base/index.js'
-import type { Waiter } from '../../base/index.js'
+import { Semaphore } from '../../../base/index.js'
+import type { Waiter } from '../../../base/index.js'
 
 /**
  * Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much

@@ -1,4 +1,4 @@
-import { memoized } from '../../base/index.js'
+import { memoized } from '../../../base/index.js'
 
 /** Converts a report to JSON. Fields that are `undefined` become `null` instead of being left out. */
 export const toJson = (report: unknown): string =>

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { callerOf, Limits, Slot } from '../access/index.js'
-import type { Caller } from '../access/index.js'
+import { callerOf, Limits, Slot } from '../../access/index.js'
+import type { Caller } from '../../access/index.js'
 import { RequestOrder } from './request-order.js'
 
 /**
