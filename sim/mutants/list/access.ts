@@ -66,7 +66,7 @@ export const accessMutants: readonly Mutant[] = [
     area: 'access',
     about: 'A master logs a write that another node has judged by a map from before the revocation.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/replicas/write-proposer.ts',
+    file: 'src/node/replicas/write-admission.ts',
     find: 'work.epoch < this.#limits.services.revokedEpoch',
     replace: 'work.epoch + this.#limits.services.revokedEpoch < 0',
     scenario: 'token-revoked-unheard',

@@ -97,13 +97,9 @@ export const routingMutants: readonly Mutant[] = [
     ),
     more: [
       {
-        file: 'src/node/replicas/write-proposer.ts',
-        find: lines(
-          'if (!this.#queue.machine.owns(work.bucket)) {',
-          "      work.settle(failed('misrouted', MOVED))",
-          '      return true'
-        ),
-        replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true')
+        file: 'src/node/replicas/write-admission.ts',
+        find: 'if (!machine.owns(work.bucket))',
+        replace: 'if (work.bucket < 0)'
       },
       {
         file: 'src/core/kv/state.ts',

@@ -29,7 +29,7 @@ interface PacedReplica extends ScheduledReplica {
 
 /**
  * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an
- * expiry writes the whole value again. A master limits that when it proposes (`WriteProposer`), but a slave that was
+ * expiry writes the whole value again. A master limits that when it proposes (`WriteAdmission`), but a slave that was
  * away gets thousands of such entries in one message.
  */
 export class ApplyPace {

@@ -1,0 +1,287 @@
+import type { Bucket } from '../../base/index.js'
+import { DecodeError } from '../../base/index.js'
+import { placeOf, valueBytesOf } from '../../core/kv/index.js'
+import { commandSizeGuess, definitionOf, writeValueBytes } from '../../../protocols/kv/index.js'
+import type { CommandResult, KvFailureCode, Transaction } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { AwaitedResults } from './awaited-results.js'
+import { IdempotencyReserve } from './idempotency-reserve.js'
+import type { KvMachine } from './kv-machine.js'
+import type { LargeWrites } from './large-writes.js'
+import type { PartitionClock, Stamp } from './partition-clock.js'
+import { MOVED } from './pending-request.js'
+import type { PendingWrite, QueueServices } from './pending-request.js'
+import type { Replica } from './replica.js'
+import { hasIdempotencyKey, needsRoom, needsTime } from './write-needs.js'
+
+/**
+ * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
+ * A short transaction can name 256 values of 1 MiB. Each replica reads them all without a pause, and the results hold
+ * those that are returned.
+ */
+const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
+
+/** Whether a write may enter the log. */
+export type Admission =
+  | { readonly kind: 'admit' }
+  /** It is judged again for a later entry. */
+  | { readonly kind: 'wait'; readonly reason: string }
+  /** It has changed nothing. With `storage_failed`, the replica could not read its own state. */
+  | { readonly kind: 'refuse'; readonly code: KvFailureCode; readonly reason: string }
+  /** It has entered the log before. Without a `result`, that entry is not applied yet. */
+  | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
+
+const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'refuse', code, reason })
+
+const ADMIT: Admission = { kind: 'admit' }
+const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
+const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
+
+/** The log entry that is being put together. `WriteAdmission.decide` counts each write that it admits in it. */
+export interface EntryDraft {
+  /** What the group said when the entry was begun. */
+  readonly hasFreeSpace: boolean
+  readonly needsFullLog: boolean
+  /** The bytes of stored values that earlier, unapplied entries touch. */
+  readonly readBytesBefore: number
+  /** The same, with this entry. */
+  readBytes: number
+  /** About the size of its commands, with the stored values that they return or write again. */
+  bytes: number
+  /** The time, if one of its writes needs it. */
+  stamp: Stamp | undefined
+  /** Whether no write has been judged for it yet. */
+  isNew: boolean
+}
+
+/** The stored values that a transaction touches. */
+interface Touched {
+  readonly readBytes: number
+  /** The bytes of those among them that it returns or writes again. */
+  readonly keptBytes: number
+  /** Whether the outcome may depend on the time, because one of them may have ended since the time was last logged. */
+  readonly mayHaveEnded: boolean
+}
+
+const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveEnded: false }
+
+/** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
+export interface ProposingQueue {
+  readonly replica: Replica
+  readonly machine: KvMachine
+  readonly clock: PartitionClock
+}
+
+/** What all partitions of the node share. */
+export interface WriteLimits {
+  readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly services: Pick<QueueServices, 'revokedEpoch'>
+}
+
+/** Decides which writes may enter the log of one partition. Only a master asks. */
+export class WriteAdmission {
+  readonly #queue: ProposingQueue
+  readonly #limits: WriteLimits
+  readonly #proposed: Pick<AwaitedResults, 'has'>
+  /** Undefined until this master gets an idempotency key. */
+  #reserve: IdempotencyReserve | undefined
+  /** Where the log ended when this master first proposed writes. Undefined until then. */
+  #inheritedIndex: number | undefined
+  /**
+   * The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last
+   * applied.
+   */
+  #reading = { index: 0, bytes: 0 }
+
+  /** @param proposed the writes that are in the log and have no result yet */
+  constructor(queue: ProposingQueue, limits: WriteLimits, proposed: Pick<AwaitedResults, 'has'>) {
+    this.#queue = queue
+    this.#limits = limits
+    this.#proposed = proposed
+  }
+
+  /** Whether `decide` would let any write wait for now. */
+  holdsWrites(nowMs: number): boolean {
+    return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
+  }
+
+  get #unappliedReadBytes(): number {
+    return this.#queue.replica.group.appliedIndex < this.#reading.index ? this.#reading.bytes : 0
+  }
+
+  beginEntry(): EntryDraft {
+    const { group, isMaster } = this.#queue.replica
+    const { hasRoom, needsFullLog } = group
+    const readBytes = this.#unappliedReadBytes
+    if (isMaster) this.#inheritedIndex ??= group.lastIndex
+    return {
+      hasFreeSpace: hasRoom,
+      needsFullLog,
+      readBytesBefore: readBytes,
+      readBytes,
+      bytes: 0,
+      stamp: undefined,
+      isNew: true
+    }
+  }
+
+  /**
+   * Whether a write may be the next of this entry. The first rule that applies decides. A write that is let through has
+   * used up its part of the rate for large values, and of the reserve for idempotency keys.
+   */
+  decide(work: PendingWrite, entry: EntryDraft, nowMs: number): Admission {
+    const { machine, replica, clock } = this.#queue
+    const write = work.operation
+    if (entry.readBytes >= UNAPPLIED_READ_BYTES_MAX) return WAIT_FOR_READS
+    // Slaves hold back whole entries.
+    if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
+    entry.isNew = false
+
+    const result = machine.lookup(work.peer, work.generation, work.sequence)
+    if (result !== undefined) return { kind: 'repeat', result }
+    if (!machine.owns(work.bucket)) return refuse('misrouted', MOVED)
+    if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
+    if (work.epoch < this.#limits.services.revokedEpoch)
+      return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
+
+    // An idempotency key takes space too. It may come with a write that deletes a stored key, as it does from the
+    // client and the command line.
+    if (!entry.hasFreeSpace && (needsRoom(write) || (hasIdempotencyKey(write) && !this.#shrinksState(work))))
+      return this.#refuseIfNew(work, 'disk_full', 'that of the master, or those of most replicas')
+    if (entry.needsFullLog && !this.#shrinksState(work))
+      return this.#refuseIfNew(
+        work,
+        'overloaded',
+        'a slave that the quorum needs is waiting for a snapshot, and its log is full'
+      )
+    const damage = replica.voterCount === 1 ? this.#readProblem(work) : undefined
+    if (damage !== undefined) return refuse('storage_failed', damage)
+
+    const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
+    if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs))
+      return refuse('overloaded', 'the master is short of memory, and takes only a few large values')
+    if (stored.mayHaveEnded || needsTime(write)) {
+      entry.stamp ??= clock.stamp(machine.counts.timeMs, nowMs)
+      if (entry.stamp === undefined)
+        return refuse('misrouted', "the master does not know the time yet: it has heard too few members' clocks")
+    }
+    if (write.op === 'transaction' && !this.#fitsReserve(work, write.transaction, stored, nowMs))
+      return this.#refuseIfNew(
+        work,
+        'overloaded',
+        'the partition keeps as many idempotency keys of this client as it can'
+      )
+
+    entry.readBytes += stored.readBytes
+    entry.bytes +=
+      write.op === 'set'
+        ? write.key.length + write.value.length
+        : write.op === 'delete'
+          ? write.key.length
+          : commandSizeGuess({ sequence: work.sequence, write }) + stored.keptBytes
+    return ADMIT
+  }
+
+  /** The entry is in the log, at this index. */
+  logged({ readBytes, readBytesBefore }: EntryDraft, index: number): void {
+    if (readBytes > readBytesBefore) this.#reading = { index, bytes: readBytes }
+  }
+
+  mastershipEnded(): void {
+    this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
+    this.#inheritedIndex = undefined
+  }
+
+  /**
+   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway.
+   * Small and missing values are then in the cache when the entry is applied. Values that unapplied entries write are
+   * not seen. So until a new master has applied its predecessors' entries, any key may have ended. Plain writes never
+   * need the time.
+   */
+  #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
+    const { machine, replica } = this.#queue
+    const stored = {
+      readBytes: 0,
+      keptBytes: 0,
+      mayHaveEnded: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
+    }
+    const read = (key: Uint8Array, isKept: boolean): void => {
+      if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
+      const { record, text } = placeOf(machine.counts, bucket, database, key)
+      const found = machine.peekRecord(bucket, record, text)
+      const bytes = valueBytesOf(found)
+      if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveEnded = true
+      stored.readBytes += bytes
+      if (isKept) stored.keptBytes += bytes
+    }
+    try {
+      for (const { op, key } of operations) {
+        const { foundBytes } = definitionOf(op)
+        read(key, foundBytes === 'returned' || foundBytes === 'rewritten')
+      }
+      for (const { key } of checks) read(key, false)
+    } catch (error) {
+      if (!isDamage(error)) throw error // damage is dealt with when the entry is applied
+    }
+    return stored
+  }
+
+  /** False if the write's idempotency key would take space that is kept for other clients. */
+  #fitsReserve({ client }: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+    if (client === undefined) return true
+    const { appliedIndex, lastIndex } = this.#queue.replica.group
+    const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, appliedIndex, lastIndex }
+    this.#reserve ??= new IdempotencyReserve()
+    return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
+  }
+
+  /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
+  #refuseIfNew({ bucket, operation }: PendingWrite, code: KvFailureCode, reason: string): Admission {
+    try {
+      const result =
+        operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
+      if (result !== undefined) return { kind: 'repeat', result }
+    } catch (error) {
+      if (!isDamage(error)) throw error
+    }
+    return refuse(code, reason)
+  }
+
+  /**
+   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the
+   * only way to make a snapshot fit on that slave's disk, and there can only be as many of them as there are keys.
+   */
+  #shrinksState({ bucket, operation }: PendingWrite): boolean {
+    try {
+      const { machine } = this.#queue
+      if (operation.op === 'clear') return machine.keyCount > machine.counts.clearedCount
+      if (operation.op !== 'transaction')
+        return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
+      const { database, operations } = operation.transaction
+      return (
+        !needsRoom(operation) &&
+        operations.some(({ op, key }) => definitionOf(op).isWrite && machine.read(bucket, key, database) !== undefined)
+      )
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return false
+    }
+  }
+
+  /**
+   * Reads the old value before a write is proposed, and says why the disk cannot. Called only if this replica is the
+   * only voter. No other replica could then repair it with a snapshot, so a logged write that cannot be applied would
+   * stop the whole partition.
+   */
+  #readProblem({ bucket, operation }: PendingWrite): string | undefined {
+    try {
+      this.#queue.machine.prepare(bucket, operation)
+      return undefined
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return error.message
+    }
+  }
+}
+
+const isDamage = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
