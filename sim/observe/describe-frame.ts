@@ -238,27 +238,18 @@ function describeCluster(message: ClusterMessage): string {
       return `change-reply #${message.id} ${message.outcome.kind}${message.outcome.kind === 'refused' ? `: ${message.outcome.reason}` : ''}`
     case 'plan-request':
       return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
-    case 'copies-request':
-      return `copies-request #${message.id}`
     case 'copies-reply':
       return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
     case 'level-request':
       return `level-request promise ${message.promise}`
     case 'level-reply':
       return `level-reply known ${message.known} promised ${message.promised}`
-    case 'activity-request':
-    case 'activity-reply':
-      return `${message.kind} #${message.id}`
-    case 'survey-request':
-      return `survey-request #${message.id}`
     case 'survey-reply':
       return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
     case 'settings-request':
       return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`
     case 'settings-reply':
       return `settings-reply #${message.id} at epoch ${message.epoch}${message.refusal === '' ? '' : `: ${message.refusal}`}`
-    case 'welcome':
-      return 'welcome'
     case 'mark':
       return `mark ${message.mark.position} of ${message.peer}`
     case 'doubled':
@@ -268,6 +259,6 @@ function describeCluster(message: ClusterMessage): string {
     case 'plan-reply':
       return `plan-reply #${message.id} ${message.plan.state} from ${message.plan.from} to ${message.plan.to}, now ${message.plan.now}`
     default:
-      return unreachable(message)
+      return 'id' in message ? `${message.kind} #${message.id}` : message.kind
   }
 }
