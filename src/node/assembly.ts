@@ -3,18 +3,20 @@ import type { Logger, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { ValueOverlay } from '../core/kv/index.js'
 import type { DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
+import { Calls } from './calls/calls.js'
 import type { Admissions } from './cluster/admitter.js'
 import { ClusterTime } from './cluster/cluster-time.js'
 import { Cluster } from './cluster/cluster.js'
 import { MapWatches } from './cluster/map-watches.js'
 import { EarlyFrames } from './connections/early-frames.js'
 import { Outbox } from './connections/outbox.js'
-import { RequestLimits } from './connections/request-limits.js'
 import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
+import { ActivitySurvey } from './coordinator/activity-survey.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
 import type { SurveySource } from './coordinator/survey.js'
+import { Surveys } from './coordinator/survey.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
 import { HeldSnapshots } from './operations/held-snapshots.js'
@@ -42,12 +44,6 @@ import { RequestMeter } from './requests/request-meter.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { WatchService } from './watches/watch-service.js'
-
-/**
- * The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further
- * requests are refused.
- */
-const REMOTE_REQUESTS_FACTOR = 4
 
 /** All that the replicas and the cluster ask of the parts that are created after them. */
 export interface PartListener extends NodeEvents, Admissions, QueueServices, ResultListener, MapListener {}
@@ -77,11 +73,13 @@ export class NodeParts implements StoreContext {
   readonly ranges: RangeReader
   readonly replicas: ReplicaSet
   readonly cluster: Cluster
-  readonly requestLimits: RequestLimits
   readonly mapWatches: MapWatches
   readonly peerManager: PeerManager
   readonly health: MemberHealth
+  readonly calls: Calls
   readonly rebalancer: Rebalancer
+  readonly surveys: Surveys
+  readonly activity: ActivitySurvey
   readonly gateway: Gateway
   readonly watches: WatchService
   readonly places: NumberedPlaces
@@ -147,24 +145,22 @@ export class NodeParts implements StoreContext {
     this.ranges = new RangeReader(this)
     this.replicas = new ReplicaSet(this, this.events, { tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     this.cluster = new Cluster(this, this.replicas, this.time, this.events)
-    this.requestLimits = new RequestLimits(this.cluster)
     this.mapWatches = new MapWatches(this.cluster)
     this.peerManager = new PeerManager(this, peersRandom)
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)
-    this.rebalancer = new Rebalancer(this, turn, this.meter, rebalancerRandom)
+    this.calls = new Calls(this, rebalancerRandom)
+    this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
+    this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
+    this.activity = new ActivitySurvey(this, this.calls, this.meter)
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)
     this.watches = new WatchService(this, locations, this.gateway)
-    this.places = new NumberedPlaces(this, boot.generation)
-    const { cluster, replicas, gateway, outbox, time, places } = this
+    this.places = new NumberedPlaces(this, this.calls, this.gateway)
     const held = new HeldSnapshots(this)
-    this.snapshotCalls = new SnapshotCalls({ cluster, gateway, outbox, time, turn, held, peers: this.peerManager })
+    this.snapshotCalls = new SnapshotCalls(this, this.calls, this.gateway, held)
     this.queries = new Queries(this, listingCache, held)
     this.listings = new Listings(this.cluster)
-    this.receivedRequests = new ReceivedRequests(
-      { cluster, replicas, gateway, places, outbox, turn, held, mapComparisons: new RequestLimits(this.cluster) },
-      REMOTE_REQUESTS_FACTOR * tuning.requestsMax
-    )
+    this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
     this.store = new StoreCalls(this)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this)
@@ -173,11 +169,13 @@ export class NodeParts implements StoreContext {
       this.time,
       this.peerManager,
       this.rebalancer,
+      this.calls,
+      this.activity,
       this.mapWatches,
-      this.places,
+      this.places.asked,
       held,
       this.listings,
-      this.snapshotCalls,
+      this.snapshotCalls.fetching,
       new Reaper(this)
     ])
   }

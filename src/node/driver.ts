@@ -275,6 +275,7 @@ export class NodeDriver extends LocalApi implements Turn {
       replicas: this.parts.replicas,
       gateway: this.parts.gateway,
       commit: this.parts.commit,
+      health: this.parts.health,
       rebalancer: this.parts.rebalancer,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,

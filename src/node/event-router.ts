@@ -149,8 +149,8 @@ export class EventRouter implements PartListener {
     this.#parts.mapWatches.hear(after, commands, this.nowMs)
   }
 
-  rebalancingMessage(from: PeerId, message: RebalancingMessage): void {
-    this.#parts.rebalancer.step(from, message, this.nowMs)
+  callArrived(from: PeerId, message: RebalancingMessage): void {
+    this.#parts.calls.step(from, message, this.nowMs)
   }
 
   admissionOf(map: ClusterMap, joining: Joining): Admission {

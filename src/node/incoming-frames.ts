@@ -3,7 +3,6 @@ import type { PeerId } from '../base/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import { revokedEpochOf } from '../../protocols/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
-import type { KvResponseMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { NodeParts } from './assembly.js'
@@ -34,11 +33,11 @@ export class IncomingFrames {
 
   #handle(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
     const { channel, payload } = frame
-    const { requestLimits } = this.#parts
+    const { calls } = this.#parts
     try {
       if (channel === 'cluster') {
         for (const message of decodeClusterFrame(payload))
-          if (requestLimits.allowsMessage(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
+          if (calls.allows(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
         return
       }
       // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
@@ -61,7 +60,7 @@ export class IncomingFrames {
         }
         case 'membership':
           for (const message of decodeMembershipFrame(payload))
-            if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs))
+            if (message.kind !== 'digest' || calls.limits.allows(peer, nowMs))
               this.#parts.peerManager.step(peer, message, nowMs)
           return
         case 'kv':
@@ -69,8 +68,9 @@ export class IncomingFrames {
           if (!this.#parts.cluster.entry.isTrusted(peer) || this.#holdsBack(peer, frame)) return
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
-            else if (message.kind === 'response') this.#takeResponse(peer, message.response)
-            else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
+            else if (message.kind === 'response') {
+              if (!calls.answered(peer, message.response)) this.#parts.gateway.response(peer, message.response)
+            } else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
             else if (message.kind === 'inquiry-reply')
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
             else this.#parts.watches.step(peer, message)
@@ -85,17 +85,6 @@ export class IncomingFrames {
       })
       this.#parts.effects.ask({ kind: 'hang-up', peer })
     }
-  }
-
-  /** Passes a peer's response to the part that waits for it. */
-  #takeResponse(from: PeerId, response: KvResponseMessage): void {
-    if (
-      this.#parts.receivedRequests.answered(from, response) ||
-      this.#parts.places.answered(from, response) ||
-      this.#parts.snapshotCalls.answered(from, response)
-    )
-      return
-    this.#parts.gateway.response(from, response)
   }
 
   /**

@@ -97,18 +97,18 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       const { cluster, rebalancer } = this.parts
       if (cluster.map === undefined) answer(undefined)
       else
-        rebalancer.settings.ask(undefined, timeoutMs, nowMs, (found) => {
+        rebalancer.settings.ask({ file: undefined }, timeoutMs, nowMs, (found) => {
           answer(cluster.map && settingsReport(cluster.map, this.view().options, found))
         })
     },
     watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.mapWatches.watch(after, timeoutMs, nowMs, answer),
     surveyMembers: (_request, answer, nowMs) => {
-      this.parts.rebalancer.surveys.ask('members', nowMs, (findings) => {
+      this.parts.surveys.ask('members', nowMs, (findings) => {
         answer(this.#surveyedMembers(findings))
       })
     },
     surveyPartitions: (_request, answer, nowMs) => {
-      this.parts.rebalancer.surveys.ask('partitions', nowMs, (findings) => {
+      this.parts.surveys.ask('partitions', nowMs, (findings) => {
         answer(this.#surveyedPartitions(findings))
       })
     },
@@ -116,7 +116,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       const wanted = new Set(
         this.parts.cluster.map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : []))
       )
-      this.parts.rebalancer.surveys.ask(
+      this.parts.surveys.ask(
         'masters',
         nowMs,
         (findings) => {
@@ -126,7 +126,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       )
     },
     activity: (_request, answer, nowMs) => {
-      this.parts.rebalancer.activity.ask(nowMs, answer)
+      this.parts.activity.ask(nowMs, answer)
     }
   }
 
@@ -196,6 +196,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         requestsOfOthers: this.parts.receivedRequests.waiting,
         ...this.parts.replicas.underWay,
         ...this.parts.rebalancer.underWay,
+        surveyClients: this.parts.surveys.count + this.parts.activity.count,
         ...this.parts.watches.underWay,
         mapWatchers: this.parts.mapWatches.watcherCount,
         snapshotsInstalling: this.parts.snapshots.count,

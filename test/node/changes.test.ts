@@ -1,12 +1,13 @@
 import { Prng, toMemberId } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import type { Calls } from '../../src/node/calls/calls.js'
 import { Changes } from '../../src/node/coordinator/changes.js'
 import type { ChangeAnswer } from '../../src/node/coordinator/changes.js'
-import type { ClusterMap, ClusterMessage, ForwardableMessage, MapCommand } from '../../protocols/cluster/index.js'
+import type { ClusterMap, ForwardableMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
-import { fake, fakeContext } from './fake-context.js'
+import { fakeCalls, fakeContext } from './fake-context.js'
 
 const COUNT = 4
 
@@ -34,7 +35,8 @@ class Nodes {
   isOpen = false
   isMapOutdated = false
   readonly proposed: MapCommand[] = []
-  readonly sent: Array<{ from: number; to: PeerId; message: ClusterMessage }> = []
+  readonly sent: Array<{ from: number; to: PeerId; message: ForwardableMessage }> = []
+  readonly calls = new Map<Changes, Calls>()
   readonly #changes = new Map<number, Changes>()
 
   at(number: number): Changes {
@@ -51,6 +53,14 @@ class Nodes {
     const coordinatorMap = (): ClusterMap | undefined => (this.coordinator === number ? this.map : undefined)
     const isMapOutdated = (): boolean => this.isMapOutdated
     const absentMapVoters = (): readonly string[] => (this.isUndecidable ? ['some'] : [])
+    const calls = fakeCalls({
+      send,
+      sendToVoters: (message) =>
+        send(
+          this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []),
+          message
+        )
+    })
     const changes = new Changes(
       fakeContext({
         cluster: this,
@@ -75,14 +85,7 @@ class Nodes {
         },
         options: { name: nodeName(number) }
       }),
-      fake({
-        send,
-        sendToVoters: (message) =>
-          send(
-            this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []),
-            message
-          )
-      }),
+      calls,
       {
         isOpen: () => this.isOpen,
         recoverMap: () => undefined,
@@ -92,6 +95,7 @@ class Nodes {
       },
       new Prng(`${number} ${this.#changes.size} ${this.sent.length}`)
     )
+    this.calls.set(changes, calls)
     this.#changes.set(number, changes)
     return changes
   }
@@ -99,8 +103,7 @@ class Nodes {
   deliver(nowMs: number): void {
     for (const { from, to, message } of this.sent.splice(0)) {
       const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to) as number)
-      if (message.kind === 'change-request') target.request(peerOf(from), message, nowMs)
-      else if (message.kind === 'change-reply') target.reply(message)
+      this.calls.get(target)?.step(peerOf(from), message, nowMs)
     }
   }
 
@@ -177,9 +180,9 @@ suite('map changes that clients request', ({ test }) => {
     expect.equal(answers, [{ kind: 'refused', code: 'placement_impossible', reason: 'too few are there' }])
     nodes.objection = undefined
     expect.is(nodes.ask(1, 9).answers[0]?.kind, 'refused')
-    nodes
-      .at(1)
-      .request(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
+    nodes.calls
+      .get(nodes.at(1))
+      ?.step(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
     expect.match(JSON.stringify(nodes.sent), /clients may not ask for \\"remove\\"/)
     expect.is(nodes.proposed.length, 0)
   })

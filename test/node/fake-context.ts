@@ -1,6 +1,10 @@
-import { silentLogger } from '../../src/base/index.js'
+import { Prng, silentLogger, toMemberId } from '../../src/base/index.js'
+import type { MemberId, PeerId } from '../../src/base/index.js'
+import { Calls } from '../../src/node/calls/calls.js'
+import type { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterContext } from '../../src/node/peers/cluster-context.js'
 import { defaultTuning } from '../../src/ports/index.js'
+import { peerOf } from '../core/cluster-map/harness.js'
 
 /** Any of the members of `T`, at any depth. Those that are given have to have the right types. */
 export type Fake<T> = T extends ((...args: never[]) => unknown) | string | number | boolean | undefined
@@ -20,3 +24,17 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
     ...parts,
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }
   })
+
+/** Real `Calls` that send with `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers are trusted. */
+export function fakeCalls(relay: Partial<MessageRelay> = {}): Calls {
+  const memberOf = (peer: PeerId): MemberId | undefined =>
+    [1, 2, 3, 4, 5, 6, 7, 8, 9].map(toMemberId).find((member) => peerOf(member) === peer)
+  const cluster = {
+    memberOf,
+    isMember: (peer: PeerId) => memberOf(peer) !== undefined,
+    entry: { isTrusted: () => true }
+  }
+  const calls = new Calls(fakeContext({ cluster }), new Prng('calls'))
+  Object.assign(calls.relay, relay)
+  return calls
+}

@@ -14,7 +14,7 @@ import { Recovery } from '../../src/node/coordinator/recovery.js'
 import type { ClusterMap, GroupCopy, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
-import { fake, fakeContext } from './fake-context.js'
+import { fakeCalls, fakeContext } from './fake-context.js'
 
 const mapOf = (partitionCount: number): ClusterMap =>
   foundMap({
@@ -61,18 +61,19 @@ function decidedOn(
   }: { readonly map?: ClusterMap; readonly lost?: readonly MemberId[]; readonly dies?: MemberId },
   ...copies: ReadonlyArray<readonly GroupCopy[]>
 ): unknown[] {
+  const calls = fakeCalls({
+    send: (_, message) => {
+      if (message.kind === 'copies-request') id = message.id
+      return true
+    }
+  })
   const recovery = new Recovery(
     fakeContext({
       cluster: { map, selfMember: undefined, mayLackNewerMap: false },
       replicas: { all: [], recoverMap: () => {} },
       health: { isPresent: (member) => !gone.has(member), isRunning: () => true }
     }),
-    fake({
-      send: (_, message) => {
-        if (message.kind === 'copies-request') id = message.id
-        return true
-      }
-    }),
+    calls,
     new Prng('recovery')
   )
   const gone = new Set<MemberId>()
@@ -80,7 +81,7 @@ function decidedOn(
   const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost, groups: [] }
   recovery.isOpen(map, command, 0)
   copies.forEach((held, place) => {
-    recovery.reply(toMemberId(place + 1), { kind: 'copies-reply', id, epoch: toEpoch(1), copies: held }, 0)
+    calls.step(peerOf(place + 1), { kind: 'copies-reply', id, epoch: toEpoch(1), copies: held }, 0)
   })
   if (dies !== undefined) gone.add(dies)
   recovery.isOpen(map, command, 1)
@@ -209,18 +210,19 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
   test('are not chosen from old reports if a group may have elected a master since, however long the recovery has waited for other facts', () => {
     let id = 0
     const present = new Set([1, 2, 3, 4].map(toMemberId))
+    const calls = fakeCalls({
+      send: (_, message) => {
+        if (message.kind === 'copies-request') id = message.id
+        return true
+      }
+    })
     const recovery = new Recovery(
       fakeContext({
         cluster: { map: MAP, selfMember: undefined, mayLackNewerMap: false },
         replicas: { all: [], recoverMap: () => {} },
         health: { isPresent: (member) => present.has(member), isRunning: (member) => member !== toMemberId(4) }
       }),
-      fake({
-        send: (_, message) => {
-          if (message.kind === 'copies-request') id = message.id
-          return true
-        }
-      }),
+      calls,
       new Prng('old reports')
     )
     const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost: [toMemberId(4)], groups: [] }
@@ -234,7 +236,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
                 voters: [1, 2, 4].map(toMemberId),
                 isMaster: member === master
               }))
-        recovery.reply(toMemberId(member), { kind: 'copies-reply', id, epoch: toEpoch(1), copies }, nowMs)
+        calls.step(peerOf(member), { kind: 'copies-reply', id, epoch: toEpoch(1), copies }, nowMs)
       }
     }
     recovery.isOpen(MAP, command, 0)

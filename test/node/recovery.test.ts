@@ -6,7 +6,8 @@ import type { MemberId } from '../../src/base/index.js'
 import { Recovery } from '../../src/node/coordinator/recovery.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
-import { fake, fakeContext } from './fake-context.js'
+import { peerOf } from '../core/cluster-map/harness.js'
+import { fakeCalls, fakeContext } from './fake-context.js'
 import { agree, leave, recover, recoveryLife, takesWrites } from './recovery-life.js'
 import { ask, complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 
@@ -311,6 +312,12 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     for (const lead of [0, 1]) {
       let questionId = 0
       let count = 0
+      const calls = fakeCalls({
+        send: (_peers, message) => {
+          if (message.kind === 'copies-request') questionId = message.id
+          return true
+        }
+      })
       const recovery = new Recovery(
         fakeContext({
           cluster: { map, selfMember: self, mayLackNewerMap: false },
@@ -322,17 +329,16 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
           },
           health: { isPresent: (member) => member !== lost, isRunning: (member) => member !== lost }
         }),
-        fake({
-          send: (_peers, message) => {
-            if (message.kind === 'copies-request') questionId = message.id
-            return true
-          }
-        }),
+        calls,
         new Prng('older map')
       )
       const command = { kind: 'recover', lost: [lost], groups: [] } as const
       recovery.recoverMap(command, 0)
-      recovery.reply(other, { kind: 'copies-reply', id: questionId, epoch: toEpoch(map.epoch + lead), copies: [] }, 10)
+      calls.step(
+        peerOf(other),
+        { kind: 'copies-reply', id: questionId, epoch: toEpoch(map.epoch + lead), copies: [] },
+        10
+      )
       recovery.recoverMap(command, 20)
       expect.is(count, 1 - lead)
     }

@@ -1,6 +1,5 @@
 import { toEpoch } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { RequestLimits } from '../../src/node/connections/request-limits.js'
 import { nothingHeld, SCAN_LIMIT_MAX } from '../../src/ports/index.js'
 import type { NodeApi, Requester, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
 import type { SegmentDisk } from '../../sim/disk/segment-disk.js'
@@ -233,12 +232,12 @@ suite('a client with many scans', ({ test }) => {
 
 suite('a member whose clients ask for many reports', ({ test }) => {
   test('can still fetch the map', async () => {
-    const { peer } = (await grown('reports', 'a', 1)).node('a')
-    const limits = new RequestLimits({ isMember: () => true })
+    const { peer, driver } = (await grown('reports', 'a', 1)).node('a')
+    const { calls } = driver!['parts']
     const allowed = Array.from({ length: 100 }, (_, id) =>
-      limits.allowsMessage(peer, { kind: 'survey-request', id, wantsReported: false }, 0)
+      calls.allows(peer, { kind: 'survey-request', id, wantsReported: false }, 0)
     )
     expect.is(allowed.filter(Boolean).length, 32)
-    expect.ok(limits.allowsMessage(peer, { kind: 'map-request', epoch: toEpoch(1), changesOnly: false }, 0))
+    expect.ok(calls.allows(peer, { kind: 'map-request', epoch: toEpoch(1), changesOnly: false }, 0))
   })
 })

@@ -192,11 +192,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
       fake({
         ask: (_partitionCount, _timeoutMs, _nowMs, answer) => {
           asked++
-          answer(
-            asked === 3
-              ? undefined
-              : { plan: undefined as never, map: undefined as never, missing: 0, tolerance: asked }
-          )
+          answer(asked === 3 ? undefined : { plan: undefined as never, tolerance: asked })
         }
       })
     )

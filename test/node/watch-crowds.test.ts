@@ -1,13 +1,12 @@
 import { toBucket, toGeneration, toRevision } from '../../src/base/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { NumberedPlaces, parseNumberedPlace } from '../../src/node/operations/numbered-places.js'
-import type { NumberedPlacesParts } from '../../src/node/operations/numbered-places.js'
 import { ALL_BUCKETS } from '../../src/core/disk-format/index.js'
 import { HistoryServer } from '../../src/node/watches/history-server.js'
 import { mapTuning, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { fake, fakeContext } from './fake-context.js'
+import { fake, fakeCalls, fakeContext } from './fake-context.js'
 import { grown, mapOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 
@@ -173,7 +172,11 @@ suite("watches that get in each other's way", ({ test }) => {
 
 suite("scans that get in each other's way", ({ test }) => {
   test('a fast scan does not displace the numeric cursor of a slow one', () => {
-    const places = new NumberedPlaces({ cluster: {}, turn: { nowMs: 0 } } as NumberedPlacesParts, toGeneration(1))
+    const places = new NumberedPlaces(
+      fakeContext({ cluster: {}, boot: { generation: toGeneration(1) } }),
+      fakeCalls(),
+      fake({})
+    )
     const subject = {
       database: 1,
       span: { from: new Uint8Array(0), to: undefined },

@@ -61,6 +61,13 @@ import { describeCopy, describeStaleDisk } from '../persistence/stale-disk.js'
  */
 const MAP_PUSH_PEERS_MAX = 32
 
+/** The messages of `Cluster.step` that ask for much with a few bytes (`RequestLimits`). */
+export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
+  'map-request',
+  'admit-request',
+  'found-accept'
+] as const)
+
 /**
  * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new
  * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
@@ -515,14 +522,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
             nowMs
           )
         return
-      case 'change-request': // requests of clients, which any peer of the cluster may pass on
-      case 'plan-request':
-      case 'survey-request':
-      case 'settings-request':
-        if (isAccepted && this.entry.isTrusted(from)) this.#node.events.rebalancingMessage(from, message)
-        return
-      default: // all other messages are only taken from members
-        if (isAccepted && this.memberOf(from) !== undefined) this.#node.events.rebalancingMessage(from, message)
+      default:
+        if (isAccepted) this.#node.events.callArrived(from, message)
     }
   }
 

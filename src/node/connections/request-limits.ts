@@ -1,5 +1,4 @@
 import type { PeerId } from '../../base/index.js'
-import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 
 /** Requests are counted in periods of this many ms. */
 const PERIOD_MS = 250
@@ -10,28 +9,6 @@ const PERIOD_MS = 250
 const MEMBER_REQUESTS_MAX = 32
 /** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
 const NON_MEMBER_REQUESTS_MAX = 4
-
-const COSTLY_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
-  'map-request',
-  'plan-request',
-  'survey-request',
-  'settings-request',
-  'copies-request',
-  'change-request',
-  'admit-request',
-  'found-accept',
-  'activity-request'
-])
-/**
- * Any client can make its node send these. So each is counted by itself, and none can keep the node from fetching the
- * map or revoking a token.
- */
-const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
-  'plan-request',
-  'survey-request',
-  'settings-request',
-  'activity-request'
-])
 
 /**
  * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers
@@ -45,15 +22,6 @@ export class RequestLimits {
 
   constructor(cluster: { isMember(peer: PeerId): boolean }) {
     this.#cluster = cluster
-  }
-
-  /**
-   * Counts a message if it is one of a few bytes that asks for an answer that may be large, or take long to compute.
-   * @returns whether to handle it
-   */
-  allowsMessage(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
-    const { kind } = message.kind === 'forward' ? message.message : message
-    return !COSTLY_KINDS.has(kind) || this.allows(peer, nowMs, REPORT_KINDS.has(kind) ? kind : '')
   }
 
   /**

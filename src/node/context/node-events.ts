@@ -38,11 +38,8 @@ export interface NodeEvents {
    * or all of them already.
    */
   changesHeard(after: Epoch, commands: readonly MapCommand[]): void
-  /**
-   * A message has arrived about replica placement, a cluster change, a plan (to change the partition count) or a survey
-   * (a status query).
-   */
-  rebalancingMessage(from: PeerId, message: RebalancingMessage): void
+  /** A peer of this cluster has sent a message for `Calls`. */
+  callArrived(from: PeerId, message: RebalancingMessage): void
   /** Whether a member has a peer that has neither died nor left, according to membership (the failure detector). */
   isPresent(member: MemberId): boolean
   /**

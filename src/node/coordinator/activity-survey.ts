@@ -1,10 +1,14 @@
-import type { MemberId, PeerId, Prng } from '../../base/index.js'
-import type { ActivityReply, ActivityRequest, NodeActivity } from '../../../protocols/cluster/index.js'
+import { Prng } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
+import type { NodeActivity } from '../../../protocols/cluster/index.js'
 import type { ActivityCallback, ActivityReport } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { MembersQuestion } from '../calls/members-question.js'
+import { idsFrom } from '../calls/open-calls.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestMeter } from '../requests/request-meter.js'
 import { activityReport } from './activity-report.js'
 import { membersToAsk } from './survey.js'
-import type { SurveysParts } from './survey.js'
 
 /**
  * A round of questions begins at most this often, in ms; other clients get the last report. A client that asks every
@@ -20,33 +24,44 @@ const FORGET_AFTER_MS = 30_000
 /** The most clients that wait for a round. Further ones are answered at once, with what is known. */
 const CLIENTS_MAX = 256
 
-export interface ActivitySurveyParts extends Pick<SurveysParts, 'cluster' | 'health' | 'relay'> {
-  readonly meter: RequestMeter
-}
-
 /**
  * Collects the activity of all members while clients ask for it, and answers the questions of other members
  * (`../DESIGN.md`, "Measuring requests").
  */
 export class ActivitySurvey {
-  readonly #parts: ActivitySurveyParts
-  readonly #name: string
+  /** Forgetting can wait for the next turn that comes anyway. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #meter: RequestMeter
+  readonly #question: MembersQuestion<'activity'>
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
   /**
    * Members that have not answered their last question. They are asked again but not waited for, so a dead or older
    * member delays only one round.
    */
   readonly #silent = new Set<MemberId>()
-  readonly #awaited = new Set<MemberId>()
   #clients: ActivityCallback[] = []
   #report: ActivityReport | undefined
-  #id: number
+  /** The id of the last round. */
+  #id: number | undefined
   #beganMs = -Infinity
 
-  constructor(parts: ActivitySurveyParts, name: string, random: Prng) {
-    this.#parts = parts
-    this.#name = name
-    this.#id = random.uint32()
+  constructor(node: ClusterContext, calls: Calls, meter: RequestMeter) {
+    this.#node = node
+    this.#meter = meter
+    this.#question = new MembersQuestion(node, calls, 'activity', {
+      from: 'members',
+      cost: 'own',
+      nextId: idsFrom(new Prng(`${node.options.seed}/activity`).uint32() + 1),
+      everyMs: Infinity,
+      pace: 'at-once',
+      answer: (_request, _from, reply, nowMs) => {
+        if (node.cluster.map !== undefined) reply({ activity: meter.activity(node.cluster.map, nowMs) })
+      },
+      takeLate: (member, { id, activity }, nowMs) => {
+        if (id === this.#id) this.#take(member, activity, nowMs)
+      }
+    })
   }
 
   /** The number of clients that wait. */
@@ -54,46 +69,38 @@ export class ActivitySurvey {
     return this.#clients.length
   }
 
-  get nextDeadlineMs(): number {
-    return this.#clients.length === 0 ? Infinity : this.#beganMs + ROUND_MS_MAX
-  }
-
   /** @param answer called once, after `ROUND_MS_MAX` at the latest */
   ask(nowMs: number, answer: ActivityCallback): void {
-    const { cluster, relay } = this.#parts
-    if (cluster.map === undefined) return answer(undefined)
+    const { map } = this.#node.cluster
+    if (map === undefined) return answer(undefined)
     if (this.#clients.length >= CLIENTS_MAX) return answer((this.#report ??= this.#newReport(nowMs)))
     if (this.#clients.length === 0 && nowMs < this.#beganMs + ROUND_EVERY_MS) return answer(this.#report)
     if (this.#clients.push(answer) > 1) return
     this.#beganMs = nowMs
-    this.#id++
-    for (const member of membersToAsk(this.#parts, 'members', cluster.map)) {
-      const peer = cluster.peerOf(member)
-      if (peer === undefined || !relay.send([peer], { kind: 'activity-request', id: this.#id })) continue
-      if (!this.#silent.has(member)) this.#awaited.add(member)
-      this.#silent.add(member)
-    }
-    if (this.#awaited.size === 0) this.#end(nowMs)
+    const awaited = new Set<MemberId>()
+    this.#id = this.#question.ask(
+      {
+        deadlineMs: nowMs + ROUND_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const member of membersToAsk(this.#node, 'members', map)) {
+            if (!send(member, {})) continue
+            if (!this.#silent.has(member)) awaited.add(member)
+            this.#silent.add(member)
+          }
+        },
+        take: (member, { activity }, atMs) => this.#take(member, activity, atMs),
+        end: (atMs) => this.#end(atMs)
+      },
+      nowMs
+    )
   }
 
-  /** Answers the question of another member. */
-  request(from: PeerId, { id }: ActivityRequest, nowMs: number): void {
-    const {
-      cluster: { map },
-      relay
-    } = this.#parts
-    if (map !== undefined)
-      relay.send([from], { kind: 'activity-reply', id, activity: this.#parts.meter.activity(map, nowMs) })
-  }
-
-  reply(from: MemberId, { id, activity }: ActivityReply, nowMs: number): void {
-    if (id !== this.#id || !this.#silent.delete(from)) return
-    this.#replies.set(from, { activity, atMs: nowMs })
-    if (this.#awaited.delete(from) && this.#awaited.size === 0) this.#end(nowMs)
+  #take(member: MemberId, activity: NodeActivity, nowMs: number): void {
+    if (this.#silent.delete(member)) this.#replies.set(member, { activity, atMs: nowMs })
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.nextDeadlineMs) this.#end(nowMs)
     if (this.#report === undefined || nowMs < this.#beganMs + FORGET_AFTER_MS) return
     this.#report = undefined
     this.#replies.clear()
@@ -103,20 +110,22 @@ export class ActivitySurvey {
   #end(nowMs: number): void {
     const clients = this.#clients
     this.#clients = []
-    this.#awaited.clear()
     this.#report = this.#newReport(nowMs)
     for (const answer of clients) answer(this.#report)
   }
 
   #newReport(nowMs: number): ActivityReport | undefined {
-    const { map, selfMember } = this.#parts.cluster
+    const { map, selfMember } = this.#node.cluster
     if (map === undefined) return undefined
     for (const [member, { atMs }] of this.#replies) if (nowMs - atMs > REPLY_AGE_MS_MAX) this.#replies.delete(member)
-    const own = this.#parts.meter.activity(map, nowMs)
+    const own = this.#meter.activity(map, nowMs)
     const nodes = map.members.map(({ id, name }) => ({
       name,
       activity: id === selfMember ? own : this.#replies.get(id)?.activity
     }))
-    return activityReport(map, selfMember === undefined ? [...nodes, { name: this.#name, activity: own }] : nodes)
+    return activityReport(
+      map,
+      selfMember === undefined ? [...nodes, { name: this.#node.options.name, activity: own }] : nodes
+    )
   }
 }

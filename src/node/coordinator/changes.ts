@@ -8,8 +8,11 @@ import type {
   SettingRequest
 } from '../../../protocols/cluster/index.js'
 import type { CallOptions, Requester } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { coordinatorSchedule, WAITING_MAX } from '../calls/coordinator-question.js'
 import type { MessageRelay } from '../calls/message-relay.js'
-import { OpenQuestions, WAITING_MAX } from '../calls/open-questions.js'
+import type { Call } from '../calls/open-calls.js'
+import { OpenCalls } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /**
@@ -84,7 +87,7 @@ export interface ChangeReview {
   recorded(map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
-interface Asked {
+interface Change {
   readonly command: MapCommand
   readonly requester: Requester | undefined
   readonly sinceMs: number
@@ -105,6 +108,12 @@ interface Proposed {
   readonly forgetAtMs: number
 }
 
+/** A recovery may have begun on this node without a coordinator, so its outcome is always unknown. */
+const timedOut = ({ command, isSent }: Change): ChangeAnswer => ({
+  kind: 'timeout',
+  unchanged: !isSent && command.kind !== 'recover'
+})
+
 /**
  * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the
  * coordinator, which answers once the change is committed. Changes are idempotent, so a request is repeated until there
@@ -114,18 +123,23 @@ export class Changes {
   readonly #node: ClusterContext
   readonly #relay: MessageRelay
   readonly #review: ChangeReview
-  readonly #asked: OpenQuestions<Asked, ChangeAnswer>
+  readonly #asked: OpenCalls<Call & { readonly answer: (answer: ChangeAnswer) => void }>
   /**
    * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
    * each round of `#asked`.
    */
   #proposed: Proposed[] = []
 
-  constructor(node: ClusterContext, relay: MessageRelay, review: ChangeReview, random: Prng) {
+  constructor(node: ClusterContext, calls: Calls, review: ChangeReview, random: Prng) {
     this.#node = node
-    this.#relay = relay
+    this.#relay = calls.relay
     this.#review = review
-    this.#asked = new OpenQuestions(random, this.#attempt.bind(this), this.#settle.bind(this))
+    this.#asked = new OpenCalls({ ...coordinatorSchedule(random), beforeRound: (nowMs) => this.#settle(nowMs) })
+    calls.addTicks(this)
+    calls.on('change-request', { from: 'trusted', cost: 'shared' }, (request, from, nowMs) =>
+      this.#request(from, request, nowMs)
+    )
+    calls.onReply('change', ({ id, outcome }) => this.#reply(undefined, id, outcome))
   }
 
   /**
@@ -147,20 +161,26 @@ export class Changes {
     nowMs: number,
     answer: (answer: ChangeAnswer) => void
   ): void {
-    this.#asked.ask({ command, requester, sinceMs: nowMs, isSent: false }, timeoutMs, nowMs, (found) => {
-      // `#attempt` gives overdue changes an answer of their own, so undefined means that too many are waiting.
-      answer(
-        found ?? {
-          kind: 'refused',
-          code: 'outdated',
-          reason: `${WAITING_MAX} changes of the cluster are waiting already`
-        }
-      )
-    })
+    if (this.#asked.count >= WAITING_MAX)
+      return answer({
+        kind: 'refused',
+        code: 'outdated',
+        reason: `${WAITING_MAX} changes of the cluster are waiting already`
+      })
+    const asked: Change = { command, requester, sinceMs: nowMs, isSent: false }
+    this.#asked.open(
+      {
+        deadlineMs: nowMs + timeoutMs,
+        attempt: (id, atMs) => this.#attempt(id, asked, atMs),
+        giveUp: () => answer(this.#lapsed(asked) ?? timedOut(asked)),
+        answer
+      },
+      nowMs
+    )
   }
 
   /** Another node has sent a change that one of its clients requests. */
-  request(
+  #request(
     from: PeerId,
     { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
     nowMs: number
@@ -172,36 +192,32 @@ export class Changes {
     if (outcome !== undefined) this.#reply(from, id, outcome)
   }
 
-  reply(message: ClusterMessage & { readonly kind: 'change-reply' }): void {
-    const { id, outcome } = message
-    if (outcome.kind !== 'not-coordinator') this.#asked.settle(id, outcome)
-  }
-
   tick(nowMs: number): void {
     this.#asked.tick(nowMs)
   }
 
-  #attempt(id: number, asked: Asked, isOverdue: boolean, nowMs: number): void {
-    const lapse = asked.requester?.lapse?.()
-    if (lapse !== undefined) return this.#asked.settle(id, this.#afterLapse(asked, lapse))
+  #attempt(id: number, asked: Change, nowMs: number): void {
+    const lapsed = this.#lapsed(asked)
+    if (lapsed !== undefined) return this.#asked.close(id)?.answer(lapsed)
     if (
-      isOverdue ||
-      (nowMs >= asked.sinceMs + UNDECIDABLE_MS &&
-        asked.command.kind !== 'recover' &&
-        this.#node.health.absentMapVoters.length > 0)
-    ) {
-      // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
-      this.#asked.settle(id, { kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
-      return
-    }
+      nowMs >= asked.sinceMs + UNDECIDABLE_MS &&
+      asked.command.kind !== 'recover' &&
+      this.#node.health.absentMapVoters.length > 0
+    )
+      return this.#asked.close(id)?.answer(timedOut(asked))
     const outcome = this.#consider(undefined, id, asked.command, nowMs)
     if (outcome?.kind === 'not-coordinator') this.#askVoters(id, asked)
     else if (outcome !== undefined) this.#reply(undefined, id, outcome)
     else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) asked.isSent = true
   }
 
-  /** An administrator may revoke its own token. The new map then arrives before the coordinator's answer. */
-  #afterLapse({ command, isSent }: Asked, detail: KvErrorDetail): ChangeAnswer {
+  /**
+   * The answer if the client's rights have ended. An administrator may revoke its own token. The new map then arrives
+   * before the coordinator's answer.
+   */
+  #lapsed({ command, requester, isSent }: Change): ChangeAnswer | undefined {
+    const detail = requester?.lapse?.()
+    if (detail === undefined) return undefined
     const { map } = this.#node.cluster
     if (!isSent || map === undefined) return { kind: 'lapsed', detail }
     const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
@@ -212,7 +228,7 @@ export class Changes {
     }
   }
 
-  #askVoters(id: number, asked: Asked): void {
+  #askVoters(id: number, asked: Change): void {
     const { cluster } = this.#node
     const revokedEpoch = cluster.map?.revokedEpoch
     const message = {
@@ -311,8 +327,7 @@ export class Changes {
   }
 
   #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
-    const message = { kind: 'change-reply' as const, id, outcome }
-    if (peer === undefined) this.reply(message)
-    else this.#relay.send([peer], message)
+    if (peer !== undefined) this.#relay.send([peer], { kind: 'change-reply', id, outcome })
+    else if (outcome.kind !== 'not-coordinator') this.#asked.close(id)?.answer(outcome)
   }
 }

@@ -1,13 +1,14 @@
-import { memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
+import { assert, memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
+import type { Answered } from '../calls/calls.js'
+import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import type { Joining } from '../cluster/admission.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ChangeAnswer, Changes } from './changes.js'
 import { planReport } from './plan-report.js'
-import type { PlanAnswer, PlanQuestions } from './plan-questions.js'
 
 /**
  * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The
@@ -27,8 +28,6 @@ const NOT_BY_TOKEN: KvErrorDetail = {
     "without those members no node can tell whether a token was revoked; run the command on a member's machine, without a token or with --data DIR"
 }
 
-const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport(plan, map))
-
 /**
  * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
  * replicates the cluster map). A request either changes the cluster, or asks about a plan (a change of the number of
@@ -37,11 +36,17 @@ const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport
 export class CoordinatorClient {
   readonly #node: ClusterContext
   readonly #changes: Changes
-  readonly #questions: PlanQuestions
+  readonly #questions: CoordinatorQuestion<'plan'>
   readonly #generation: Generation
+  /** The coordinator gives all its clients of one turn the same answer, so they share the report. */
+  readonly #reportOf = memoized(({ plan }: Answered<'plan'>) => {
+    const { map } = this.#node.cluster
+    assert(map !== undefined, 'only a node with a map asks for the plan')
+    return planReport(plan, map)
+  })
 
   /** @param generation the number of times that this node has been started */
-  constructor(node: ClusterContext, changes: Changes, questions: PlanQuestions) {
+  constructor(node: ClusterContext, changes: Changes, questions: CoordinatorQuestion<'plan'>) {
     this.#node = node
     this.#changes = changes
     this.#questions = questions
@@ -176,10 +181,10 @@ export class CoordinatorClient {
       answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })
     else if (this.#node.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
     else {
-      this.#questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
+      this.#questions.ask({ partitionCount }, options.timeoutMs, nowMs, (found) => {
         if (found === undefined)
           answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
-        else answer({ kind: 'plan', plan: reportOf(found) })
+        else answer({ kind: 'plan', plan: this.#reportOf(found) })
       })
     }
   }

@@ -1,23 +1,25 @@
 import type { MemberId } from '../../base/index.js'
 import { isRevoked } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { Answered } from '../calls/calls.js'
 import { admissionOf } from '../cluster/admission.js'
 import type { Admission, Joining, Presence } from '../cluster/admission.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ChangeReview, Refused } from './changes.js'
-import type { PlanAnswer, PlanSource } from './plan-questions.js'
 import type { Coordinator } from './coordinator.js'
 import type { PlacementReports } from './placement-reports.js'
 import type { Recovery } from './recovery.js'
 import { logReplaced } from './settings-service.js'
 import { failureTolerance } from './tolerance.js'
 
+type PlanAnswer = Answered<'plan'> | undefined
+
 /**
  * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is
  * allowed, which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator
  * is the leader of the Raft group that replicates the cluster map.
  */
-export class CoordinatorService implements ChangeReview, PlanSource {
+export class CoordinatorService implements ChangeReview {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #recovery: Recovery
@@ -149,7 +151,11 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     return { kind: 'gone', needed: this.#coordinator.problems.ofLeave(map, member) }
   }
 
-  /** All who ask in one turn get the same answer. */
+  /**
+   * All who ask in one turn get the same answer. Undefined if this node is not the coordinator.
+   * @param partitionCount asks what a plan for that many partitions would do. If undefined, the question is about the
+   * current or last plan.
+   */
   planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
     const map = this.#node.replicas.coordinatorMap
     if (nowMs !== this.#answered.atMs || map !== this.#answered.map)
@@ -163,14 +169,13 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     const { replicas } = this.#node
     const map = replicas.coordinatorMap
     const plan = this.#coordinator.plan(partitionCount, nowMs)
-    return map === undefined || plan === undefined
-      ? undefined
-      : {
-          plan,
-          map,
-          missing: this.#coordinator.missingCopies(map, nowMs),
-          tolerance: this.#toleranceOf(map, nowMs) ?? 0
-        }
+    if (map === undefined || plan === undefined) return undefined
+    const missing = this.#coordinator.missingCopies(map, nowMs)
+    return {
+      plan,
+      tolerance: this.#toleranceOf(map, nowMs) ?? 0,
+      ...(missing === 0 ? {} : { underReplicatedCount: missing })
+    }
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { NodeName } from '../../base/index.js'
 import { describeRequest, editTo, followedRequest, newestRequest } from '../../core/cluster-map/index.js'
 import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
-import type { SettingsAnswer } from './settings-questions.js'
+import type { SettingsAnswer } from './settings-service.js'
 
 /**
  * The outcome of an edit. An edit is a change to a cluster-wide setting in this node's configuration file; the node

@@ -2,11 +2,12 @@ import type { NodeName } from '../../base/index.js'
 import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
 import type { SettingValues } from '../../core/cluster-map/index.js'
 import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
+import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { editOutcome } from './edit-outcome.js'
 import type { EditOutcome } from './edit-outcome.js'
-import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
+import type { SettingsAnswer } from './settings-service.js'
 
 /** Milliseconds to wait for the coordinator's answer. */
 const PATIENCE_MS = 10_000
@@ -40,7 +41,7 @@ const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb 
  */
 export class FileProposal {
   readonly #node: ClusterContext
-  readonly #questions: SettingsQuestions
+  readonly #questions: CoordinatorQuestion<'settings'>
   readonly #self: NodeName
   /** Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
@@ -59,7 +60,7 @@ export class FileProposal {
   #checkAtMs: number
 
   /** @param record this node's record on disk, which has the open edits */
-  constructor(node: ClusterContext, questions: SettingsQuestions) {
+  constructor(node: ClusterContext, questions: CoordinatorQuestion<'settings'>) {
     const { name, origin, clusterName } = node.options
     const file = configuredSettings(origin)
     this.#node = node
@@ -108,7 +109,7 @@ export class FileProposal {
     this.#checkAtMs = Infinity
     this.#askedMs = nowMs
     this.#questions.ask(
-      { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits },
+      { file: { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits } },
       PATIENCE_MS,
       nowMs,
       (answer) => {

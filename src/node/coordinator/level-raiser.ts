@@ -1,6 +1,8 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { levelOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/index.js'
+import type { Calls } from '../calls/calls.js'
+import { FROM_MEMBERS } from '../calls/calls.js'
 import type { Levels } from '../cluster/levels.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -32,10 +34,12 @@ export class LevelRaiser {
   readonly #answers = new Map<PeerId, LevelReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
 
-  constructor(node: ClusterContext, relay: MessageRelay) {
+  constructor(node: ClusterContext, calls: Calls) {
     this.#node = node
-    this.#relay = relay
+    this.#relay = calls.relay
     this.#levels = node.cluster.levels
+    calls.on('level-request', FROM_MEMBERS, ({ promise }, from) => this.#request(from, promise))
+    calls.on('level-reply', FROM_MEMBERS, (reply, from) => this.#reply(from, reply))
   }
 
   get nextDeadlineMs(): number {
@@ -43,7 +47,7 @@ export class LevelRaiser {
   }
 
   /** Answers a member's question, after the promise that it asks for is durable. */
-  request(from: PeerId, promise: number): void {
+  #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
     const answer = (): void => {
       this.#relay.send([from], { kind: 'level-reply', known: this.#levels.known, promised: this.#levels.promised })
@@ -52,8 +56,9 @@ export class LevelRaiser {
     else answer()
   }
 
-  reply(from: PeerId, member: MemberId, reply: LevelReply): void {
-    if (this.#checkAtMs !== Infinity)
+  #reply(from: PeerId, reply: LevelReply): void {
+    const member = this.#node.cluster.memberOf(from)
+    if (member !== undefined && this.#checkAtMs !== Infinity)
       this.#answers.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
   }
 

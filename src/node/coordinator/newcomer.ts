@@ -1,6 +1,6 @@
+import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
-import type { PlanQuestions } from './plan-questions.js'
 
 /**
  * How often to ask the coordinator (the node that places replicas) whether any partition lacks copies of its data, in
@@ -19,12 +19,12 @@ const ANSWER_MS = 2000
 export class Newcomer {
   readonly #cluster: Cluster
   readonly #replicas: ReplicaSet
-  readonly #questions: PlanQuestions
+  readonly #questions: CoordinatorQuestion<'plan'>
   #askAtMs = 0
   #isAsking = false
   #missing: number | undefined
 
-  constructor(cluster: Cluster, replicas: ReplicaSet, questions: PlanQuestions) {
+  constructor(cluster: Cluster, replicas: ReplicaSet, questions: CoordinatorQuestion<'plan'>) {
     this.#cluster = cluster
     this.#replicas = replicas
     this.#questions = questions
@@ -46,11 +46,11 @@ export class Newcomer {
     if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isNewcomer) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#isAsking = true
-    this.#questions.ask(undefined, ANSWER_MS, nowMs, (found) => {
+    this.#questions.ask({ partitionCount: undefined }, ANSWER_MS, nowMs, (found) => {
       this.#isAsking = false
       if (found === undefined) return
-      this.#missing = found.missing
-      if (found.missing === 0 && this.#replicas.all.every(({ serves }) => serves)) this.#cluster.endNewcomerPhase()
+      this.#missing = found.underReplicatedCount ?? 0
+      if (this.#missing === 0 && this.#replicas.all.every(({ serves }) => serves)) this.#cluster.endNewcomerPhase()
     })
   }
 }

@@ -1,20 +1,15 @@
 import { Prng } from '../../base/index.js'
-import type { MemberId, PeerId } from '../../base/index.js'
-import type { ClusterMap, RebalancingMessage } from '../../../protocols/cluster/index.js'
+import type { MemberId } from '../../base/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { Calls } from '../calls/calls.js'
+import { FROM_MEMBERS } from '../calls/calls.js'
+import { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { ActivitySurvey } from './activity-survey.js'
 import { Changes } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { FileProposal } from './file-proposal.js'
-import { MessageRelay } from '../calls/message-relay.js'
 import { Newcomer } from './newcomer.js'
-import { PlanQuestions } from './plan-questions.js'
 import { ReportedTolerance } from './reported-tolerance.js'
-import { SettingsQuestions } from './settings-questions.js'
-import { Surveys } from './survey.js'
-import type { SurveySource } from './survey.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { RequestMeter } from '../requests/request-meter.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
 import { Departures } from './departures.js'
@@ -37,13 +32,9 @@ export class Rebalancer {
   readonly client: CoordinatorClient
   /** Answers requests if this node is the coordinator. */
   readonly service: CoordinatorService
-  readonly health: MemberHealth
   readonly reports: PlacementReports
-  /** Asks the other members about themselves when a client of this node requests a report. */
-  readonly surveys: Surveys
-  readonly activity: ActivitySurvey
   /** Asks the coordinator about the cluster's settings. */
-  readonly settings: SettingsQuestions
+  readonly settings: CoordinatorQuestion<'settings'>
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
@@ -51,12 +42,10 @@ export class Rebalancer {
   readonly #levelRaiser: LevelRaiser
   readonly #reconciler: Reconciler
   readonly #changes: Changes
-  readonly #recovery: Recovery
-  readonly #questions: PlanQuestions
+  readonly #plans: CoordinatorQuestion<'plan'>
   readonly #newcomer: Newcomer
   readonly #tolerance: ReportedTolerance
   readonly #file: FileProposal
-  readonly #relay: MessageRelay
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
    * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
@@ -65,38 +54,43 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor(node: ClusterContext, source: SurveySource, meter: RequestMeter, random: Prng) {
+  constructor(node: ClusterContext, calls: Calls, random: Prng) {
     const { cluster, replicas, health, log } = node
-    const { name, seed } = node.options
-    const relay = new MessageRelay(node, random)
     const coordinator = new Coordinator(node)
-    const reports = new PlacementReports(cluster, relay, coordinator)
-    const recovery = new Recovery(node, relay, random)
-    const service = new CoordinatorService(node, coordinator, recovery, reports)
     this.#node = node
-    this.service = service
-    this.health = health
-    this.reports = reports
-    this.surveys = new Surveys({ cluster, health, relay, reports, source }, new Prng(`${seed}/surveys`))
-    this.activity = new ActivitySurvey({ cluster, health, relay, meter }, name, new Prng(`${seed}/activity`))
-    this.#relay = relay
     this.#coordinator = coordinator
-    this.#recovery = recovery
+    this.reports = new PlacementReports(cluster, calls.relay, coordinator)
+    calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs }, from, nowMs) => {
+      const member = cluster.memberOf(from)
+      if (member === undefined) return
+      if (diskHangsMs !== undefined) health.disks.heard(member, diskHangsMs, nowMs)
+      coordinator.report(placements, member)
+    })
+    this.service = new CoordinatorService(node, coordinator, new Recovery(node, calls, random), this.reports)
     this.#departures = new Departures(replicas, health, coordinator, log)
-    this.#levelRaiser = new LevelRaiser(node, relay)
-    this.#reconciler = new Reconciler(node, reports)
-    this.#changes = new Changes(node, relay, service, random)
-    this.#questions = new PlanQuestions(cluster, relay, service, random)
-    this.#newcomer = new Newcomer(cluster, replicas, this.#questions)
-    this.#tolerance = new ReportedTolerance(this.#questions)
+    this.#levelRaiser = new LevelRaiser(node, calls)
+    this.#reconciler = new Reconciler(node, this.reports)
     this.#settingsService = new SettingsService(node, coordinator)
-    this.settings = new SettingsQuestions(
-      { cluster, relay, source: this.#settingsService },
-      name,
-      new Prng(`${seed}/settings`)
-    )
+    this.settings = new CoordinatorQuestion(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
+      from: 'trusted',
+      cost: 'own',
+      isReadOnly: false,
+      answer: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
+    })
+    this.#changes = new Changes(node, calls, this.service, random)
+    this.#plans = new CoordinatorQuestion(calls, 'plan', random, {
+      from: 'trusted',
+      cost: 'own',
+      isReadOnly: true,
+      answer: ({ partitionCount }, _from, reply, nowMs) => {
+        const found = this.service.planAnswer(partitionCount, nowMs)
+        if (found !== undefined) reply(found)
+      }
+    })
+    this.#newcomer = new Newcomer(cluster, replicas, this.#plans)
+    this.#tolerance = new ReportedTolerance(this.#plans)
     this.#file = new FileProposal(node, this.settings)
-    this.client = new CoordinatorClient(node, this.#changes, this.#questions)
+    this.client = new CoordinatorClient(node, this.#changes, this.#plans)
   }
 
   /**
@@ -137,12 +131,11 @@ export class Rebalancer {
     if (self !== undefined) this.#coordinator.memberConnected(member, self)
   }
 
-  /** How many client requests of each kind are waiting for the coordinator or for other members. */
+  /** How many client requests of each kind are waiting for the coordinator. */
   get underWay(): Readonly<Record<string, number>> {
     return {
       clusterChanges: this.#changes.count,
-      planQuestions: this.#questions.count,
-      surveyClients: this.surveys.count + this.activity.count,
+      planQuestions: this.#plans.count,
       settingsQuestions: this.settings.count
     }
   }
@@ -151,14 +144,9 @@ export class Rebalancer {
     return Math.min(
       this.#coordinator.nextDeadlineMs,
       this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity,
-      this.#changes.nextDeadlineMs,
-      this.#questions.nextDeadlineMs,
       this.#newcomer.nextDeadlineMs,
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
-      this.surveys.nextDeadlineMs,
-      this.activity.nextDeadlineMs,
-      this.settings.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
       this.#levelRaiser.nextDeadlineMs
     )
@@ -174,7 +162,7 @@ export class Rebalancer {
     if (map !== undefined && map !== this.#map) this.#coordinator.forgetMerged(map)
     this.#map = map
     const lateMs = Math.max(0, nowMs - commit.flushDueMs)
-    if (this.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
+    if (this.#node.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined)
       this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
     this.#settingsService.tick(nowMs)
@@ -182,71 +170,7 @@ export class Rebalancer {
     this.#departures.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
-    this.settings.tick(nowMs)
-    this.#changes.tick(nowMs)
     this.#newcomer.tick(nowMs)
     this.#tolerance.tick(nowMs)
-    this.#questions.tick(nowMs)
-    this.surveys.tick(nowMs)
-    this.activity.tick(nowMs)
-  }
-
-  /** Handles a message from a connected peer that belongs to this cluster. */
-  step(from: PeerId, message: RebalancingMessage, nowMs: number): void {
-    const member = this.#node.cluster.memberOf(from)
-    switch (message.kind) {
-      case 'forward': {
-        const own = this.#relay.step(from, message)
-        if (own !== undefined) this.step(own.from, own.message, nowMs)
-        return
-      }
-      case 'placement-report': {
-        if (member === undefined) return
-        if (message.diskHangsMs !== undefined) this.health.disks.heard(member, message.diskHangsMs, nowMs)
-        this.#coordinator.report(message.placements, member)
-        return
-      }
-      case 'change-request':
-        this.#changes.request(from, message, nowMs)
-        return
-      case 'change-reply':
-        this.#changes.reply(message)
-        return
-      case 'plan-request':
-        this.#questions.request(from, message.id, message.partitionCount, nowMs)
-        return
-      case 'plan-reply':
-        this.#questions.reply(message)
-        return
-      case 'survey-request':
-        this.surveys.request(from, message)
-        return
-      case 'survey-reply':
-        if (member !== undefined) this.surveys.reply(member, message)
-        return
-      case 'activity-request':
-        if (member !== undefined) this.activity.request(from, message, nowMs)
-        return
-      case 'activity-reply':
-        if (member !== undefined) this.activity.reply(member, message, nowMs)
-        return
-      case 'settings-request':
-        this.settings.request(from, message, nowMs)
-        return
-      case 'settings-reply':
-        this.settings.reply(message)
-        return
-      case 'level-request':
-        if (member !== undefined) this.#levelRaiser.request(from, message.promise)
-        return
-      case 'level-reply':
-        if (member !== undefined) this.#levelRaiser.reply(from, member, message)
-        return
-      case 'copies-request':
-        this.#recovery.request(from, message.id)
-        return
-      case 'copies-reply':
-        if (member !== undefined) this.#recovery.reply(member, message, nowMs)
-    }
   }
 }

@@ -1,8 +1,9 @@
 import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../base/index.js'
-import type { Epoch, MemberId, PeerId, Prng } from '../../base/index.js'
+import type { Epoch, MemberId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
-import type { ClusterMap, ClusterMessage, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
+import type { Calls } from '../calls/calls.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { RemainingCopies } from './remaining-copies.js'
@@ -66,23 +67,14 @@ export class Recovery {
   #members: ClusterMap['members'] = []
   #sinceEpoch = toEpoch(0)
 
-  constructor(node: ClusterContext, relay: MessageRelay, random: Prng) {
+  constructor(node: ClusterContext, calls: Calls, random: Prng) {
     this.#node = node
-    this.#relay = relay
+    this.#relay = calls.relay
     this.#id = random.uint32()
-  }
-
-  /** Tells another node which copies this node has. */
-  request(from: PeerId, id: number): void {
-    this.#relay.send([from], { kind: 'copies-reply', id, ...this.#own })
-  }
-
-  reply(
-    from: MemberId,
-    { id, epoch, copies }: ClusterMessage & { readonly kind: 'copies-reply' },
-    nowMs: number
-  ): void {
-    if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(from, { heardMs: nowMs, epoch, copies })
+    calls.answer('copies', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
+    calls.onReply('copies', ({ id, epoch, copies }, member, nowMs) => {
+      if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(member, { heardMs: nowMs, epoch, copies })
+    })
   }
 
   get #own(): Omit<Answer, 'heardMs'> {

@@ -1,4 +1,4 @@
-import type { PlanQuestions } from './plan-questions.js'
+import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
 
 /**
  * The minimum time between two requests to the coordinator, in ms, however often the failure tolerance is read. With a
@@ -19,12 +19,12 @@ const TRUSTED_MS = 70_000
  * an otherwise unused connection open.
  */
 export class ReportedTolerance {
-  readonly #questions: PlanQuestions
+  readonly #questions: CoordinatorQuestion<'plan'>
   #isWanted = false
   #askAtMs = -Infinity
   #reported: { readonly tolerance: number; readonly untilMs: number } | undefined
 
-  constructor(questions: PlanQuestions) {
+  constructor(questions: CoordinatorQuestion<'plan'>) {
     this.#questions = questions
   }
 
@@ -44,7 +44,7 @@ export class ReportedTolerance {
     if (!this.#isWanted || nowMs < this.#askAtMs) return
     this.#isWanted = false
     this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#questions.ask(undefined, ANSWER_MS, nowMs, (found) => {
+    this.#questions.ask({ partitionCount: undefined }, ANSWER_MS, nowMs, (found) => {
       if (found?.tolerance !== undefined) this.#reported = { tolerance: found.tolerance, untilMs: nowMs + TRUSTED_MS }
     })
   }

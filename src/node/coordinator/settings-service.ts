@@ -1,15 +1,16 @@
 import { toEpoch } from '../../base/index.js'
-import type { Logger, NodeName } from '../../base/index.js'
+import type { Logger, PeerId } from '../../base/index.js'
 import {
   decideOnFile,
   describeRequest,
   followedRequest,
+  memberByPeer,
   requestsOf,
   SETTING_NAMES
 } from '../../core/cluster-map/index.js'
-import type { ClusterMap, FileSettings, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { Answered, Asked } from '../calls/calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { SettingsAnswer, SettingsSource } from './settings-questions.js'
 import type { Coordinator } from './coordinator.js'
 
 /** How often to check whether a proposed decision is committed, in ms. */
@@ -22,6 +23,9 @@ const RECHECK_MS = 20
  */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
+/** What the coordinator says about the cluster's settings: the number of partitions and their placement. */
+export type SettingsAnswer = Answered<'settings'>
+
 /**
  * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
  * node's configuration file changes the cluster's settings (`src/core/cluster-map/DESIGN.md`, "Files and commands").
@@ -29,7 +33,7 @@ const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
  * latest one. The service therefore decides on one file at a time, and only while the group's log has no unapplied
  * entry.
  */
-export class SettingsService implements SettingsSource {
+export class SettingsService {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
@@ -55,16 +59,21 @@ export class SettingsService implements SettingsSource {
     if (map !== undefined) proposed.answer(answerOf(map, proposed.refusal))
   }
 
+  /**
+   * @param from the node that asks, or undefined if it is this one
+   * @param answer is called at most once. It is not called if this node cannot answer now
+   */
   consider(
-    node: NodeName | undefined,
-    file: FileSettings | undefined,
-    nowMs: number,
-    answer: (answer: SettingsAnswer) => void
+    { file }: Asked<'settings'>,
+    from: PeerId | undefined,
+    answer: (answer: SettingsAnswer) => void,
+    nowMs: number
   ): void {
-    const { replicas } = this.#node
+    const { replicas, cluster, options } = this.#node
     const map = replicas.coordinatorMap
     if (map === undefined || replicas.isMapOutdated) return
     if (file === undefined) return answer(answerOf(map, ''))
+    const node = from === undefined ? options.name : cluster.map && memberByPeer(cluster.map, from)?.name
     if (node === undefined || replicas.isMapChanging || this.#proposed !== undefined) return
     const { requests, command, refusal } = decideOnFile(map, node, file, this.#coordinator.problems.ofScale(map))
     if (requests === undefined) return answer(answerOf(map, refusal))

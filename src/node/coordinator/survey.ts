@@ -1,14 +1,11 @@
-import type { MemberId, PartitionId, PeerId, Prng, Term } from '../../base/index.js'
-import type {
-  ClusterMap,
-  MasteredPartition,
-  NodeCondition,
-  SurveyReply,
-  SurveyRequest
-} from '../../../protocols/cluster/index.js'
-import type { ClusterView } from '../context/cluster-view.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { MessageRelay } from '../calls/message-relay.js'
+import { Prng } from '../../base/index.js'
+import type { MemberId, PartitionId, Term } from '../../base/index.js'
+import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.js'
+import type { Answered, Calls } from '../calls/calls.js'
+import { MembersQuestion } from '../calls/members-question.js'
+import { idsFrom } from '../calls/open-calls.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { PlacementReports } from './placement-reports.js'
 
 /**
  * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to
@@ -31,7 +28,7 @@ export const SURVEY_DIALS_MAX = 16
 export type SurveySubject = 'members' | 'partitions' | 'masters'
 
 /** What a node answers to a survey. */
-export type SurveyAnswer = Pick<SurveyReply, 'condition' | 'mastered' | 'reported'>
+export type SurveyAnswer = Answered<'survey'>
 
 /** Describes this node. `LocalApi` implements it. */
 export interface SurveySource {
@@ -90,54 +87,37 @@ export function betterClaim(first: MasterClaim | undefined, second: MasterClaim 
   return second.term > first.term || (second.term === first.term && second.confirmed !== undefined) ? second : first
 }
 
-/** The parts of the node that surveys work with. */
-export interface SurveysParts {
-  readonly cluster: ClusterView
-  readonly health: MemberHealth
-  readonly relay: MessageRelay
-  /**
-   * Tells whether this node receives the reports that masters send about their partitions. `PlacementReports`
-   * implements it.
-   */
-  readonly reports: { readonly isListener: boolean }
-  readonly source: SurveySource
-}
-
-interface Survey {
-  readonly id: number
-  readonly findings: Findings
-  readonly clients: Array<(findings: Findings) => void>
-  readonly deadlineMs: number
-  askAtMs: number
-}
-
 /**
  * Asks the other members about themselves when a client wants a report, and answers their questions (`../DESIGN.md`,
  * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
  */
 export class Surveys {
-  readonly #parts: SurveysParts
-  readonly #running = new Map<SurveySubject, Survey>()
-  /**
-   * Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request.
-   */
-  #nextId: number
+  readonly #node: ClusterContext
+  readonly #reports: PlacementReports
+  readonly #source: SurveySource
+  readonly #question: MembersQuestion<'survey'>
+  /** The clients that wait for each running survey. */
+  readonly #running = new Map<SurveySubject, Array<(findings: Findings) => void>>()
 
-  constructor(parts: SurveysParts, random: Prng) {
-    this.#parts = parts
-    this.#nextId = random.uint32()
+  constructor(node: ClusterContext, calls: Calls, reports: PlacementReports, source: SurveySource) {
+    this.#node = node
+    this.#reports = reports
+    this.#source = source
+    this.#question = new MembersQuestion(node, calls, 'survey', {
+      from: 'trusted',
+      cost: 'own',
+      nextId: idsFrom(new Prng(`${node.options.seed}/surveys`).uint32()),
+      everyMs: ASK_EVERY_MS,
+      pace: 'at-tick',
+      answer: ({ wantsReported }, _from, reply) => reply(source.surveyAnswer(wantsReported))
+    })
   }
 
   /** The number of clients that wait. */
   get count(): number {
     let count = 0
-    for (const { clients } of this.#running.values()) count += clients.length
+    for (const clients of this.#running.values()) count += clients.length
     return count
-  }
-
-  get nextDeadlineMs(): number {
-    if (this.#running.size === 0) return Infinity
-    return Math.min(...[...this.#running.values()].map(({ askAtMs }) => askAtMs))
   }
 
   /**
@@ -151,71 +131,34 @@ export class Surveys {
     answer: (findings: Findings) => void,
     isWanted: (member: MemberId) => boolean = () => true
   ): void {
-    const { map } = this.#parts.cluster
+    const { cluster, health } = this.#node
     const running = this.#running.get(subject)
-    if (running !== undefined) return void running.clients.push(answer)
-    const survey: Survey = {
-      id: this.#nextId++,
-      findings: new Findings(map),
-      clients: [answer],
-      deadlineMs: nowMs + SURVEY_MS_MAX,
-      askAtMs: nowMs
-    }
-    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map, isWanted))
-      survey.findings.silent.add(member)
-    if (survey.findings.silent.size === 0) this.#end(subject, survey)
-    else this.#running.set(subject, survey)
-  }
-
-  /** Answers the question of another node. */
-  request(from: PeerId, { id, wantsReported }: SurveyRequest): void {
-    this.#parts.relay.send([from], { kind: 'survey-reply', id, ...this.#parts.source.surveyAnswer(wantsReported) })
-  }
-
-  reply(from: MemberId, reply: SurveyReply): void {
-    for (const [subject, survey] of this.#running) {
-      if (survey.id !== reply.id || !survey.findings.silent.has(from)) continue
-      survey.findings.add(from, reply)
-      if (survey.findings.silent.size === 0) this.#end(subject, survey)
-    }
-  }
-
-  tick(nowMs: number): void {
-    if (this.#running.size === 0) return
-    for (const [subject, survey] of this.#running) {
-      // News of masters is wanted most when a member has just failed, so it does not wait for that member.
-      if (subject === 'masters') this.#giveUpOnFailed(survey.findings.silent)
-      if (nowMs >= survey.deadlineMs || survey.findings.silent.size === 0) this.#end(subject, survey)
-      else if (nowMs >= survey.askAtMs) {
-        survey.askAtMs = Math.min(nowMs + ASK_EVERY_MS, survey.deadlineMs)
-        this.#askSilent(subject, survey)
-      }
-    }
-  }
-
-  #giveUpOnFailed(silent: Set<MemberId>): void {
-    const { health } = this.#parts
-    for (const member of silent) if (!health.isPresent(member) || health.isSuspect(member)) silent.delete(member)
-  }
-
-  #askSilent(subject: SurveySubject, { id, findings }: Survey): void {
-    const { cluster, relay, reports } = this.#parts
-    const lacksReports = subject !== 'members' && !reports.isListener
-    for (const member of findings.silent) {
-      const peer = cluster.peerOf(member)
-      const wantsReported = lacksReports && cluster.map?.systemVoters.includes(member) === true
-      if (peer !== undefined) relay.send([peer], { kind: 'survey-request', id, wantsReported })
-    }
-  }
-
-  #end(subject: SurveySubject, { findings, clients }: Survey): void {
-    this.#running.delete(subject)
-    const {
-      cluster: { selfMember },
-      source
-    } = this.#parts
-    if (selfMember !== undefined) findings.add(selfMember, source.surveyAnswer(false))
-    for (const answer of clients) answer(findings)
+    if (running !== undefined) return void running.push(answer)
+    const clients = [answer]
+    this.#running.set(subject, clients)
+    const findings = new Findings(cluster.map)
+    for (const member of cluster.map === undefined ? [] : membersToAsk(this.#node, subject, cluster.map, isWanted))
+      findings.silent.add(member)
+    this.#question.ask(
+      {
+        deadlineMs: nowMs + SURVEY_MS_MAX,
+        awaited: findings.silent,
+        // News of masters is wanted most when a member has just failed, so it does not wait for that member.
+        isGivenUp: (member) => subject === 'masters' && (!health.isPresent(member) || health.isSuspect(member)),
+        attempt: (send) => {
+          const lacksReports = subject !== 'members' && !this.#reports.isListener
+          for (const member of findings.silent)
+            send(member, { wantsReported: lacksReports && cluster.map?.systemVoters.includes(member) === true })
+        },
+        take: (member, reply) => findings.add(member, reply),
+        end: () => {
+          this.#running.delete(subject)
+          if (cluster.selfMember !== undefined) findings.add(cluster.selfMember, this.#source.surveyAnswer(false))
+          for (const client of clients) client(findings)
+        }
+      },
+      nowMs
+    )
   }
 }
 
@@ -224,7 +167,7 @@ export class Surveys {
  * later in the list may be cut off by `SURVEY_DIALS_MAX`.
  */
 export function membersToAsk(
-  { cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>,
+  { cluster, health }: ClusterContext,
   subject: SurveySubject,
   map: ClusterMap,
   isWanted: (member: MemberId) => boolean = () => true

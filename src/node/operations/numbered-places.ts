@@ -5,12 +5,13 @@
  * twice, but none is left out. The place 0 is the beginning of a bucket.
  */
 import { FairQueue, toBucket } from '../../base/index.js'
-import type { Bucket, Generation, PeerId } from '../../base/index.js'
-import { partitionAt } from '../../core/cluster-map/index.js'
-import type { KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
-import type { Holder, Turn } from '../../ports/index.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { ClusterView } from '../context/cluster-view.js'
+import type { Bucket } from '../../base/index.js'
+import type { PlaceQuery } from '../../../protocols/kv/index.js'
+import type { Holder } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { PeerRequests, sendQuery } from '../calls/peer-requests.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
 import { checksumOfSubject } from './scan-cursor.js'
 import type { ScanPlace, ScanSubject } from './scan-cursor.js'
@@ -34,21 +35,6 @@ const ASK_EVERY_MS = 250
 const ASK_MS_MAX = 1000
 /** With more open questions than this, a bucket begins again without asking. */
 const ASKED_COUNT_MAX = 4096
-
-export interface NumberedPlacesParts {
-  readonly cluster: ClusterView
-  readonly gateway: Gateway
-  readonly outbox: Outbox
-  readonly turn: Turn
-}
-
-interface Asked {
-  readonly peer: PeerId
-  readonly query: PlaceQuery
-  readonly deadlineMs: number
-  askAtMs: number
-  readonly done: (after: Uint8Array | undefined) => void
-}
 
 interface Kept {
   readonly client: Holder | undefined
@@ -103,16 +89,17 @@ export function parseNumberedPlace(text: string): NumberedPlace | undefined {
 
 /** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
 export class NumberedPlaces {
-  readonly #parts: NumberedPlacesParts
+  readonly #node: NodeContext
   readonly #kept = new KeptPlaces(KEPT_COUNT_MAX)
   readonly #used = new KeptPlaces(USED_COUNT_MAX)
-  /** By the id of the request. */
-  readonly #asked = new Map<number, Asked>()
+  /** The questions to the nodes that made cursors. */
+  readonly asked: PeerRequests
   #lastPlace: number
 
-  constructor(parts: NumberedPlacesParts, generation: Generation) {
-    this.#parts = parts
-    this.#lastPlace = (generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
+  constructor(node: NodeContext, calls: Calls, gateway: Gateway) {
+    this.asked = new PeerRequests(calls, gateway, ASK_EVERY_MS)
+    this.#node = node
+    this.#lastPlace = (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
   }
 
   cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
@@ -120,7 +107,7 @@ export class NumberedPlaces {
     const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
     // A copy, which keeps no page alive.
     this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) })
-    return String((bucket * MEMBERS + ((this.#parts.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
+    return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
   /** The key of a cursor that this node has made, if it still has it. */
@@ -135,73 +122,34 @@ export class NumberedPlaces {
    * Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the
    * bucket has to begin again.
    */
-  find(subject: ScanSubject, { bucket, member, place }: NumberedPlace, timeoutMs: number, done: Asked['done']): void {
+  find(
+    subject: ScanSubject,
+    { bucket, member, place }: NumberedPlace,
+    timeoutMs: number,
+    done: (after: Uint8Array | undefined) => void
+  ): void {
     const {
       cluster: { map, selfMember },
-      gateway,
       turn: { nowMs }
-    } = this.#parts
+    } = this.#node
     const query: PlaceQuery = { kind: 'place', bucket, subject: checksumOfSubject(subject), place }
     const peer = map?.members.find(({ id }) => id % MEMBERS === member)?.peer
     if (member === (selfMember ?? 0) % MEMBERS) done(this.keyOf(query))
-    else if (place === 0 || peer === undefined || this.#asked.size >= ASKED_COUNT_MAX) done(undefined)
-    else {
-      const asked = { peer, query, deadlineMs: nowMs + Math.min(ASK_MS_MAX, timeoutMs / 2), askAtMs: nowMs, done }
-      const id = gateway.nextId()
-      this.#asked.set(id, asked)
-      this.#ask(id, asked, nowMs)
-    }
-  }
-
-  #ask(id: number, asked: Asked, nowMs: number): void {
-    const {
-      cluster: { map, epoch },
-      outbox
-    } = this.#parts
-    const {
-      peer,
-      query,
-      query: { bucket }
-    } = asked
-    asked.askAtMs = Math.min(asked.deadlineMs, nowMs + ASK_EVERY_MS)
-    if (map === undefined) return
-    outbox.kv(peer, {
-      kind: 'request',
-      request: {
-        id,
-        partition: partitionAt(map, bucket).id,
-        epoch,
-        timeoutMs: ASK_EVERY_MS,
-        op: 'query',
-        bucket,
-        query,
-        consistency: 'local'
-      }
-    })
-  }
-
-  /** @returns false if the response is not about a place that this node has asked for */
-  answered(from: PeerId, response: KvResponseMessage): boolean {
-    if (response.kind !== 'query' || response.result.kind !== 'place') return false
-    const asked = this.#asked.get(response.id)
-    if (asked?.peer !== from) return false
-    this.#asked.delete(response.id)
-    asked.done(response.result.after)
-    return true
-  }
-
-  get nextDeadlineMs(): number {
-    if (this.#asked.size === 0) return Infinity
-    return Math.min(...[...this.#asked.values()].map(({ askAtMs }) => askAtMs))
-  }
-
-  tick(nowMs: number): void {
-    if (this.#asked.size === 0) return
-    for (const [id, asked] of this.#asked) {
-      if (nowMs >= asked.deadlineMs) {
-        this.#asked.delete(id)
-        asked.done(undefined)
-      } else if (nowMs >= asked.askAtMs) this.#ask(id, asked, nowMs)
-    }
+    else if (place === 0 || peer === undefined || this.asked.count >= ASKED_COUNT_MAX) done(undefined)
+    else
+      this.asked.open(
+        {
+          peer,
+          deadlineMs: nowMs + Math.min(ASK_MS_MAX, timeoutMs / 2),
+          attempt: (id) => sendQuery(this.#node, peer, { id, bucket, query, timeoutMs: ASK_EVERY_MS }),
+          giveUp: () => done(undefined),
+          accepts: (result) => placeOf(result) !== undefined,
+          settle: (result) => done(placeOf(result)?.after)
+        },
+        nowMs
+      )
   }
 }
+
+const placeOf = (result: RequestResult): { readonly after: Uint8Array | undefined } | undefined =>
+  result.kind === 'query' && result.result.kind === 'place' ? result.result : undefined

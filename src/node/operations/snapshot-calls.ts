@@ -3,13 +3,12 @@
  * Keeps nothing between calls.
  */
 import { toBucket } from '../../base/index.js'
-import type { MemberId, PeerId } from '../../base/index.js'
-import { partitionAt } from '../../core/cluster-map/index.js'
 import { HELD_CURSOR_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { HeldQuery, KvResponseMessage } from '../../../protocols/kv/index.js'
-import type { SnapshotAnswer, SnapshotRequest, StoreOptions, TimeEstimate, Turn } from '../../ports/index.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { ClusterView } from '../context/cluster-view.js'
+import type { HeldQuery } from '../../../protocols/kv/index.js'
+import type { SnapshotAnswer, SnapshotRequest, StoreOptions } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { PeerRequests, sendQuery } from '../calls/peer-requests.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
 import { failure, mapProblem } from './bucket-requests.js'
@@ -23,38 +22,23 @@ const FETCHING_COUNT_MAX = 16
  */
 const SNAPSHOT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 
-export interface SnapshotCallsParts {
-  readonly cluster: ClusterView
-  readonly gateway: Gateway
-  readonly held: HeldSnapshots
-  readonly peers: { isPresent(member: MemberId): boolean }
-  readonly outbox: Outbox
-  readonly time: TimeEstimate
-  readonly turn: Turn
-}
-
 type Tell = (answer: SnapshotAnswer) => void
-
-interface Fetching {
-  /** Undefined if this node holds the snapshot. */
-  readonly peer: PeerId | undefined
-  readonly deadlineMs: number
-  readonly tell: Tell
-}
 
 const gone = (reason: string): SnapshotAnswer => failure({ code: 'snapshot_gone', reason })
 
 /** Carries out `StoreApi.snapshot`. */
 export class SnapshotCalls {
-  readonly #parts: SnapshotCallsParts
-  /**
-   * By the id of the request. None is sent twice, since a second page would queue behind the first. The client asks
-   * again.
-   */
-  readonly #fetching = new Map<number, Fetching>()
+  readonly #node: ClusterContext
+  readonly #gateway: Gateway
+  readonly #held: HeldSnapshots
+  /** None is sent twice, since a second page would queue behind the first. The client asks again. */
+  readonly fetching: PeerRequests
 
-  constructor(parts: SnapshotCallsParts) {
-    this.#parts = parts
+  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, held: HeldSnapshots) {
+    this.#node = node
+    this.#gateway = gateway
+    this.#held = held
+    this.fetching = new PeerRequests(calls, gateway, Infinity)
   }
 
   take(request: SnapshotRequest, { timeoutMs, requester }: StoreOptions, told: Tell): void {
@@ -62,11 +46,11 @@ export class SnapshotCalls {
       const lapse = requester?.lapse?.()
       told(lapse === undefined ? answer : failure(lapse))
     }
-    const { cluster, gateway, time, turn } = this.#parts
+    const { cluster, time, turn } = this.#node
     const problem = mapProblem(cluster)
     if (problem !== undefined) return tell(failure(problem))
     if (request.step !== 'hold') return this.#fetch(request, timeoutMs, tell)
-    gateway.query(
+    this.#gateway.query(
       request.bucket,
       { kind: 'hold' },
       { timeoutMs, requester },
@@ -83,13 +67,10 @@ export class SnapshotCalls {
 
   #fetch(request: Exclude<SnapshotRequest, { readonly step: 'hold' }>, timeoutMs: number, tell: Tell): void {
     const {
-      cluster: { map, clusterId, selfMember, epoch },
-      gateway,
-      held,
-      peers,
-      outbox,
+      cluster: { map, clusterId, selfMember },
+      peerManager,
       turn
-    } = this.#parts
+    } = this.#node
     const [, ofCluster, member, snapshot] = SNAPSHOT_ID.exec(request.id) ?? []
     const cursor = (request.step === 'read' ? request.cursor : undefined) ?? new Uint8Array(0)
     if (!Number.isSafeInteger(Number(snapshot)))
@@ -98,9 +79,9 @@ export class SnapshotCalls {
       return tell(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
     if (map === undefined || ofCluster !== clusterId) return tell(gone('it belongs to another cluster'))
     const holder = map.members.find(({ id }) => id === Number(member))
-    if (holder?.peer === undefined || (holder.id !== selfMember && !peers.isPresent(holder.id)))
+    if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
       return tell(gone('its node cannot be reached'))
-    if (this.#fetching.size >= FETCHING_COUNT_MAX)
+    if (this.fetching.count >= FETCHING_COUNT_MAX)
       return tell(
         failure({
           code: 'overloaded',
@@ -109,54 +90,21 @@ export class SnapshotCalls {
         })
       )
     const query: HeldQuery = { kind: 'held', snapshot: Number(snapshot), cursor, isRelease: request.step === 'release' }
-    const id = gateway.nextId()
     const peer = holder.id === selfMember ? undefined : holder.peer
-    this.#fetching.set(id, { peer, deadlineMs: turn.nowMs + timeoutMs, tell })
-    const bucket = toBucket(0) // a request must name one, but the receiver needs only the snapshot's number
-    if (peer === undefined)
-      held.answer(query, (result) => {
-        this.#end(id, answerOf(result))
-      })
-    else
-      outbox.kv(peer, {
-        kind: 'request',
-        request: {
-          id,
-          partition: partitionAt(map, bucket).id,
-          epoch,
-          timeoutMs,
-          op: 'query',
-          bucket,
-          query,
-          consistency: 'local'
-        }
-      })
-  }
-
-  /** @returns false if the response is not about a snapshot that this node has asked for */
-  answered(from: PeerId, response: KvResponseMessage): boolean {
-    if (this.#fetching.size === 0 || this.#fetching.get(response.id)?.peer !== from) return false
-    this.#end(response.id, answerOf(response))
-    return true
-  }
-
-  #end(id: number, answer: SnapshotAnswer): void {
-    this.#fetching.get(id)?.tell(answer)
-    this.#fetching.delete(id)
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#fetching.size === 0
-      ? Infinity
-      : Math.min(...[...this.#fetching.values()].map(({ deadlineMs }) => deadlineMs))
-  }
-
-  tick(nowMs: number): void {
-    if (this.#fetching.size === 0) return
-    for (const [id, { deadlineMs }] of this.#fetching) {
-      if (nowMs >= deadlineMs)
-        this.#end(id, failure({ code: 'read_timeout', reason: 'the node that holds the snapshot has not answered' }))
-    }
+    this.fetching.open(
+      {
+        peer,
+        deadlineMs: turn.nowMs + timeoutMs,
+        attempt: (id) => {
+          if (peer === undefined) this.#held.answer(query, (result) => this.fetching.settle(id, result))
+          else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
+        },
+        giveUp: () =>
+          tell(failure({ code: 'read_timeout', reason: 'the node that holds the snapshot has not answered' })),
+        settle: (result) => tell(answerOf(result))
+      },
+      turn.nowMs
+    )
   }
 }
 

@@ -4,64 +4,68 @@ import { transactionBucket, writeBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
-import type { Turn } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { RequestLimits } from '../connections/request-limits.js'
+import type { Calls } from '../calls/calls.js'
+import { PeerRequests } from '../calls/peer-requests.js'
+import { RequestLimits } from '../connections/request-limits.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Gateway } from './gateway.js'
-import { RelayedWrites } from './relayed-writes.js'
 import { traceOf } from './request-tracer.js'
 import { WaitingIds } from './waiting-ids.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import { failed, NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
-/** The parts of the node that `ReceivedRequests` needs. */
-export interface ReceivedRequestsParts {
-  readonly cluster: Cluster
-  readonly replicas: ReplicaSet
-  readonly gateway: Gateway
-  /** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
-  readonly places: { keyOf(query: PlaceQuery): Uint8Array | undefined }
-  /** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */
-  readonly held: { answer(query: HeldQuery, settle: (result: RequestResult) => void): void }
-  readonly outbox: Outbox
-  readonly turn: Turn
-  /**
-   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
-   * misrouted requests do not use up a peer's allowance for other requests.
-   */
-  readonly mapComparisons: RequestLimits
+/**
+ * The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further
+ * requests are refused.
+ */
+const REMOTE_REQUESTS_FACTOR = 4
+
+/** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
+interface Places {
+  keyOf(query: PlaceQuery): Uint8Array | undefined
+}
+
+/** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */
+interface Held {
+  answer(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
 
 /** Answers the requests that other nodes forward to the replicas on this node. */
 export class ReceivedRequests {
-  readonly #parts: ReceivedRequestsParts
+  readonly #node: ClusterContext
+  readonly #places: Places
+  readonly #held: Held
+  /** How many forwarded requests may wait at once; further ones are refused. */
   readonly requestsMax: number
-  readonly #relayed: RelayedWrites
+  /**
+   * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin
+   * (the process that received it from a client) and its sequence number. So the write is applied only once, even if it
+   * reaches the master several times and through several nodes.
+   */
+  readonly #relayed: PeerRequests
+  /**
+   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
+   * misrouted requests do not use up a peer's allowance for other requests.
+   */
+  readonly #mapComparisons: RequestLimits
   readonly #waiting = new WaitingIds()
 
-  /** @param requestsMax how many forwarded requests may wait at once; further ones are refused */
-  constructor(parts: ReceivedRequestsParts, requestsMax: number) {
-    this.#parts = parts
-    this.requestsMax = requestsMax
-    this.#relayed = new RelayedWrites(parts.outbox, parts.gateway)
-  }
-
-  /**
-   * Handles the response to a write that this node relayed to a partition's master (Raft leader).
-   * @returns false for any other response
-   */
-  answered(from: PeerId, response: KvResponseMessage): boolean {
-    return this.#relayed.answered(from, response)
+  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, places: Places, held: Held) {
+    this.#node = node
+    this.#places = places
+    this.#held = held
+    this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
+    this.#relayed = new PeerRequests(calls, gateway, Infinity)
+    this.#mapComparisons = new RequestLimits(node.cluster)
   }
 
   /**
    * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer
-   * be reached, and all writes that were relayed to it are given up too.
+   * be reached, and all writes that were relayed to it are given up too. Any of them might still be
+   * applied later.
    */
   giveUp(nowMs: number, master?: PeerId): void {
-    this.#relayed.giveUp(nowMs, master)
+    this.#relayed.tick(nowMs, ({ peer }) => peer === master)
   }
 
   /** Number of forwarded requests that have no answer yet. */
@@ -75,8 +79,8 @@ export class ReceivedRequests {
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
-    this.#parts.outbox.kv(from, reply, 'kv')
-    if (reply.ids.length > 0) this.#parts.outbox.kv(from, reply, 'values')
+    this.#node.outbox.kv(from, reply, 'kv')
+    if (reply.ids.length > 0) this.#node.outbox.kv(from, reply, 'values')
   }
 
   request(from: PeerId, request: KvRequestMessage, nowMs: number): void {
@@ -87,7 +91,7 @@ export class ReceivedRequests {
       assert(!isSettled, 'a forwarded request is answered once')
       isSettled = true
       this.#waiting.remove(slot)
-      this.#parts.outbox.kv(from, {
+      this.#node.outbox.kv(from, {
         kind: 'response',
         response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result)
       })
@@ -97,41 +101,41 @@ export class ReceivedRequests {
       return
     }
     if (request.op === 'query' && request.query.kind === 'place') {
-      settle({ kind: 'query', result: { kind: 'place', after: this.#parts.places.keyOf(request.query) }, ageMsMax: 0 })
+      settle({ kind: 'query', result: { kind: 'place', after: this.#places.keyOf(request.query) }, ageMsMax: 0 })
       return
     }
-    if (request.op === 'query' && request.query.kind === 'held') return this.#parts.held.answer(request.query, settle)
+    if (request.op === 'query' && request.query.kind === 'held') return this.#held.answer(request.query, settle)
     const bucket = requestBucket(request)
     if (bucket === undefined) {
       settle(failed('misrouted', 'no partition takes this transaction'))
       return
     }
-    const queue = this.#parts.replicas.queueAt(bucket)
+    const queue = this.#node.replicas.queueAt(bucket)
     if (queue === undefined) {
       // One of the two nodes has an old map.
-      if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch)
+      if (this.#mapComparisons.allows(from, nowMs)) this.#node.cluster.compare(from, request.epoch)
       settle(failed('misrouted', 'this node holds no replica of the partition'))
       return
     }
     const deadlineMs = nowMs + request.timeoutMs
     if (request.op === 'write') {
-      if (this.#parts.turn.isStopping && !queue.replica.isMaster) {
+      if (this.#node.turn.isStopping && !queue.replica.isMaster) {
         settle(failed('stopping', 'this node is stopping', queue.replica.master))
         return
       }
       const { generation, floor, command, epoch, client, origin = from } = request
       // A non-member could forge a write in another node's name and give it a high generation (the count of that node's
       // process starts). The partition would then reject that node's real writes, because their generation is lower.
-      if (origin !== from && !this.#parts.cluster.isMember(from)) {
+      if (origin !== from && !this.#node.cluster.isMember(from)) {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return
       }
       // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in
       // `request.origin`, instead of leaving that field unset.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
-        const master = this.#parts.cluster.peerOf(queue.replica.master)
+        const master = this.#node.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {
-          this.#relayed.relay(request, master, deadlineMs, settle)
+          this.#relay(request, master, deadlineMs, settle)
           return
         }
       }
@@ -160,13 +164,22 @@ export class ReceivedRequests {
     else queue.read(work)
   }
 
+  #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
+    const attempt = (id: number): void => {
+      this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id } })
+    }
+    const giveUp = (): void =>
+      settle(failed('mastership_lost', 'the master did not answer the node that passed the write on'))
+    this.#relayed.open({ peer: master, deadlineMs, attempt, giveUp, settle }, this.#node.turn.nowMs)
+  }
+
   /** The response with its trace. The result of a relayed write already has that of the master. */
   #traced(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
     const response = toResponse(request.id, result)
     const bucket = requestBucket(request)
-    const replica = bucket === undefined ? undefined : this.#parts.replicas.queueAt(bucket)?.replica
+    const replica = bucket === undefined ? undefined : this.#node.replicas.queueAt(bucket)?.replica
     if (replica === undefined || response.trace !== undefined) return response
-    return { ...response, trace: traceOf(replica, request.op === 'write', this.#parts.turn.nowMs - arrivedMs) }
+    return { ...response, trace: traceOf(replica, request.op === 'write', this.#node.turn.nowMs - arrivedMs) }
   }
 }
 

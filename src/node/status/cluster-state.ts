@@ -92,7 +92,7 @@ const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): Me
     )
 
 function memberStates(
-  { options, cluster, peerManager, rebalancer, time, nowMs }: NodeView,
+  { options, cluster, peerManager, health, time, nowMs }: NodeView,
   map: ClusterMap
 ): MemberState[] {
   const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
@@ -112,7 +112,7 @@ function memberStates(
         http: record?.http ?? '',
         hasJoined: peer !== undefined,
         running: !revoked && peerManager.seemsRunning(id),
-        diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
+        diskHangs: self ? health.isOwnDiskHanging : health.isHanging(id),
         goneSeconds:
           goneSinceMs === undefined || goneSinceMs === -Infinity
             ? undefined

@@ -159,11 +159,7 @@ function behindCount({ cluster: { map, selfMember }, replicas }: NodeView): numb
  * with the wrong secret reaches none, and must not recover. Nor must one without an invite, which may have its map from
  * a revoked node.
  */
-function lostVoterText({
-  cluster: { map, notices },
-  options: { name },
-  rebalancer: { health }
-}: NodeView): string | undefined {
+function lostVoterText({ cluster: { map, notices }, options: { name }, health }: NodeView): string | undefined {
   const absent = health.absentMapVoters
   if (notices.lacksInvite || !absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true)
     return undefined

@@ -2,6 +2,7 @@ import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
 import { memberById, memberByPeer } from '../../core/cluster-map/index.js'
 import type { MemberReport, NodeCounts, NodeOptions, PartitionReport, ReplicaRole } from '../../ports/index.js'
+import type { MemberHealth } from '../peers/member-health.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
@@ -24,6 +25,7 @@ export interface NodeView {
   readonly replicas: ReplicaSet
   readonly gateway: Gateway
   readonly commit: GroupCommit
+  readonly health: MemberHealth
   readonly rebalancer: Rebalancer
   readonly unstoredBytes: number
   readonly logBytes: number
@@ -51,7 +53,7 @@ export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
   map: view.cluster.map,
   replicas: view.replicas.all,
   reportOf: (partition) => view.rebalancer.reports.of(partition),
-  isRunning: (member) => view.peerManager.isRunning(member) && !view.rebalancer.health.isHanging(member),
+  isRunning: (member) => view.peerManager.isRunning(member) && !view.health.isHanging(member),
   isPresent: (member) => view.peerManager.isPresent(member),
   reported: () => view.rebalancer.reportedTolerance(view.nowMs)
 })

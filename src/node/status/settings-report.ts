@@ -12,7 +12,7 @@ import {
 import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
-import type { SettingsAnswer } from '../coordinator/settings-questions.js'
+import type { SettingsAnswer } from '../coordinator/settings-service.js'
 
 /**
  * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`

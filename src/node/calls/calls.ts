@@ -1,0 +1,147 @@
+import { assert } from '../../base/index.js'
+import type { MemberId, PeerId, Prng } from '../../base/index.js'
+import type { ClusterMessage, ForwardableMessage, RebalancingMessage } from '../../../protocols/cluster/index.js'
+import type { KvResponseMessage } from '../../../protocols/kv/index.js'
+import { COSTLY_KINDS } from '../cluster/cluster.js'
+import { RequestLimits } from '../connections/request-limits.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { MessageRelay } from './message-relay.js'
+
+type Kind = ForwardableMessage['kind']
+type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind: Of }>
+type NameOf<Of> = Of extends { readonly kind: `${infer Name}-request`; readonly id: number } ? Name : never
+
+/** Names a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
+export type QuestionName = NameOf<ForwardableMessage>
+/** The fields of a question's request, and of its reply, without kind and id. */
+export type Asked<Name extends QuestionName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
+export type Answered<Name extends QuestionName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
+
+/** Whose messages of one kind are handled, and how many. */
+export interface Access {
+  /** `trusted` adds the peers that are not members, but may serve clients (`EntryCheck.isTrusted`). */
+  readonly from: 'members' | 'trusted'
+  /**
+   * Set if a few bytes ask for an answer that may be large, or take long to compute. `RequestLimits` then counts the
+   * requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client can
+   * make its node send, which must not keep that node from fetching the map or revoking a token.
+   */
+  readonly cost?: 'shared' | 'own'
+}
+
+export const FROM_MEMBERS: Access = { from: 'members' }
+
+/** Answers a request by calling `reply`, now or later. If it does not, the request is repeated. */
+export type Answerer<Name extends QuestionName, From> = (
+  request: Asked<Name>,
+  from: From,
+  reply: (answer: Answered<Name>) => void,
+  nowMs: number
+) => void
+
+type Handler<Message> = (message: Message, from: PeerId, nowMs: number) => void
+
+interface Ticking {
+  tick(nowMs: number): void
+  readonly nextDeadlineMs: number
+}
+
+/**
+ * Where the parts of a node register for the messages of other nodes, and for the ticks that repeat their own questions
+ * (`../DESIGN.md`, "Calls between nodes").
+ */
+export class Calls {
+  readonly relay: MessageRelay
+  readonly limits: RequestLimits
+  readonly #node: ClusterContext
+  readonly #handlers = new Map<string, Access & { readonly handle: Handler<never> }>()
+  readonly #ticking: Ticking[] = []
+  readonly #waiting: Array<{ answered(from: PeerId, response: KvResponseMessage): boolean }> = []
+
+  constructor(node: ClusterContext, random: Prng) {
+    this.#node = node
+    this.relay = new MessageRelay(node, random)
+    this.limits = new RequestLimits(node.cluster)
+  }
+
+  /** Registers the one handler of a kind of message. */
+  on<Of extends Kind>(kind: Of, access: Access, handle: Handler<MessageOf<Of>>): void {
+    this.#register(kind, access, handle)
+  }
+
+  /** Registers the handler of a question's requests. Its reply gets the request's id. */
+  answer<Name extends QuestionName>(name: Name, access: Access, answer: Answerer<Name, PeerId>): void {
+    this.#register(`${name}-request`, access, (request: Asked<Name> & { readonly id: number }, from, nowMs) => {
+      const reply = (answered: Answered<Name>): void => {
+        this.relay.send([from], messageOf(`${name}-reply`, request.id, answered))
+      }
+      answer(request, from, reply, nowMs)
+    })
+  }
+
+  /** Registers the handler of a question's replies. Only members are believed. */
+  onReply<Name extends QuestionName>(
+    name: Name,
+    handle: (reply: Answered<Name> & { readonly id: number }, member: MemberId, nowMs: number) => void
+  ): void {
+    this.#register(`${name}-reply`, FROM_MEMBERS, (reply: Answered<Name> & { readonly id: number }, from, nowMs) => {
+      const member = this.#node.cluster.memberOf(from)
+      if (member !== undefined) handle(reply, member, nowMs)
+    })
+  }
+
+  #register(kind: string, access: Access, handle: Handler<never>): void {
+    assert(!this.#handlers.has(kind), 'a kind of message has one handler')
+    this.#handlers.set(kind, { ...access, handle })
+  }
+
+  /** Has `calls` ticked from now on, after those that were added before. */
+  addTicks(calls: Ticking): void {
+    this.#ticking.push(calls)
+  }
+
+  /** Offers `calls` the responses that arrive on the streams for keys. */
+  addResponses(calls: { answered(from: PeerId, response: KvResponseMessage): boolean }): void {
+    this.#waiting.push(calls)
+  }
+
+  /** Counts a message if it is costly. @returns whether to handle it */
+  allows(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
+    const { kind } = message.kind === 'forward' ? message.message : message
+    const cost = COSTLY_KINDS.has(kind) ? 'shared' : this.#handlers.get(kind)?.cost
+    return cost === undefined || this.limits.allows(peer, nowMs, cost === 'own' ? kind : '')
+  }
+
+  /** Handles a message from a connected peer that belongs to this cluster. */
+  step(from: PeerId, message: RebalancingMessage, nowMs: number): void {
+    const { cluster } = this.#node
+    const isOpenToTrusted = this.#handlers.get(message.kind)?.from === 'trusted'
+    if (isOpenToTrusted ? !cluster.entry.isTrusted(from) : !cluster.isMember(from)) return
+    // The origin of a forwarded message is always a member.
+    const own = message.kind === 'forward' ? this.relay.step(from, message) : { from, message }
+    if (own !== undefined) this.#handlers.get(own.message.kind)?.handle(own.message as never, own.from, nowMs)
+  }
+
+  /** @returns false if no call waits for the response, which then belongs to the gateway */
+  answered(from: PeerId, response: KvResponseMessage): boolean {
+    for (const calls of this.#waiting) if (calls.answered(from, response)) return true
+    return false
+  }
+
+  tick(nowMs: number): void {
+    for (const calls of this.#ticking) calls.tick(nowMs)
+  }
+
+  get nextDeadlineMs(): number {
+    let nextMs = Infinity
+    for (const calls of this.#ticking) nextMs = Math.min(nextMs, calls.nextDeadlineMs)
+    return nextMs
+  }
+}
+
+/** Puts a message together. The types of the callers' parameters make sure that `fields` fit `kind`. */
+export const messageOf = (
+  kind: `${QuestionName}-${'request' | 'reply'}`,
+  id: number,
+  fields: object
+): ForwardableMessage => ({ ...fields, kind, id }) as ForwardableMessage

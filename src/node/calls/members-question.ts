@@ -1,0 +1,76 @@
+import type { MemberId, PeerId } from '../../base/index.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { NodeContext } from '../context/node-context.js'
+import { messageOf } from './calls.js'
+import type { Access, Answered, Answerer, Asked, Calls, QuestionName } from './calls.js'
+import type { MessageRelay } from './message-relay.js'
+import type { Call, Schedule } from './open-calls.js'
+import { OpenCalls } from './open-calls.js'
+
+interface Declaration<Name extends QuestionName> extends Access, Schedule {
+  readonly answer: Answerer<Name, PeerId>
+  /** Gets the replies for which no poll waits. */
+  readonly takeLate?: (member: MemberId, reply: Answered<Name> & { readonly id: number }, nowMs: number) => void
+}
+
+/** One question to several members. */
+export interface Poll<Name extends QuestionName> {
+  readonly deadlineMs: number
+  /** Those who answer are removed. The poll ends when nobody is left. */
+  readonly awaited: Set<MemberId>
+  /** Checked at every tick: whether to stop waiting for a member. */
+  readonly isGivenUp?: (member: MemberId) => boolean
+  /** Asks those who should be asked now. `send` returns false if there is no way to the member. */
+  attempt(send: (member: MemberId, request: Asked<Name>) => boolean): void
+  take(member: MemberId, reply: Answered<Name>, nowMs: number): void
+  /** Called once, at the deadline at the latest. */
+  end(nowMs: number): void
+}
+
+/** Asks many members at once, and answers when another node does so. */
+export class MembersQuestion<Name extends QuestionName> {
+  readonly #cluster: ClusterView
+  readonly #relay: MessageRelay
+  readonly #name: Name
+  readonly #open: OpenCalls<Call & { readonly poll: Poll<Name> }>
+
+  constructor(node: NodeContext, calls: Calls, name: Name, declared: Declaration<Name>) {
+    this.#cluster = node.cluster
+    this.#relay = calls.relay
+    this.#name = name
+    this.#open = new OpenCalls(declared)
+    calls.addTicks(this)
+    calls.answer(name, declared, declared.answer)
+    calls.onReply(name, (reply, member, nowMs) => {
+      const poll = this.#open.get(reply.id)?.poll
+      if (poll?.awaited.delete(member) !== true) return declared.takeLate?.(member, reply, nowMs)
+      poll.take(member, reply, nowMs)
+      if (poll.awaited.size === 0) this.#open.close(reply.id)?.poll.end(nowMs)
+    })
+  }
+
+  /** @returns the id of the requests */
+  ask(poll: Poll<Name>, nowMs: number): number {
+    const attempt = (id: number): void =>
+      poll.attempt((member, request) => {
+        const peer = this.#cluster.peerOf(member)
+        return peer !== undefined && this.#relay.send([peer], messageOf(`${this.#name}-request`, id, request))
+      })
+    const id = this.#open.open({ deadlineMs: poll.deadlineMs, attempt, giveUp: (atMs) => poll.end(atMs), poll }, nowMs)
+    if (poll.awaited.size === 0) this.#open.close(id)?.poll.end(nowMs)
+    return id
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#open.nextDeadlineMs
+  }
+
+  tick(nowMs: number): void {
+    this.#open.tick(nowMs, awaitsNobody)
+  }
+}
+
+function awaitsNobody({ poll }: { readonly poll: Pick<Poll<never>, 'awaited' | 'isGivenUp'> }): boolean {
+  for (const member of poll.awaited) if (poll.isGivenUp?.(member) === true) poll.awaited.delete(member)
+  return poll.awaited.size === 0
+}

@@ -1,0 +1,108 @@
+/** When the calls of one kind are sent, and with which ids. */
+export interface Schedule {
+  readonly nextId: () => number
+  /** Milliseconds between two attempts. Infinity if a call is sent only once. */
+  readonly everyMs: number
+  /**
+   * - `at-once`: the first attempt is made when the call is opened.
+   * - `at-tick`: it is made at the next tick.
+   * - `in-rounds`: all calls are attempted together, and a new one begins a round at the next tick. Deadlines are only
+   *   noticed in a round.
+   */
+  readonly pace: 'at-once' | 'at-tick' | 'in-rounds'
+  /** Called at the start of each round, even if no call is open. */
+  readonly beforeRound?: (nowMs: number) => void
+}
+
+/** A question that waits for its answer. */
+export interface Call {
+  readonly deadlineMs: number
+  /** Tries once to get the answer. */
+  attempt(id: number, nowMs: number): void
+  /** Called instead of `attempt` when no answer is expected any more. The call is closed by then. */
+  giveUp(nowMs: number): void
+}
+
+/**
+ * Ids that count up from `first`. It should be random. Otherwise a late answer to a question from before a restart
+ * could match a new question.
+ */
+export function idsFrom(first: number): () => number {
+  let next = first
+  return () => next++
+}
+
+/** The unanswered calls of one kind: gives each an id, and repeats it until it is closed or overdue. */
+export class OpenCalls<Kept extends Call = Call> {
+  readonly #schedule: Schedule
+  readonly #open = new Map<number, { readonly call: Kept; dueMs: number }>()
+  #roundMs = Infinity
+
+  constructor(schedule: Schedule) {
+    this.#schedule = schedule
+  }
+
+  get count(): number {
+    return this.#open.size
+  }
+
+  get nextDeadlineMs(): number {
+    if (this.#open.size === 0) return Infinity
+    if (this.#schedule.pace === 'in-rounds') return this.#roundMs
+    return Math.min(...[...this.#open.values()].map(({ dueMs }) => dueMs))
+  }
+
+  /** When the next round is due, whether or not a call is open. */
+  get nextRoundMs(): number {
+    return this.#roundMs
+  }
+
+  /** Makes the next round due now. */
+  hurry(nowMs: number): void {
+    this.#roundMs = Math.min(this.#roundMs, nowMs)
+  }
+
+  /** @returns the call's id */
+  open(call: Kept, nowMs: number): number {
+    const { nextId, pace } = this.#schedule
+    const id = nextId()
+    this.#open.set(id, { call, dueMs: pace === 'at-once' ? this.#nextAttemptMs(call, nowMs) : nowMs })
+    if (pace === 'at-once') call.attempt(id, nowMs)
+    else if (pace === 'in-rounds') this.#roundMs = nowMs
+    return id
+  }
+
+  get(id: number): Kept | undefined {
+    return this.#open.get(id)?.call
+  }
+
+  /** @returns the call, or undefined if it was closed already */
+  close(id: number): Kept | undefined {
+    const call = this.get(id)
+    this.#open.delete(id)
+    return call
+  }
+
+  /** @param isHopeless tells which calls are given up before their deadlines */
+  tick(nowMs: number, isHopeless?: (call: Kept) => boolean): void {
+    const { pace, everyMs, beforeRound } = this.#schedule
+    if (pace === 'in-rounds') {
+      if (nowMs < this.#roundMs) return
+      this.#roundMs = nowMs + everyMs
+      beforeRound?.(nowMs)
+    }
+    if (this.#open.size === 0) return
+    for (const [id, entry] of this.#open) {
+      const { call } = entry
+      if (isHopeless?.(call) === true || nowMs >= call.deadlineMs) this.close(id)?.giveUp(nowMs)
+      else if (pace === 'in-rounds' || nowMs >= entry.dueMs) {
+        entry.dueMs = this.#nextAttemptMs(call, nowMs)
+        call.attempt(id, nowMs)
+      }
+    }
+  }
+
+  #nextAttemptMs({ deadlineMs }: Call, nowMs: number): number {
+    return Math.min(deadlineMs, nowMs + this.#schedule.everyMs)
+  }
+}
