@@ -28,7 +28,7 @@ import type {
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordinator/admission-changes.js'
 import type { SeenChangeParts } from './coordinator/seen-changes.js'
-import type { Findings, SurveyAnswer, SurveySource } from './coordinator/survey.js'
+import type { Findings, SurveyAnswer, SurveySource } from './status/survey.js'
 import { changeTokens } from './coordinator/token-changes.js'
 import { ClusterStates, masterNews } from './status/cluster-state.js'
 import { measurementsOf } from './status/measurements.js'

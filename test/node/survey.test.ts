@@ -1,6 +1,6 @@
 import { toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
-import { betterClaim, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../src/node/coordinator/survey.js'
-import type { MasterClaim } from '../../src/node/coordinator/survey.js'
+import { betterClaim, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../src/node/status/survey.js'
+import type { MasterClaim } from '../../src/node/status/survey.js'
 import type { SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import { leftBehind } from '../../sim/run/verify.js'

@@ -4,7 +4,7 @@ import { memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
-import type { Findings } from '../coordinator/survey.js'
+import type { Findings } from './survey.js'
 import { hasData } from '../coordinator/master-reports.js'
 import type { NodeView } from './reports.js'
 

@@ -1,5 +1,5 @@
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
-import { ratesOf } from '../coordinator/activity-report.js'
+import { ratesOf } from './activity-report.js'
 import { OVERDRAFT_SHARE } from '../replicas/log-budget.js'
 import type { ReceivedRequests } from '../requests/received-requests.js'
 import type { RequestMeter } from '../requests/request-meter.js'

@@ -8,8 +8,8 @@ import type {
   ReportedMaster
 } from '../../../protocols/cluster/index.js'
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
-import { betterClaim } from '../coordinator/survey.js'
-import type { Findings, MasterClaim, SurveyAnswer } from '../coordinator/survey.js'
+import { betterClaim } from './survey.js'
+import type { Findings, MasterClaim, SurveyAnswer } from './survey.js'
 import { isFilledLearner } from './cluster-state.js'
 import { readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'

@@ -1,4 +1,4 @@
-import { REPLY_AGE_MS_MAX, ROUND_EVERY_MS, ROUND_MS_MAX } from '../../../src/node/coordinator/activity-survey.js'
+import { REPLY_AGE_MS_MAX, ROUND_EVERY_MS, ROUND_MS_MAX } from '../../../src/node/status/activity-survey.js'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import type { ActivityReport } from '../../../src/ports/index.js'
 import { decodeClusterFrame } from '../../../protocols/cluster/index.js'

@@ -1,5 +1,5 @@
 import { Histogram, Prng } from '../../../src/base/index.js'
-import { activityReport } from '../../../src/node/coordinator/activity-report.js'
+import { activityReport } from '../../../src/node/status/activity-report.js'
 import { WINDOW_MS } from '../../../src/node/requests/recent-keys.js'
 import { RequestMeter } from '../../../src/node/requests/request-meter.js'
 import type { Answered } from '../../../src/node/requests/request-meter.js'

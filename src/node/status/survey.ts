@@ -5,7 +5,7 @@ import type { Answered, Calls } from '../calls/calls.js'
 import { MembersQuestion } from '../calls/members-question.js'
 import { idsFrom } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { PlacementReports } from './placement-reports.js'
+import type { PlacementReports } from '../coordinator/placement-reports.js'
 
 /**
  * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to
