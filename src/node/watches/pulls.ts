@@ -1,8 +1,7 @@
 import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
-import type { TransportReader } from '../../ports/index.js'
-import type { ClusterView } from '../context/cluster-view.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
 import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
@@ -76,22 +75,17 @@ export class Pull {
   }
 }
 
-export interface PullsParts {
-  readonly self: PeerId
-  readonly cluster: ClusterView & { readonly connectedPeers: readonly PeerId[] }
-  readonly locations: ReplicaLocations
-  readonly gateway: Gateway
-  readonly transport: TransportReader
-  /** Sends a request to a node, which may be this one. */
-  send(to: PeerId, request: PullRequest): void
-}
-
 /**
  * Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then
  * any other.
  */
 export class Pulls {
-  readonly #parts: PullsParts
+  readonly #node: ClusterContext
+  readonly #locations: ReplicaLocations
+  readonly #gateway: Gateway
+  /** Sends a request to a node, which may be this one. */
+  readonly #send: (to: PeerId, request: PullRequest) => void
+  readonly #self: PeerId
   readonly #all = new Set<Pull>()
   readonly #byId = new Map<number, Pull>()
   /** By bucket: the other node that last answered for it. */
@@ -101,8 +95,17 @@ export class Pulls {
   /** `recoveryCountOf` of the map to which the revisions of all pulls belong. */
   recoveryCount = 0
 
-  constructor(parts: PullsParts) {
-    this.#parts = parts
+  constructor(
+    node: ClusterContext,
+    locations: ReplicaLocations,
+    gateway: Gateway,
+    send: (to: PeerId, request: PullRequest) => void
+  ) {
+    this.#node = node
+    this.#locations = locations
+    this.#gateway = gateway
+    this.#send = send
+    this.#self = node.options.peer
   }
 
   get count(): number {
@@ -118,7 +121,7 @@ export class Pulls {
     const pull = new Pull(wanted, done)
     this.#all.add(pull)
     this.#checkAtMs = Math.min(this.#checkAtMs, this.#nowMs + CHECK_EVERY_MS)
-    this.#ask(pull, this.#sources.get(wanted.bucket) ?? this.#parts.self)
+    this.#ask(pull, this.#sources.get(wanted.bucket) ?? this.#self)
     return pull
   }
 
@@ -128,25 +131,17 @@ export class Pulls {
   }
 
   #ask(pull: Pull, peer: PeerId): void {
-    const { gateway, transport, self } = this.#parts
+    const { transport } = this.#node
     const { bucket, after, range } = pull.wanted
     const mayWait = pull.troubledSinceMs === Infinity
-    pull.id = gateway.nextId()
+    pull.id = this.#gateway.nextId()
     pull.peer = peer
     pull.asked.push(peer)
     pull.sentMs = this.#nowMs
-    pull.dueMs = peer === self ? Infinity : this.#nowMs + ANSWER_MS_MAX + (mayWait ? PULL_WAIT_MS : 0)
-    pull.arrivedBytes = peer === self ? 0 : transport.arrivedValueBytes(peer)
+    pull.dueMs = peer === this.#self ? Infinity : this.#nowMs + ANSWER_MS_MAX + (mayWait ? PULL_WAIT_MS : 0)
+    pull.arrivedBytes = peer === this.#self ? 0 : transport.arrivedValueBytes(peer)
     this.#byId.set(pull.id, pull)
-    this.#parts.send(peer, {
-      kind: 'pull',
-      id: pull.id,
-      recoveryCount: this.recoveryCount,
-      bucket,
-      after,
-      mayWait,
-      range
-    })
+    this.#send(peer, { kind: 'pull', id: pull.id, recoveryCount: this.recoveryCount, bucket, after, mayWait, range })
   }
 
   answered(from: PeerId, answer: PullAnswer): void {
@@ -163,8 +158,7 @@ export class Pulls {
       return
     }
     // After a quiet time, this node is asked first again: it may have got a replica, or its replica may have caught up.
-    if (from === this.#parts.self || (span.upTo === after && pull.troubledSinceMs === Infinity))
-      this.#sources.delete(bucket)
+    if (from === this.#self || (span.upTo === after && pull.troubledSinceMs === Infinity)) this.#sources.delete(bucket)
     else this.#sources.set(bucket, from)
     this.#finish(pull, { kind: 'span', span })
   }
@@ -180,7 +174,7 @@ export class Pulls {
     this.#byId.delete(pull.id)
     pull.id = 0
     this.#sources.delete(pull.wanted.bucket)
-    const isExpected = reason === 'elsewhere' && pull.peer === this.#parts.self
+    const isExpected = reason === 'elsewhere' && pull.peer === this.#self
     if (reason === 'silent') pull.isAnySilent = true
     if (reason === 'forgotten') pull.isForgotten = true
     else if (!isExpected)
@@ -201,9 +195,10 @@ export class Pulls {
 
   /** The next node to ask in this round, or undefined if the round is over. */
   #next({ wanted, asked, isForgotten }: Pull): PeerId | undefined {
-    const { self, cluster, locations, transport } = this.#parts
-    if (!asked.includes(self)) return self
-    const replicas = cluster.map === undefined ? [] : locations.peersOf(partitionAt(cluster.map, wanted.bucket).id)
+    const { cluster, transport } = this.#node
+    if (!asked.includes(this.#self)) return this.#self
+    const replicas =
+      cluster.map === undefined ? [] : this.#locations.peersOf(partitionAt(cluster.map, wanted.bucket).id)
     const left = replicas.filter((peer) => !asked.includes(peer))
     const replica = left.find((peer) => transport.isConnected(peer)) ?? left[0]
     if (replica !== undefined || !isForgotten || asked.length > replicas.length + FORMER_REPLICAS_MAX) return replica
@@ -224,11 +219,11 @@ export class Pulls {
   }
 
   #check(pull: Pull, nowMs: number): void {
-    const { transport, self } = this.#parts
+    const { transport } = this.#node
     if (pull.troubledSinceMs !== Infinity) this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + RETRY_MS)
     if (nowMs < pull.dueMs) return
     if (pull.id === 0 || pull.peer === undefined) {
-      if (nowMs < pull.troubledSinceMs + GIVE_UP_MS) this.#ask(pull, self)
+      if (nowMs < pull.troubledSinceMs + GIVE_UP_MS) this.#ask(pull, this.#self)
       else if (pull.isForgotten) this.#finish(pull, { kind: 'gone' })
       else this.#fail(pull)
       return
@@ -242,11 +237,10 @@ export class Pulls {
 
   #fail(pull: Pull): void {
     const {
-      cluster: { map },
-      locations
-    } = this.#parts
+      cluster: { map }
+    } = this.#node
     const partition = map && partitionAt(map, pull.wanted.bucket)
-    const absent = partition === undefined ? [] : locations.absentNamesOf(partition.id)
+    const absent = partition === undefined ? [] : this.#locations.absentNamesOf(partition.id)
     const reason = `no replica with a master was found for ${GIVE_UP_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`
     this.#finish(pull, { kind: 'failed', detail: { code: 'no_quorum', partition: partition?.position ?? 0, reason } })
   }

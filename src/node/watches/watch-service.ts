@@ -40,7 +40,7 @@ export class WatchService implements ChangeListener {
   nextDeadlineMs = Infinity
 
   constructor(node: ClusterContext, locations: ReplicaLocations, gateway: Gateway) {
-    const { options, cluster, transport, turn } = node
+    const { options, turn } = node
     const boot = node.boot.history
     const self = options.peer
     const send = (to: PeerId, message: WatchMessage): void => {
@@ -54,7 +54,7 @@ export class WatchService implements ChangeListener {
     this.#history = new History(node, boot)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
     this.#server = new HistoryServer(node, this.#history, this.#watched, send)
-    this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
+    this.#pulls = new Pulls(node, locations, gateway, send)
     this.#watches = new Watches(
       {
         pulls: this.#pulls,
