@@ -5,13 +5,13 @@ import { workloads } from './workloads/index.js'
 
 export const MEMBERSHIP_USAGE = `usage: npm run sim -- membership [options]
 
-  --workload W1,W2…    rows of src/core/membership/DESIGN.md, "Figures" (default: all)
+  --workload W1,W2…    rows of src/core/membership/SCALE.md, "Figures" (default: all)
   --seed TEXT          (default 1)
   --seeds N            runs for each combination of parameters (default: set by the workload)
   --full               run every case in the specification (takes hours)
   --mode MODE          ${MODES.join(', ')}
   --alpha N --beta N   Lifeguard's parameters instead of the mode's own
-  --markdown           rows for src/core/membership/DESIGN.md
+  --markdown           rows for src/core/membership/SCALE.md
 `
 
 const OK = 0

@@ -41,7 +41,7 @@ export const noTotals = (): IntervalTotals => ({
 })
 
 /**
- * One run of workload W2 (src/core/membership/DESIGN.md): the same members repeatedly block for `durationMs` and work
+ * One run of workload W2 (src/core/membership/SCALE.md): the same members repeatedly block for `durationMs` and work
  * normally for `pauseMs`. Traffic is counted from the first anomaly on.
  */
 export function runInterval(cell: IntervalCell, into: IntervalTotals): void {

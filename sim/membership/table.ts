@@ -22,7 +22,7 @@ export function alignedTable(rows: readonly Row[]): string {
 }
 
 /**
- * Formats rows for the Markdown table in `src/core/membership/DESIGN.md`. The first column is `id`, the workload that was
+ * Formats rows for the Markdown table in `src/core/membership/SCALE.md`. The first column is `id`, the workload that was
  * measured.
  */
 export function markdownRows(id: string, rows: readonly Row[]): string {

@@ -28,7 +28,7 @@ export interface Latencies {
 }
 
 /**
- * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/core/membership/DESIGN.md`). If a
+ * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/core/membership/SCALE.md`). If a
  * member is never considered dead, no latency is recorded for it.
  */
 export function runThreshold(cell: ThresholdCell, into: Latencies): void {

@@ -28,7 +28,7 @@ export interface WorkloadReport {
   readonly virtualS: number
 }
 
-/** An experiment, whose results are one or more rows of `src/core/membership/DESIGN.md`, "Figures". */
+/** An experiment, whose results are one or more rows of `src/core/membership/SCALE.md`, "Figures". */
 export interface Workload {
   readonly id: string
   /** A short description. */

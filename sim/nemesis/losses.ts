@@ -17,7 +17,7 @@ const US_PER_S = 1_000_000
 /**
  * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time.
  * Otherwise a fault could make the original node unreachable just as the copy connects, and the copy would take its
- * place (`src/node/DESIGN.md`, "Identity of a disk").
+ * place (`src/node/cluster/DESIGN.md`, "Identity of a disk").
  */
 const COPY_NOTICED_US = 3 * US_PER_S
 

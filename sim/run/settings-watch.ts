@@ -42,7 +42,7 @@ interface Request {
 type Standing = 'new' | 'repeated' | 'open'
 
 /**
- * Checks that the cluster follows the newest request for each setting (`src/core/cluster-map/DESIGN.md`,
+ * Checks that the cluster follows the newest request for each setting (`src/core/cluster-map/SETTINGS.md`,
  * "Files and commands"). It only knows what operators know: what they did and when, the answers to their commands, and
  * when a node logged the outcome of an edit. Requests that overlap in time may take effect in any order.
  */

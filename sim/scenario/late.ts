@@ -2,7 +2,7 @@ import type { Scenario } from './scenario.js'
 
 /**
  * How many nodes of the configuration file may start late. To found the cluster, node1 and a majority of the file's
- * other nodes must start on time (`src/core/cluster-map/DESIGN.md`, "Founding").
+ * other nodes must start on time (`src/core/cluster-map/FOUNDING.md`, "Founding").
  */
 export const lateMax = (nodes: number): number => Math.max(0, nodes - 2 - Math.floor((nodes - 1) / 2))
 

@@ -19,7 +19,7 @@ export interface ReplicaGroup {
 }
 
 /**
- * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/DESIGN.md`, "Founding").
+ * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/FOUNDING.md`, "Founding").
  */
 export type NodeOrigin =
   /**

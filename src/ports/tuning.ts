@@ -182,7 +182,7 @@ const FIXED_TUNING = {
    * How long log entries may be held back from slaves that are not needed for the quorum, in ms (0 disables the delay).
    * The delay lets several entries be sent together. A higher value means fewer messages and fsyncs; with a lower one,
    * these slaves lag less behind the fastest ones. Committed writes that nothing waits for may be held back longer
-   * (`src/core/replication/DESIGN.md`, "Thrifty quorum").
+   * (`src/core/replication/FLOW.md`, "Thrifty quorum").
    */
   thriftyDelayMs: 10,
   /**

@@ -169,7 +169,7 @@ suite("a node's copy of the map", ({ test }) => {
 
 /**
  * The part of the cluster map that reaches every node. `requests`, the list of requested settings, stays in the Raft
- * group that stores the map. It is not sent to other nodes with the map's changes (`src/core/cluster-map/DESIGN.md`,
+ * group that stores the map. It is not sent to other nodes with the map's changes (`src/core/cluster-map/SETTINGS.md`,
  * "Files and commands").
  */
 const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })

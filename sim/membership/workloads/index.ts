@@ -12,5 +12,5 @@ import { w10 } from './w10.js'
 import { w11 } from './w11.js'
 import { w12 } from './w12.js'
 
-/** All workloads, in the order of `src/core/membership/DESIGN.md`, "Figures". */
+/** All workloads, in the order of `src/core/membership/SCALE.md`, "Figures". */
 export const workloads: readonly Workload[] = [w1, w2, w3, w4, w5, w6, w7, w8, w9, w10, w11, w12]

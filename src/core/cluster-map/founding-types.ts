@@ -2,7 +2,7 @@ import type { ClusterId, NodeName, PeerId } from '../../base/index.js'
 import type { ClusterMap, ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
 
 /**
- * How a node takes part in founding a cluster (`DESIGN.md`, "Founding"):
+ * How a node takes part in founding a cluster (`FOUNDING.md`, "Founding"):
  * - The `first-listed` node of the configuration file proposes the cluster.
  * - The other nodes in that file are `named`, and accept the proposal.
  * - A `lone` node has no configuration file, no `join` option and no data. It founds a cluster immediately.

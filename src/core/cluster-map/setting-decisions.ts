@@ -25,7 +25,7 @@ import {
 /**
  * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of
  * partitions, or their placement. A request is an edit of a node's configuration file, or an operator's command
- * (`DESIGN.md`, "Files and commands").
+ * (`SETTINGS.md`, "Files and commands").
  */
 
 type Scale = MapCommand & { readonly kind: 'scale' }

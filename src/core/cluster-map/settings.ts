@@ -18,7 +18,7 @@ import { desiredShapeOf } from './plan-commands.js'
 /**
  * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an
  * operator's command, that asks for a value of a setting: the number of partitions, or the placement of their replicas
- * (`DESIGN.md`, "Files and commands").
+ * (`SETTINGS.md`, "Files and commands").
  */
 
 export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']

@@ -22,7 +22,7 @@ export interface OverlayParts {
 /**
  * Selects the members that this node watches, that is, probes and gossips to. With up to `meshMembersMax` members, a
  * node watches all present ones (the mesh). With more members, it only watches its neighbours on several
- * pseudo-randomly ordered rings of all members (the overlay), which limits its number of connections (DESIGN.md,
+ * pseudo-randomly ordered rings of all members (the overlay), which limits its number of connections (SCALE.md,
  * "Overlay").
  */
 export class Overlay {

@@ -5,7 +5,7 @@ import type { HardState, ReplicationMessage } from '../../../protocols/replicati
 /**
  * Takes the place of a replica whose stored log or votes are damaged. It confirms no entries, grants no votes, and
  * tells every leader that the replica is lost, until the group has removed the replica. The replica can then be created
- * again, like any removed replica (DESIGN.md, "Membership changes").
+ * again, like any removed replica (MEMBERS.md, "Membership changes").
  */
 export class DamagedReplica {
   readonly #partition: PartitionId

@@ -5,7 +5,7 @@ import type { ReplicaState } from './replica-state.js'
 
 /**
  * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries,
- * according to the followers' newest answers (DESIGN.md, "Full disks").
+ * according to the followers' newest answers (FLOW.md, "Full disks").
  */
 export class FollowersRoom {
   readonly #state: ReplicaState

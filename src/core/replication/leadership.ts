@@ -306,7 +306,7 @@ export class Leadership {
   /**
    * To be called when this leader steps down for lack of a quorum. The cause may be its own uncommitted configuration
    * change, if the new quorum needs members that will never be reachable. If the previous configuration seems to have a
-   * quorum, it is appended again (DESIGN.md, "Membership changes"). No follower gets this entry before it is durable
+   * quorum, it is appended again (MEMBERS.md, "Membership changes"). No follower gets this entry before it is durable
    * here.
    */
   #revertConfiguration(): void {

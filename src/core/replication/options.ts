@@ -37,7 +37,7 @@ export interface GroupTuning {
   /**
    * An upper bound on how much slower one member's clock runs than another's, in percent. The default, 0, means that no
    * bound is known. If there is a bound, followers promise not to elect another leader for a certain time. During that
-   * time, the leader answers reads without asking a quorum (DESIGN.md, "Leases"). If clocks differ by more than the
+   * time, the leader answers reads without asking a quorum (READS.md, "Leases"). If clocks differ by more than the
    * bound, reads may be stale. A higher value is safe with worse clocks; with a lower one, leases last a little longer.
    */
   readonly clockDriftPercentMax: number

@@ -48,7 +48,7 @@ interface Ticking {
 
 /**
  * Where the parts of a node register for the messages of other nodes, and for the ticks that repeat their own questions
- * (`../DESIGN.md`, "Calls between nodes").
+ * (`DESIGN.md`, "Calls between nodes").
  */
 export class Calls {
   readonly relay: MessageRelay

@@ -56,7 +56,7 @@ export function trustedMedian(offsets: readonly number[], memberCount: number): 
 
 /**
  * This node's estimate of the time: the median of the members' wall clocks, moved on by this node's monotonic clock
- * (`../DESIGN.md`, "The time"). Every clock is kept as its offset: what has to be added to this node's monotonic time
+ * (`DESIGN.md`, "The time"). Every clock is kept as its offset: what has to be added to this node's monotonic time
  * to get the clock's reading.
  */
 export class ClusterTime implements TimeEstimate {

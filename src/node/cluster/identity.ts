@@ -29,7 +29,7 @@ export interface IdentityOwner extends MemberContacts {
 }
 
 /**
- * Finds out whether this process is the original node or runs on a copy of the node's disk (`../DESIGN.md`,
+ * Finds out whether this process is the original node or runs on a copy of the node's disk (`DESIGN.md`,
  * "Identity of a disk"). Both disks contain the same private key. So each process adds a random number, its mark, to
  * its disk when it starts, and members tell the disks apart by their marks.
  */

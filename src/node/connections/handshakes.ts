@@ -119,7 +119,7 @@ export interface HandshakesParts {
  * A peer's key does not prove that the peer runs on the original disk, because a copy of the disk contains the same
  * key. So each process adds a random number, its mark, to its disk when it starts. Its handshakes contain the last
  * marks, called the disk's lineage. If a member's handshake lacks the newest mark that this node knows of that member,
- * the disk is a copy or an older state (`../DESIGN.md`, "Identity of a disk").
+ * the disk is a copy or an older state (`src/node/cluster/DESIGN.md`, "Identity of a disk").
  */
 export class Handshakes {
   readonly #parts: HandshakesParts

@@ -58,7 +58,7 @@ const REPORT_WAIT_MS = 5000
 
 /**
  * Decides which members should hold each partition's replicas: the desired placement in the cluster map
- * (`../DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
+ * (`DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
  * members that leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It
  * moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The
  * failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only

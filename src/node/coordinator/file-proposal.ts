@@ -36,7 +36,7 @@ const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb 
 
 /**
  * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
- * the cluster map), and logs the outcome of each (`src/core/cluster-map/DESIGN.md`, "Files and commands"). An edit
+ * the cluster map), and logs the outcome of each (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). An edit
  * stays open, even across restarts, until its plan is completed or the edit is dropped.
  */
 export class FileProposal {

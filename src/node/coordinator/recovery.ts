@@ -45,7 +45,7 @@ interface Answer {
  * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
  * that has no quorum without them continues from the newest remaining copy. Nothing is decided before all members that
  * are present (not known to be down) have reported their copies. The cluster map then names the one member on which
- * each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a `Recovery`, not only the
+ * each group continues (`LOSSES.md`, "When quorums are lost for good"). Every node has a `Recovery`, not only the
  * coordinator (the node that manages the map).
  */
 export class Recovery {

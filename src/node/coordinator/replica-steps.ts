@@ -47,7 +47,7 @@ export type Step =
   | { readonly kind: 'hand-over'; readonly to: MemberId }
 
 /**
- * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first
+ * The next safe step from a group's replicas to the desired ones (`DESIGN.md`, "How copies move"). New members first
  * become learners, then voters. Members that are not desired are removed once all desired ones have their roles (as
  * voter or learner) and a quorum of the remaining voters answers. Returns undefined if there is nothing to do, or if
  * the group has to wait for a member.

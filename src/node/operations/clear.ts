@@ -29,7 +29,7 @@ const COMMAND_COUNT_MAX = 64
 /** A prefix is deleted in pages of this many keys. Other clients' writes wait behind one page at most. */
 const PAGE_KEY_COUNT = 2000
 
-/** One call of `StoreApi.clear` (`../DESIGN.md`, "Clears and counts"). */
+/** One call of `StoreApi.clear` (`DESIGN.md`, "Clears and counts"). */
 export class Clearing {
   readonly #node: StoreContext
   readonly #scans: Scans

@@ -13,7 +13,7 @@ import type { Page, PageRequest } from './scan-page.js'
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
-/** Carries out `StoreApi.scan` (`../DESIGN.md`, "Scans"). */
+/** Carries out `StoreApi.scan` (`DESIGN.md`, "Scans"). */
 export class Scans {
   readonly #node: StoreContext
 

@@ -75,7 +75,7 @@ export interface ReplicaLocations {
 }
 
 /**
- * The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`,
+ * The requests that this node has sent to other nodes and that have no answer yet, by message id (`DESIGN.md`,
  * "When a request is sent again").
  */
 export class ForwardedRequests {

@@ -88,7 +88,7 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
   counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
 
 /**
- * Measures the requests of this node's clients, whichever way they came (`../DESIGN.md`, "Measuring requests"). It sees
+ * Measures the requests of this node's clients, whichever way they came (`DESIGN.md`, "Measuring requests"). It sees
  * the answers of a turn together. A request costs a few additions, and only a sampled one or the slowest of its turn
  * has its key looked at.
  */

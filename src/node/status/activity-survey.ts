@@ -26,7 +26,7 @@ const CLIENTS_MAX = 256
 
 /**
  * Collects the activity of all members while clients ask for it, and answers the questions of other members
- * (`../DESIGN.md`, "Measuring requests").
+ * (`src/node/requests/DESIGN.md`, "Measuring requests").
  */
 export class ActivitySurvey {
   /** Forgetting can wait for the next turn that comes anyway. */

@@ -88,7 +88,7 @@ export function betterClaim(first: MasterClaim | undefined, second: MasterClaim 
 }
 
 /**
- * Asks the other members about themselves when a client wants a report, and answers their questions (`../DESIGN.md`,
+ * Asks the other members about themselves when a client wants a report, and answers their questions (`DESIGN.md`,
  * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
  */
 export class Surveys {
