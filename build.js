@@ -62,6 +62,7 @@ function compile(folders) {
     // Each file by itself. That is enough, because the sources have only syntax that can be erased.
     const compilerOptions = {
       noEmit: false,
+      declaration: false,
       noCheck: true,
       noResolve: true,
       incremental: false,
