@@ -22,8 +22,8 @@ export function alignedTable(rows: readonly Row[]): string {
 }
 
 /**
- * Formats rows for the Markdown table in `src/core/membership/SCALE.md`. The first column is `id`, the workload that was
- * measured.
+ * Formats rows for the Markdown table in `src/core/membership/SCALE.md`. The first column is `id`, the workload that
+ * was measured.
  */
 export function markdownRows(id: string, rows: readonly Row[]): string {
   return rows.map((row) => `| ${[id, ...cellsOf(row)].join(' | ')} |\n`).join('')

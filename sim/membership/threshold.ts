@@ -28,8 +28,8 @@ export interface Latencies {
 }
 
 /**
- * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/core/membership/SCALE.md`). If a
- * member is never considered dead, no latency is recorded for it.
+ * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/core/membership/SCALE.md`).
+ * If a member is never considered dead, no latency is recorded for it.
  */
 export function runThreshold(cell: ThresholdCell, into: Latencies): void {
   const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode })

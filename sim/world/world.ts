@@ -214,8 +214,8 @@ export class World {
   /**
    * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as
    * after a restored backup or on a cloned machine. Only nodes that knew the original when the disk was copied can tell
-   * the two apart (`src/node/cluster/DESIGN.md`, "Identity of a disk"). The copy is restarted whenever it exits, provided
-   * that one of those nodes is running. Watchers do not see the copy, and network cuts do not affect it.
+   * the two apart (`src/node/cluster/DESIGN.md`, "Identity of a disk"). The copy is restarted whenever it exits,
+   * provided that one of those nodes is running. Watchers do not see the copy, and network cuts do not affect it.
    */
   copy(name: string, image: DiskImage): VirtualNode {
     const { peer, origin, join } = this.node(name)

@@ -19,7 +19,8 @@ export interface ReplicaGroup {
 }
 
 /**
- * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/FOUNDING.md`, "Founding").
+ * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/FOUNDING.md`,
+ * "Founding").
  */
 export type NodeOrigin =
   /**

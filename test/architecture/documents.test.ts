@@ -2,9 +2,12 @@ import { existsSync, readFileSync } from 'node:fs'
 import { expect, suite } from '../harness.js'
 import { SUITES } from '../suites.js'
 import { brokenLinks, linksOf } from './links.js'
+import { RULES } from './layers.js'
 import { readTexts } from './sources.js'
 
 const INDEX = 'docs/README.md'
+/** What one reads in ten minutes. */
+const DESIGN_WORDS_MAX = 2500
 
 suite('the Markdown files', ({ test }) => {
   const documents = new Map([...readTexts()].filter(([path]) => path.endsWith('.md')))
@@ -43,6 +46,21 @@ suite('the Markdown files', ({ test }) => {
     const listed = new Set([INDEX, ...linksOf(INDEX, documents.get(INDEX) ?? '').map(({ target }) => target)])
     expect.equal(
       [...documents.keys()].filter((path) => path.startsWith('docs/') && !listed.has(path)),
+      []
+    )
+  })
+
+  test('describe each module of src, in pages that one reads in ten minutes', () => {
+    const modules = Object.keys(RULES).filter((name) => existsSync(`src/${name}`))
+    expect.equal(
+      modules.filter((name) => !documents.has(`src/${name}/DESIGN.md`)),
+      []
+    )
+    const long = [...documents].filter(
+      ([path, text]) => path.startsWith('src/') && text.split(/\s+/).length > DESIGN_WORDS_MAX
+    )
+    expect.equal(
+      long.map(([path]) => path),
       []
     )
   })

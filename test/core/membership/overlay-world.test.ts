@@ -73,8 +73,8 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     )
     const gapMs = Math.max(...[...byPair.values()].flatMap(gapsOf))
     expect.ok(gapMs <= (2 * NEIGHBOURS_MAX - 1) * 1000, `a gap of ${gapMs} ms`)
-    // [W5] (src/core/membership/SCALE.md, "Figures") the mean time from a random moment to the next probe of a member. In a
-    // full mesh, where every node probes all members, it is 1.0 probe periods.
+    // [W5] (src/core/membership/SCALE.md, "Figures") the mean time from a random moment to the next probe of a member.
+    // In a full mesh, where every node probes all members, it is 1.0 probe periods.
     const gaps = [...pingTimes(sent, ({ to }) => `${to.number}`).values()].flatMap(gapsOf)
     const meanWaitMs = gaps.reduce((sum, gap) => sum + gap * gap, 0) / 2 / gaps.reduce((sum, gap) => sum + gap, 0)
     expect.ok(meanWaitMs > 850 && meanWaitMs < 1100, `${meanWaitMs} ms until a probe begins`)
