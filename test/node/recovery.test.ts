@@ -4,6 +4,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { Prng, SYSTEM_PARTITION, toEpoch, toPartitionId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
 import { Recovery } from '../../src/node/coordinator/recovery.js'
+import { MAP_MEMBER_COUNT_MAX } from '../../protocols/cluster/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { peerOf } from '../core/cluster-map/harness.js'
@@ -64,6 +65,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
       const reasonOf = async (lost: string): Promise<string> => JSON.stringify(await recover(world, 'c', [...lost]))
       expect.match(await reasonOf('a'), /b cannot be reached either, and may have the only copy of some keys/)
       expect.match(await reasonOf('abd'), /d is not lost, but running/)
+      expect.match(await reasonOf('d'.repeat(MAP_MEMBER_COUNT_MAX + 1)), /"d is not lost, but running/)
       world.start('a')
       await takesWrites(world, ['c', 'd'])
     },

@@ -107,7 +107,7 @@ export class CoordinatorClient {
       answer(NOT_BY_TOKEN)
     else {
       this.#changes.ask(
-        { kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] },
+        { kind: 'recover', lost: [...new Set(lost.flatMap((member) => member ?? []))], groups: [] },
         options,
         nowMs,
         (given) => {
