@@ -10,7 +10,7 @@ import { writeFileDurably } from '../disk/level/index.js'
 import { createSignatures, identityOfSeed } from '../net/transport/index.js'
 import { certificateStatement, INVITE_SEED_SIZE_BYTES, proofStatement } from '../../protocols/cluster/index.js'
 import type { Invite } from '../../protocols/cluster/index.js'
-import { MULTIADDR_COUNT_MAX } from '../../protocols/index.js'
+import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 
 /**
  * An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110
@@ -61,8 +61,9 @@ function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
     .map(({ peer, multiaddrs, self }) =>
       multiaddrs
         .filter((each) => isLocal || !isLoopbackMultiaddr(each))
-        .slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
         .map((each) => withPeer(each as Multiaddr, toPeerId(peer)))
+        .filter((each) => each.length <= MULTIADDR_SIZE_BYTES_MAX) // a member may announce that much without its id
+        .slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
     )
     .filter((addresses) => addresses.length > 0)
     .slice(0, MEMBERS_MAX)

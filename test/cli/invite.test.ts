@@ -43,6 +43,12 @@ suite('an invite', ({ test }) => {
     )
   })
 
+  test('leaves out an address that is too long with the peer id', () => {
+    const long = `/dns4/${`${'a'.repeat(49)}.`.repeat(4)}example/tcp/9080`
+    const text = inviteOf(member('own', ['10.0.0.1'], { self: true }), member('other', [], { multiaddrs: [long] }))
+    expect.is((parseInvite(text) as Invite).multiaddrs.length, 1)
+  })
+
   test('is refused for a directory of another cluster', async () => {
     const invite = parseInvite(inviteOf(member('own', ['10.0.0.1']))) as Invite
     const taken = takeInvite(invite, {
