@@ -16,7 +16,7 @@ const WITH_ADDRESS = [
   'partitions',
   'config',
   'scale 8',
-  'leave',
+  'leave -node=c',
   'recover --lost a',
   'token list',
   'invite',
@@ -78,10 +78,19 @@ suite('the node that a command talks to', ({ test }) => {
     expect.is(urlsOf('doctor --port 1', { GOKEYDB_URL: 'a:1' }), undefined)
   })
 
-  test('must be one if it is the one that leaves', () => {
-    const env = { GOKEYDB_URL: 'a:1,b:2' }
-    expect.match(String(urlsOf('leave', env)), /^GOKEYDB_URL: names several nodes; say which one leaves/)
-    expect.is(urlsOf('leave -node=c', env), 'http://a:1,http://b:2')
+  test('must be one, and not come from the variable, if it is the one that leaves', () => {
+    const env = { GOKEYDB_URL: 'a:1' }
+    expect.match(String(urlsOf('leave', env)), /^GOKEYDB_URL: is set, and may name another node; say which node leaves/)
+    expect.match(String(urlsOf('leave --url a:1,b:2')), /^--url: names several nodes; say which node leaves/)
+    expect.equal(
+      [
+        urlsOf('leave'),
+        urlsOf('leave b:2', env),
+        urlsOf('leave --url b:2', env),
+        urlsOf('leave -node=c --url a:1,b:2')
+      ],
+      ['http://127.0.0.1:8080', 'http://b:2', 'http://b:2', 'http://a:1,http://b:2']
+    )
   })
 
   test('is the first of several that answers', () =>

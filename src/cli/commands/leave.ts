@@ -56,12 +56,12 @@ export const leaveCommand = defineCommand({
   parse(args) {
     const urls = readNodes(args)
     const [member] = args.texts('node')
-    // Such a list is usually set for other commands. Which node leaves for good must not depend on which one answers.
-    if (member === undefined && urls.length > 1)
-      args.refuse(
-        args.has('url') ? '--url' : URL_VARIABLE,
-        `names several nodes; say which one leaves, by its address or with -node; ${args.usage}`
-      )
+    // Which node leaves for good must not depend on which one answers, nor on a variable that is set for other
+    // commands.
+    const advice = `say which node leaves, by its address or with -node; ${args.usage}`
+    const isInVariable = args.words.length === 0 && !args.has('url') && args.variable(URL_VARIABLE) !== undefined
+    if (member === undefined && isInVariable) args.refuse(URL_VARIABLE, `is set, and may name another node; ${advice}`)
+    else if (member === undefined && urls.length > 1) args.refuse('--url', `names several nodes; ${advice}`)
     return { urls, member }
   },
   async run({ urls, member }, { stdio, present }) {
