@@ -104,6 +104,9 @@ suite('no message quotes a secret', ({ test }) => {
         '--tls-cert|c.yaml|--tls-key|-----BEGIN PRIVATE KEY----- X',
         'members|redis://:X@db',
         'get|a|--url|redis://:X@db',
+        'get|a|--db|X',
+        'get|a|--timeout|X',
+        'token|create|a|--admin|--db|X',
         '--origin|https://me:X@shop.example'
       ],
       (line) => printed(line.split('|'))

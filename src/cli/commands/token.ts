@@ -1,5 +1,6 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
+import { show } from '../../config/index.js'
 import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'
@@ -85,7 +86,7 @@ function readTokenAction(args: Arguments, words: string[]): TokenAction | undefi
     args.refuse(kind, `needs --read, --write or --admin, as in: ${EXAMPLE}`)
   const [databases] = args.texts('db')
   if (databases !== undefined && !/^\d+(,\d+)*$/.test(databases))
-    args.refuse('--db', `must be numbers with commas between them, not "${databases}"`)
+    args.refuse('--db', `must be numbers with commas between them, not ${show(databases)}`)
   const ttlMs = args.ms('ttl', 1)
   return {
     kind,

@@ -1,4 +1,4 @@
-import { originOf } from '../../config/index.js'
+import { originOf, show } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
 import { unescapedBytes } from '../output/escapes.js'
 
@@ -68,7 +68,7 @@ export class Arguments<FlagName extends string = string> {
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
     return this.refuse(
       `--${name}`,
-      `must be a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not "${text}"`
+      `must be a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not ${show(text)}`
     )
   }
 
@@ -80,10 +80,10 @@ export class Arguments<FlagName extends string = string> {
     const ms = Math.round(Number(count) * (MS_BY_UNIT[unit] ?? NaN))
     if (ms >= minMs && ms <= maxMs) return ms
     if (Number.isNaN(ms))
-      return this.refuse(`--${name}`, `must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not "${text}"`)
+      return this.refuse(`--${name}`, `must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not ${show(text)}`)
     return this.refuse(
       `--${name}`,
-      `must be ${ms < minMs ? `at least ${minMs / 1000}` : `at most ${maxMs / 1000}`} s, not "${text}"`
+      `must be ${ms < minMs ? `at least ${minMs / 1000}` : `at most ${maxMs / 1000}`} s, not ${show(text)}`
     )
   }
 
