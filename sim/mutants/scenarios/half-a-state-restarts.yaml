@@ -6,11 +6,11 @@ nodes: 5
 late: [node5]
 tuning: {log-retain: 1B, log-min: 1B}
 disk: 200us..2ms
-clients: {rate: 200/s, keys: 300}
+clients: {rate: 100/s, keys: 300}
 steps:
   - {at: 500ms, set: {key: k, value: v, through: node1, answer: ok}}
-  - {at: 6s, start: node5}
-  - {on: installing, partition: 0, node: node5, from: 6s, delay: 5ms, crash: {node: node5, loses: nothing}}
+  - {at: 2s, start: node5}
+  - {on: installing, partition: 0, node: node5, from: 2s, delay: 100us, crash: {node: node5, loses: nothing}}
   - after: 10ms
     isolate: node5
   - after: 10ms
@@ -19,4 +19,4 @@ steps:
     get: {key: k, through: node5, consistency: local, timeout: 300ms, answer: failed}
   - after: 1s
     heal:
-duration: 20s
+duration: 6s
