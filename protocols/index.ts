@@ -9,3 +9,5 @@ export * from './limits.js'
 export * from './membership/index.js'
 export * from './replication/index.js'
 export * from './snapshot/index.js'
+// The cluster's protocol has the same three values, under other numbers.
+export type { FreeSpace } from './replication/index.js'

@@ -104,7 +104,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} has no room for new values. A partition refuses them once most of its replicas are on such disks.
+          summary: The disk of {{ $labels.instance }} has no free space for new values. A partition refuses them once most of its replicas are on such disks.
           action: Enlarge the disk, delete keys, or add nodes. Never delete files in the data directory.
 
       - alert: GoKeyDBDiskFillingUp

@@ -1015,7 +1015,7 @@ export const surveyReplyCodec = message<SurveyReply>('survey reply', {
     { number: 2, group: 'condition', name: 'version', codec: text({ max: VERSION_SIZE_BYTES_MAX, cut: true }) },
     { number: 3, group: 'condition', name: 'isReady', codec: bool },
     { number: 4, group: 'condition', name: 'localHealth', codec: uint() },
-    { number: 5, group: 'condition', name: 'room', codec: freeSpaceCodec },
+    { number: 5, group: 'condition', name: 'freeSpace', codec: freeSpaceCodec },
     { number: 6, group: 'condition', name: 'freeBytes', codec: uint() },
     {
       number: 7,

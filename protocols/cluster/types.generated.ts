@@ -1015,7 +1015,7 @@ export interface NodeCondition {
   readonly isReady: boolean
   /** From 0 (healthy) to 8 (the node's event loop is busy, or its network is bad). */
   readonly localHealth: number
-  readonly room: FreeSpace
+  readonly freeSpace: FreeSpace
   readonly freeBytes: number
   /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. */
   readonly unreached: readonly MemberId[]

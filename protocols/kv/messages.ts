@@ -53,7 +53,8 @@ export type KvRequestMessage = {
        */
       readonly origin?: PeerId | undefined
       /**
-       * Only with an idempotency key: a number that stands for the client, so that the master can keep room for others.
+       * Only with an idempotency key: a number that stands for the client, so that the master can keep capacity for
+       * others.
        */
       readonly client?: number
     }

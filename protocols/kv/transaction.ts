@@ -58,7 +58,7 @@ export type TransactionResult =
   /** The operation with this index is impossible, and nothing changed. */
   | { readonly kind: 'invalid'; readonly operation: number; readonly reason: InvalidReason }
   /**
-   * Nothing changed: the idempotency key belongs to another transaction, or the partition has no room for more
+   * Nothing changed: the idempotency key belongs to another transaction, or the partition has no capacity for more
    * idempotency keys.
    */
   | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' }

@@ -11,7 +11,7 @@ import {
   REPLICATION_FRAME_SIZE_BYTES_TARGET
 } from './limits.js'
 import { entriesSizeGuess, readEntry, writeEntries } from './log.js'
-import type { DiskRoom, LogEntry, NodeHeartbeat, ReplicationMessage, WokenGroup } from './messages.js'
+import type { FreeSpace, LogEntry, NodeHeartbeat, ReplicationMessage, WokenGroup } from './messages.js'
 
 type Message = ReplicationMessage | NodeHeartbeat
 type Append = Extract<ReplicationMessage, { kind: 'append' }>
@@ -121,8 +121,8 @@ function readAppend(reader: Reader): Append {
   }
 }
 
-/** The values of `DiskRoom`, by their numbers on the wire. */
-const ROOMS: readonly DiskRoom[] = ['ample', 'short', 'none']
+/** The values of `FreeSpace`, by their numbers on the wire. */
+const FREE_SPACES: readonly FreeSpace[] = ['ample', 'short', 'none']
 
 function readAppendReply(reader: Reader): ReplicationMessage {
   const [
@@ -136,11 +136,12 @@ function readAppendReply(reader: Reader): ReplicationMessage {
     quiesceSession,
     promiseMs,
     unfit,
-    roomNumber,
+    freeSpaceNumber,
     logFull
   ] = readUints('append reply', reader, 12, 7)
-  const room = ROOMS[roomNumber]
-  if (room === undefined) throw new DecodeError(`an append reply with an unknown disk room: ${roomNumber}`)
+  const freeSpace = FREE_SPACES[freeSpaceNumber]
+  if (freeSpace === undefined)
+    throw new DecodeError(`an append reply with an unknown value of free space: ${freeSpaceNumber}`)
   return {
     kind: 'append-reply',
     partition: partitionFrom(partition),
@@ -153,7 +154,7 @@ function readAppendReply(reader: Reader): ReplicationMessage {
     quiesceSession,
     promiseMs,
     unfit: unfit !== 0,
-    room,
+    freeSpace,
     logFull: logFull !== 0
   }
 }
@@ -272,7 +273,7 @@ function write(writer: Writer, message: Message): void {
       if (message.quiesceSession !== 0) writer.uint(8, message.quiesceSession)
       if (message.promiseMs !== 0) writer.uint(9, message.promiseMs)
       if (message.unfit) writer.bool(10, true)
-      if (message.room !== 'ample') writer.uint(11, ROOMS.indexOf(message.room))
+      if (message.freeSpace !== 'ample') writer.uint(11, FREE_SPACES.indexOf(message.freeSpace))
       if (message.logFull) writer.bool(12, true)
       return
     case 'vote-request':

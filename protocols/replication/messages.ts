@@ -39,7 +39,7 @@ export interface LogEntry {
  * that frees space. `none` means that the remaining space is needed to open and compact the database, so every write
  * that can wait should be postponed.
  */
-export type DiskRoom = 'ample' | 'short' | 'none'
+export type FreeSpace = 'ample' | 'short' | 'none'
 
 /**
  * Raft's messages (Ongaro's thesis, figures 3.1 and 3.13, sections 6.4 and 9.6), each naming its partition and term.
@@ -115,7 +115,7 @@ export type ReplicationMessage =
        */
       readonly unfit: boolean
       /** Free space on the sender's disk. */
-      readonly room: DiskRoom
+      readonly freeSpace: FreeSpace
       /**
        * The sender's log has reached its size limit, and cannot be compacted because its state machine's data is
        * missing.

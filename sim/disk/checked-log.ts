@@ -4,7 +4,7 @@ import type {
   DiskDone,
   DiskEntry,
   DiskOperation,
-  DiskRoom,
+  FreeSpace,
   DiskSnapshot,
   KeyRange,
   RangeEntry,
@@ -226,8 +226,8 @@ export class CheckedLog implements OpenDisk {
     return this.#log.freeBytes(pendingBytes)
   }
 
-  room(pendingBytes?: number): DiskRoom {
-    return this.#log.room(pendingBytes)
+  freeSpace(pendingBytes?: number): FreeSpace {
+    return this.#log.freeSpace(pendingBytes)
   }
 
   #read<Value>(read: () => Value): Value {

@@ -100,7 +100,7 @@ export class SegmentDisk extends VirtualDisk {
     }))
     const tick = (): void => {
       if (this.#process !== process) return
-      log.tick(this.room() !== 'ample')
+      log.tick(this.freeSpace() !== 'ample')
       events.after(setup.tickUs, tick)
     }
     events.after(setup.tickUs, tick)

@@ -7,7 +7,7 @@ import type {
   DiskDone,
   DiskEntry,
   DiskOperation,
-  DiskRoom,
+  FreeSpace,
   DiskSnapshot,
   KeyRange,
   RangeRead,
@@ -75,7 +75,7 @@ export class VirtualDisk implements Disk {
   readonly #reads = new ReadFaults()
   /**
    * The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and
-   * `room` reports `none`.
+   * `freeSpace` reports `none`.
    */
   availableBytes = AVAILABLE_BYTES
   /** The slowdown factor for flushes that are scheduled from now on; passed to `defer`. */
@@ -148,7 +148,7 @@ export class VirtualDisk implements Disk {
     return this.isFull ? 0 : Math.max(0, this.availableBytes - pendingBytes)
   }
 
-  room(pendingBytes = 0): DiskRoom {
+  freeSpace(pendingBytes = 0): FreeSpace {
     if (this.isFull || this.availableBytes < 0) return 'none'
     return this.availableBytes > pendingBytes ? 'ample' : 'short'
   }

@@ -25,7 +25,7 @@ export class ClusterChecks implements ClusterHistory {
   readonly #histories = new Map<number, PartitionHistory>()
   #foundingPartitionCount = Infinity
   /** The nodes whose disks were, at some point, too full for a second copy of a replica's state. */
-  readonly shortOfRoom = new Set<string>()
+  readonly shortOfSpace = new Set<string>()
 
   constructor(reporter: ViolationReporter) {
     this.#reporter = reporter
@@ -119,10 +119,10 @@ export class ClusterChecks implements ClusterHistory {
   /**
    * A replica marks its state as incomplete, because a snapshot will overwrite it. If the state has keys, this is a
    * violation: the snapshot should have been written beside the old state. The only exception is a disk that has no
-   * room for both.
+   * free space for both.
    */
   installs({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
-    if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfRoom.has(node))
+    if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfSpace.has(node))
       this.#reporter.report(
         'copy-kept',
         node,

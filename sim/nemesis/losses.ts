@@ -174,7 +174,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   const sizes = new Prng(`${seed}/sizes`) // a separate generator, so that these draws do not change the other draws of a seed
   const isLarge = sizes.chance(1, 2)
   if (isLarge && sizes.chance(2, 3)) {
-    const fault = pick(sizes, ['full', 'out-of-room'] as const)
+    const fault = pick(sizes, ['full', 'out-of-space'] as const)
     at(fromUs + sizes.below(durationUs - fromUs), {
       do: 'disk',
       node: 'any running',

@@ -281,8 +281,8 @@ export class Observer implements Watcher {
    * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node
    * is then allowed to delete the old state before it has the whole snapshot.
    */
-  lacksRoom(node: string): void {
-    this.#checks.shortOfRoom.add(node)
+  lacksFreeSpace(node: string): void {
+    this.#checks.shortOfSpace.add(node)
   }
 
   /**

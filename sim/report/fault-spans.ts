@@ -16,7 +16,7 @@ const CUTS: ReadonlySet<Action['do']> = new Set([
   'flap'
 ])
 /** Lasting faults of disks. */
-const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-room', 'read-error', 'lies'])
+const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-space', 'read-error', 'lies'])
 /** The text that is recorded when the network heals. */
 const HEAL = 'heal'
 

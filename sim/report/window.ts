@@ -20,7 +20,7 @@ export class Window<Item> {
 
   /** @param max maximum number of items */
   constructor(max: number) {
-    assert(Number.isSafeInteger(max) && max >= 2, `a window must have room for at least two items, not ${max}`)
+    assert(Number.isSafeInteger(max) && max >= 2, `a window must have space for at least two items, not ${max}`)
     this.#max = max
     this.#beforeMax = Math.max(1, Math.floor(max * BEFORE_SHARE))
   }

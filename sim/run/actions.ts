@@ -43,7 +43,7 @@ const DAMAGE: ReadonlySet<DiskFault> = new Set([
   'fsync-error-lands',
   'read-error',
   'full',
-  'out-of-room',
+  'out-of-space',
   'bit-rot-log',
   'bit-rot-data',
   'bit-rot-meta',
@@ -470,13 +470,13 @@ export class Actions {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
-    // A node can only lack room for a snapshot if the scenario lowers `smallPartitionBytes`. With the default value,
-    // all simulated snapshots count as small enough to be accepted even on a full disk.
+    // A node can only lack free space for a snapshot if the scenario lowers `smallPartitionBytes`. With the default
+    // value, all simulated snapshots count as small enough to be accepted even on a full disk.
     if (
-      (fault === 'full' || fault === 'out-of-room') &&
+      (fault === 'full' || fault === 'out-of-space') &&
       this.#context.scenario.tuning.smallPartitionBytes !== undefined
     )
-      this.#context.observer.lacksRoom(name)
+      this.#context.observer.lacksFreeSpace(name)
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)
       begin()
@@ -517,7 +517,7 @@ export class Actions {
           }
         )
         return
-      case 'out-of-room':
+      case 'out-of-space':
         lasts(
           `the disk of ${name} has no room`,
           () => {

@@ -13,7 +13,8 @@ const RETRY_US_MAX = 200_000
  */
 const LOCAL_READ_EVERY = 4
 /**
- * Every Nth get takes the short way for many keys, if its timeout has room for that and for the usual way afterwards.
+ * Every Nth get takes the short way for many keys, if its timeout is long enough for that and for the usual way
+ * afterwards.
  */
 const NEARBY_READ_EVERY = 3
 const NEARBY_TIMEOUT_MS_MIN = 200

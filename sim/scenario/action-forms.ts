@@ -28,7 +28,7 @@ const FAULTS: readonly DiskFault[] = [
   'stall',
   'slow',
   'full',
-  'out-of-room',
+  'out-of-space',
   'fsync-error',
   'fsync-error-lands',
   'read-error',

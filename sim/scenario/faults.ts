@@ -155,7 +155,7 @@ export type Fault =
  * - `stall`: nothing is flushed.
  * - `slow`: flushes take `factor` times as long.
  * - `full`: no free space is left, except for the reserve that a node keeps for deletions and compactions.
- * - `out-of-room`: even that reserve is nearly used up.
+ * - `out-of-space`: even that reserve is nearly used up.
  * - `fsync-error`: the next flush fails. `fsync-error-lands`: the same, but its data are on the disk after a restart.
  * - `read-error`: reads fail.
  * - `bit-rot-log`, `bit-rot-data`, `bit-rot-meta`: one bit flips in a log record, in a client's value, or in another
@@ -166,7 +166,7 @@ export type DiskFault =
   | 'stall'
   | 'slow'
   | 'full'
-  | 'out-of-room'
+  | 'out-of-space'
   | 'fsync-error'
   | 'fsync-error-lands'
   | 'read-error'

@@ -9,7 +9,7 @@ partitions: 8
 tuning: {replace-after: 2s}
 clients: {rate: 30/s, retries: 2}
 steps:
-  - {at: 1s, disk: {node: node5, fault: out-of-room, for: 45s}}
+  - {at: 1s, disk: {node: node5, fault: out-of-space, for: 45s}}
   - {at: 2s, start: node5}
   - {at: 8s, crash: node4}
   - {at: 30s, crash: node3}

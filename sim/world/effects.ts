@@ -4,7 +4,7 @@ import type {
   Disk,
   DiskError,
   DiskOperation,
-  DiskRoom,
+  FreeSpace,
   DiskSnapshot,
   KeyRange,
   RangeRead,
@@ -98,8 +98,8 @@ export class ProcessDisk implements Disk {
     return this.#disk.freeBytes(pendingBytes)
   }
 
-  room(pendingBytes?: number): DiskRoom {
-    return this.#disk.room(pendingBytes)
+  freeSpace(pendingBytes?: number): FreeSpace {
+    return this.#disk.freeSpace(pendingBytes)
   }
 }
 

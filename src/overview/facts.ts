@@ -10,7 +10,7 @@ export interface Facts {
   readonly state: ClusterState | undefined
   /** What the members last said about themselves. Empty until they have been asked. */
   readonly surveyed: ReadonlyArray<
-    Pick<SurveyedMember, 'name' | 'answer' | 'version' | 'ready' | 'room' | 'cannotReach'>
+    Pick<SurveyedMember, 'name' | 'answer' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'>
   >
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>

@@ -95,14 +95,14 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       `${have(hanging)} a disk that does not finish its writes.`,
       "Other nodes take over as masters. Check the disk and the kernel's log."
     )
-  const full = told.filter(({ room }) => room === 'none')
+  const full = told.filter(({ freeSpace }) => freeSpace === 'none')
   if (full.length > 0)
     yield warning(
       'disk_full',
       `${have(full)} a full disk.`,
       'The copies there fall behind. Free disk space, or add nodes.'
     )
-  const short = told.filter(({ room }) => room === 'short')
+  const short = told.filter(({ freeSpace }) => freeSpace === 'short')
   if (short.length > 0)
     yield warning(
       'disk_short',

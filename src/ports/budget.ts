@@ -72,7 +72,7 @@ export class Budget {
    * Whether the client may take this much more.
    * @param max a lower limit, for a use that has to leave room for others
    */
-  hasRoom(client: Holder, amount: number, max = this.max): boolean {
+  hasCapacity(client: Holder, amount: number, max = this.max): boolean {
     return this.#held + amount <= max || this.hasReserve(client, amount, max)
   }
 
@@ -81,9 +81,9 @@ export class Budget {
     return fitsReserve(max, (client.held[this.resource] as number) + amount, this.#held + amount, client.isAdmin)
   }
 
-  /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no room. */
+  /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no capacity. */
   take(client: Holder, amount: number): boolean {
-    if (!this.hasRoom(client, amount)) return false
+    if (!this.hasCapacity(client, amount)) return false
     this.add(client, amount)
     return true
   }
@@ -101,7 +101,7 @@ export class Budget {
     this.add(client, -amount)
   }
 
-  /** Counts an amount whether there is room or not. A negative one is given back. */
+  /** Counts an amount whether there is capacity or not. A negative one is given back. */
   add(client: Holder, amount: number): void {
     this.#held += amount
     client.held[this.resource] = (client.held[this.resource] as number) + amount

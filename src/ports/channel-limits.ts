@@ -97,7 +97,7 @@ export const channelLimits: ChannelLimits = {
   },
   membership: {
     frameBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
-    // Room for the largest `sync` (member list), plus the probes behind it.
+    // Space for the largest `sync` (member list), plus the probes behind it.
     queueBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX + MIB,
     queueFramesMax: 64, // a minute of probes
     waitingBytesMax: 256 * KIB,

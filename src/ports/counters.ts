@@ -1,4 +1,4 @@
-import type { DiskRoom } from '../../protocols/replication/messages.js'
+import type { FreeSpace } from '../../protocols/replication/messages.js'
 
 /** The counters and gauges that a node shows in `GET /status`. `src/node/status/counters.ts` collects their values. */
 export interface Counters {
@@ -18,7 +18,7 @@ export interface Counters {
     readonly healthy: boolean
     readonly durableBatch: number
     readonly freeBytes: number
-    readonly room: DiskRoom
+    readonly freeSpace: FreeSpace
     readonly unstoredBytes: number
     readonly logBytes: number
   }

@@ -1,6 +1,6 @@
-import type { DiskRoom } from '../../protocols/replication/index.js'
+import type { FreeSpace } from '../../protocols/replication/index.js'
 
-export type { DiskRoom }
+export type { FreeSpace }
 
 /**
  * One change of an ordered store of keys and values. The caller must not modify `key` and `value` after passing them to
@@ -188,5 +188,5 @@ export interface Disk {
    * Classifies the free space. It is `ample` only if `freeBytes` is above 0. There is hysteresis: after a shortage, the
    * result becomes `ample` again only when `freeBytes` is above 0 by some margin.
    */
-  room(pendingBytes?: number): DiskRoom
+  freeSpace(pendingBytes?: number): FreeSpace
 }

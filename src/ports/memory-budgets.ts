@@ -30,7 +30,7 @@ export const MEMORY_BUDGETS = {
   inflightBytesMax: { least: MIB, most: 8 * MIB },
   unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
-  /** Half of the `least` value has room for the largest event of a watch (7 MiB). */
+  /** Half of the `least` value has capacity for the largest event of a watch (7 MiB). */
   watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
   watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
@@ -47,7 +47,7 @@ export const MEMORY_BUDGETS = {
   answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
   /**
-   * For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus one of the maximum
+   * For `TransportLimits`. A send queue has capacity for the log entries in flight to its peer, plus one of the maximum
    * size (5 MiB).
    */
   sendQueueBytesMax: { least: 6.5 * MIB, most: 16 * MIB },

@@ -8,7 +8,7 @@ import type {
   PlanStepKind
 } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { DiskRoom } from '../../protocols/replication/messages.js'
+import type { FreeSpace } from '../../protocols/replication/messages.js'
 import type { ClusterState, MasterNews } from './cluster-state.js'
 import type { ActivityReport, PlacedKey } from './activity.js'
 import type { Counters } from './counters.js'
@@ -215,7 +215,7 @@ export interface SurveyedMember extends MemberReport {
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined
   readonly ready: boolean | undefined
-  readonly room: DiskRoom | undefined
+  readonly freeSpace: FreeSpace | undefined
   readonly freeBytes: number | undefined
   /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. */
   readonly cannotReach: readonly string[] | undefined

@@ -57,7 +57,7 @@ export interface Effects {
 }
 
 /** The methods of the disk that change nothing. A node calls them directly. */
-export type DiskReader = Pick<Disk, 'batchBytesMax' | 'get' | 'peek' | 'snapshot' | 'freeBytes' | 'room'>
+export type DiskReader = Pick<Disk, 'batchBytesMax' | 'get' | 'peek' | 'snapshot' | 'freeBytes' | 'freeSpace'>
 /** The methods of the transport that change nothing. A node calls them directly. */
 export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'arrivedValueBytes'>
 

@@ -81,7 +81,7 @@ export type InstallCompletion =
   | { readonly kind: 'old-range-cleared'; readonly stream: number; readonly at: number }
   /** Leftovers of an earlier snapshot are deleted, so it may now be possible to write this one. */
   | { readonly kind: 'leftovers-cleared'; readonly stream: number }
-  /** The disk has no room for more records, so the snapshot has to be aborted. */
+  /** The disk has no free space for more records, so the snapshot has to be aborted. */
   | { readonly kind: 'disk-filled'; readonly stream: number }
   /** All records of the snapshot are durable. */
   | { readonly kind: 'records-stored'; readonly stream: number }

@@ -1,6 +1,6 @@
 import type { DiskDone } from './disk.js'
 
-/** Asks for the bytes of a segment from `offset` on, as many as `into` has room for. */
+/** Asks for the bytes of a segment from `offset` on, as many as `into` has space for. */
 export interface SegmentRead {
   readonly segment: number
   readonly offset: number

@@ -249,7 +249,7 @@ const MEMORY_TUNING = {
   watchesBytesMax: 96 * 1024 * 1024,
   /**
    * Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the
-   * disk is short of room.
+   * disk is short of free space.
    */
   historyMemoryBytesMax: 8 * 1024 * 1024
 }

@@ -26,8 +26,8 @@ export interface LoggerOptions {
 const WRITE_WAIT_MS_MAX = 50
 
 /**
- * Whether the last line could not be written. If so, the next line does not wait for room in the pipe. Otherwise a pipe
- * that stays full would delay every line.
+ * Whether the last line could not be written. If so, the next line does not wait for space in the pipe. Otherwise a
+ * pipe that stays full would delay every line.
  */
 let isStuck = false
 

@@ -26,17 +26,17 @@ suite('documents that comments and other documents cite', ({ test }) => {
   test('are reported if they are missing', () => {
     const planted = new Map([
       ['README.md', '# All of it\n'],
-      ['src/room/DESIGN.md', '# Room\n\n## One `turn`\n\n- **Leases.** They end.\n'],
+      ['src/module/DESIGN.md', '# Module\n\n## One `turn`\n\n- **Leases.** They end.\n'],
       [
-        'src/room/good.ts',
-        '// DESIGN.md, "One turn", "Leases"; `src/room/DESIGN.md`, "Room"; README.md; https://example.org/other.md'
+        'src/module/good.ts',
+        '// DESIGN.md, "One turn", "Leases"; `src/module/DESIGN.md`, "Module"; README.md; https://example.org/other.md'
       ],
-      ['src/room/gone.ts', '/** Why: section 3 of PLAN.md. */'],
-      ['src/room/renamed.ts', '/**\n * Why (`DESIGN.md`, "Two\n * turns").\n */']
+      ['src/module/gone.ts', '/** Why: section 3 of PLAN.md. */'],
+      ['src/module/renamed.ts', '/**\n * Why (`DESIGN.md`, "Two\n * turns").\n */']
     ])
     expect.equal(wrongCitations(planted), [
-      'src/room/gone.ts: PLAN.md is not there',
-      'src/room/renamed.ts: DESIGN.md has no heading "Two turns"'
+      'src/module/gone.ts: PLAN.md is not there',
+      'src/module/renamed.ts: DESIGN.md has no heading "Two turns"'
     ])
   })
 })
@@ -48,8 +48,8 @@ suite('source files that comments and documents name', ({ test }) => {
 
   test('are reported if they are missing', () => {
     const planted = new Map([
-      ['src/room/here.ts', ''],
-      ['src/hall/DESIGN.md', '`src/room/here.ts`, `here.ts`, `../room/here.ts`, `hall/here.ts`, `ere.ts`']
+      ['src/module/here.ts', ''],
+      ['src/hall/DESIGN.md', '`src/module/here.ts`, `here.ts`, `../module/here.ts`, `hall/here.ts`, `ere.ts`']
     ])
     expect.equal(missingSources(planted), [
       'src/hall/DESIGN.md: hall/here.ts is not there',

@@ -87,31 +87,31 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     rule: 'layer'
   },
   {
-    name: 'a room of the node importing one above it',
+    name: 'a module of the node importing one above it',
     path: 'src/node/persistence/boot.ts',
     source: "import type { R } from '../replicas/replica.js'",
     rule: 'layer'
   },
   {
-    name: 'a room of the node importing the driver',
+    name: 'a module of the node importing the driver',
     path: 'src/node/replicas/replica.ts',
     source: "import { turn } from '../driver.js'",
     rule: 'layer'
   },
   {
-    name: 'a new room of the node without a rule',
+    name: 'a new module of the node without a rule',
     path: 'src/node/cellar/wine.ts',
     source: "import { boot } from '../persistence/boot.js'",
-    rule: 'unknown-room'
+    rule: 'unknown-module'
   },
   {
-    name: 'a new room of the node that imports nothing',
+    name: 'a new module of the node that imports nothing',
     path: 'src/node/cellar/wine.ts',
     source: 'export {}',
-    rule: 'unknown-room'
+    rule: 'unknown-module'
   },
   {
-    name: 'a folder within a room of the node importing a room above it',
+    name: 'a folder within a module of the node importing a module above it',
     path: 'src/node/persistence/logs/log.ts',
     source: "import { other } from '../../replicas/replica-set.js'",
     rule: 'layer'
@@ -183,7 +183,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     rule: 'layer'
   },
   {
-    name: 'a room importing the program',
+    name: 'a module importing the program',
     path: 'src/server/http/index.ts',
     source: "import { run } from '../../program/start-node.js'",
     rule: 'layer'
@@ -390,7 +390,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     source: "export { y } from './state'",
     rule: 'extension'
   },
-  { name: 'a new room without a rule', path: 'src/cache/index.ts', source: 'export {}', rule: 'unknown-room' },
+  { name: 'a new module without a rule', path: 'src/cache/index.ts', source: 'export {}', rule: 'unknown-module' },
   {
     name: 'two files that import each other',
     path: 'src/node/replicas/replica-set.ts',
@@ -445,10 +445,10 @@ suite('the import rules', ({ test }) => {
     const files = readSources()
     const checked = [...files.keys()].filter((path) => !path.startsWith('test/'))
     expect.ok(checked.length > 30, `only ${checked.length} files were found to check`)
-    for (const room of ['base', 'config', 'cli', 'ports', 'node', 'disk/level', 'net/transport']) {
+    for (const module of ['base', 'config', 'cli', 'ports', 'node', 'disk/level', 'net/transport']) {
       expect.ok(
-        checked.some((path) => path.startsWith(`src/${room}/`)),
-        `nothing of src/${room} was found`
+        checked.some((path) => path.startsWith(`src/${module}/`)),
+        `nothing of src/${module} was found`
       )
     }
     expect.is(formatViolations(checkImports(files)), '')

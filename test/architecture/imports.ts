@@ -1,6 +1,6 @@
 import { findCircles, targetOf } from './circles.js'
-import { floorOf, IMPURE_EXCEPTIONS, IMPURE_NAMES, isDoor, roomOf, RULES, WALL_CLOCK_FILES } from './layers.js'
-import type { RoomRules } from './layers.js'
+import { floorOf, IMPURE_EXCEPTIONS, IMPURE_NAMES, isDoor, moduleOf, RULES, WALL_CLOCK_FILES } from './layers.js'
+import type { ModuleRules } from './layers.js'
 import { specifiersOf } from './specifiers.js'
 import type { Specifier } from './specifiers.js'
 import { tokenize } from './tokens.js'
@@ -20,14 +20,14 @@ export interface Violation {
     | 'extension'
     | 'computed'
     | 'harness'
-    | 'unknown-room'
+    | 'unknown-module'
     | 'circle'
   readonly message: string
 }
 
 /**
- * Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root (`src/core/kv/index.ts`),
- * values are the sources.
+ * Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root
+ * (`src/core/kv/index.ts`), values are the sources.
  */
 export function checkImports(files: ReadonlyMap<string, string>): Violation[] {
   return [...[...files].flatMap(([path, source]) => checkFile(path, source, files)), ...checkCircles(files)]
@@ -61,34 +61,34 @@ function checkFile(path: string, source: string, files: ReadonlyMap<string, stri
   const report: Report = (line, rule, message) => {
     violations.push({ path, line, rule, message })
   }
-  const room = roomOf(path)
-  const rules = room === undefined ? undefined : RULES[room]
-  if (room !== 'test' && rules === undefined) {
+  const module = moduleOf(path)
+  const rules = module === undefined ? undefined : RULES[module]
+  if (module !== 'test' && rules === undefined) {
     report(
       1,
-      'unknown-room',
-      `lies in no known room; put it into one, or add the room "${room ?? ''}" to test/architecture/layers.ts`
+      'unknown-module',
+      `lies in no known module; put it into one, or add the module "${module ?? ''}" to test/architecture/layers.ts`
     )
     return violations
   }
-  if (room === 'node' && floorOf(path) === undefined) {
+  if (module === 'node' && floorOf(path) === undefined) {
     report(
       1,
-      'unknown-room',
-      'lies in no known room of src/node; put it into one, or add the room to NODE_ROOMS in test/architecture/layers.ts'
+      'unknown-module',
+      'lies in no known module of src/node; put it into one, or add the module to NODE_MODULES in test/architecture/layers.ts'
     )
   }
   const tokens = tokenize(source)
   for (const specifier of specifiersOf(tokens)) checkSpecifier(path, specifier, rules, files, report)
   if (rules?.pure === true) checkPurity(tokens, IMPURE_EXCEPTIONS[path] ?? [], report)
-  else if (path.startsWith('src/') && room !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(tokens, report)
+  else if (path.startsWith('src/') && module !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(tokens, report)
   return violations
 }
 
 function checkSpecifier(
   path: string,
   { text, line }: Specifier,
-  rules: RoomRules | undefined,
+  rules: ModuleRules | undefined,
   files: ReadonlyMap<string, string>,
   report: Report
 ): void {
@@ -106,11 +106,11 @@ function checkSpecifier(
   if (!files.has(target) && !files.has(target.replace(/\.ts$/, '.d.ts')))
     report(line, 'missing', `"${text}" leads to ${target}, which is not there`)
   if (rules === undefined) return // tests may import anything
-  const from = roomOf(path)
-  const to = roomOf(target)
+  const from = moduleOf(path)
+  const to = moduleOf(target)
   if (from === 'node' && to === 'node') checkFloor(path, target, line, report)
   if (from === to || rules.files?.includes(target) === true) return
-  if (to === undefined || !rules.rooms.includes(to)) {
+  if (to === undefined || !rules.modules.includes(to)) {
     report(line, 'layer', `${from ?? path} may not import from ${to ?? target} (${text})`)
   } else if (!isDoor(target)) {
     report(line, 'door', `"${text}" goes past the door of ${to}; import from its index.js`)
@@ -118,8 +118,8 @@ function checkSpecifier(
 }
 
 /**
- * The subdirectories (rooms) of src/node are layered as in `NODE_ROOMS`. A file may import only from its own room and
- * from lower ones.
+ * The subdirectories (modules) of src/node are layered as in `NODE_MODULES`. A file may import only from its own module
+ * and from lower ones.
  */
 function checkFloor(path: string, target: string, line: number, report: Report): void {
   const from = floorOf(path)
@@ -128,7 +128,7 @@ function checkFloor(path: string, target: string, line: number, report: Report):
     report(line, 'layer', `${path} may not import ${target}, which lies above it`)
 }
 
-function checkPackage(path: string, text: string, line: number, rules: RoomRules | undefined, report: Report): void {
+function checkPackage(path: string, text: string, line: number, rules: ModuleRules | undefined, report: Report): void {
   const name = text.startsWith('node:')
     ? text
     : text
@@ -140,7 +140,7 @@ function checkPackage(path: string, text: string, line: number, rules: RoomRules
   }
   if (rules === undefined) return
   const allowed = rules.packages.includes(name) || (name.startsWith('node:') && rules.packages.includes('node:'))
-  if (!allowed) report(line, 'package', `"${text}" does not belong into this room`)
+  if (!allowed) report(line, 'package', `"${text}" does not belong into this module`)
 }
 
 /**

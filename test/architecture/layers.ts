@@ -1,16 +1,16 @@
-/** The allowed imports of one room: a folder of `src`, or a folder inside one of its `GROUPS`. */
-export interface RoomRules {
-  /** Other rooms that it may import, through their public files. */
-  readonly rooms: readonly string[]
+/** The allowed imports of one module: a folder of `src`, or a folder inside one of its `GROUPS`. */
+export interface ModuleRules {
+  /** Other modules that it may import, through their public files. */
+  readonly modules: readonly string[]
   /** Packages by name; `node:` stands for all modules of the runtime, `node:x` for one of them. */
   readonly packages: readonly string[]
-  /** Individual files that it may import, although their rooms are not in `rooms`. */
+  /** Individual files that it may import, although their modules are not in `modules`. */
   readonly files?: readonly string[]
   /** No clock, randomness, timers, promises or process, so that a run can be repeated exactly. */
   readonly pure: boolean
 }
 
-/** Folders of `src` that have no files, only rooms of one kind. */
+/** Folders of `src` that have no files, only modules of one kind. */
 const GROUPS = ['core', 'disk', 'net', 'server', 'client']
 const CORES = [
   'core/membership',
@@ -42,9 +42,9 @@ const LIBP2P = [
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
 const POLYFILL = 'src/runtime/polyfill.ts'
 
-const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
-const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = [
+const core: ModuleRules = { modules: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
+const adapter: ModuleRules = { modules: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
+const MODULES = [
   'base',
   'protocols',
   'ports',
@@ -70,57 +70,65 @@ const ROOMS = [
 
 /**
  * Imports go only downward (`docs/internals/ARCHITECTURE.md`, "The modules"). Most npm packages may be used in only one
- * room.
+ * module.
  */
-export const RULES: Readonly<Record<string, RoomRules>> = {
-  protocols: { rooms: [], packages: PURE_MODULES, pure: true },
-  base: { rooms: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
+export const RULES: Readonly<Record<string, ModuleRules>> = {
+  protocols: { modules: [], packages: PURE_MODULES, pure: true },
+  base: { modules: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
   ...Object.fromEntries(CORES.map((name) => [name, core])),
   ports: core,
-  node: { rooms: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
-  'disk/log': { rooms: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
+  node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
+  'disk/log': { modules: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
-  'disk/level': { ...adapter, rooms: [...adapter.rooms, 'disk/log'], packages: ['node:', 'level', 'classic-level'] },
+  'disk/level': {
+    ...adapter,
+    modules: [...adapter.modules, 'disk/log'],
+    packages: ['node:', 'level', 'classic-level']
+  },
   'net/transport': {
     ...adapter,
-    rooms: [...adapter.rooms, 'net/sockets'],
+    modules: [...adapter.modules, 'net/sockets'],
     packages: ['node:', ...LIBP2P],
     files: [POLYFILL]
   },
   'net/certificates': {
-    rooms: ['base'],
+    modules: ['base'],
     packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'],
     pure: false
   },
-  'net/sockets': { ...adapter, rooms: [...adapter.rooms, 'net/certificates'] },
-  'server/access': { ...adapter, rooms: [...adapter.rooms, 'net/sockets'] },
+  'net/sockets': { ...adapter, modules: [...adapter.modules, 'net/certificates'] },
+  'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets'] },
   'server/metrics': {
-    rooms: ['base', 'ports', 'net/certificates'],
+    modules: ['base', 'ports', 'net/certificates'],
     packages: ['node:fs', 'node:perf_hooks', 'prom-client'],
     pure: false
   },
-  overview: { rooms: ['base', 'ports'], packages: [], pure: true },
+  overview: { modules: ['base', 'ports'], packages: [], pure: true },
   'server/http': {
     ...adapter,
-    rooms: [...adapter.rooms, 'net/sockets', 'server/access', 'server/metrics', 'overview', 'client/lab'],
+    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'overview', 'client/lab'],
     packages: ['node:', '@remix-run/multipart-parser', 'valibot', '@valibot/to-json-schema']
   },
   'server/redis': {
     ...adapter,
-    rooms: [...adapter.rooms, 'net/sockets', 'server/access', 'server/metrics', 'core/placement']
+    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'core/placement']
   },
   config: {
-    rooms: ['base', 'protocols', 'ports', 'net/certificates'],
+    modules: ['base', 'protocols', 'ports', 'net/certificates'],
     packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'],
     pure: false
   },
   // a client speaks only HTTP, and knows nothing of a node's inside
-  'client/http': { rooms: ['base'], packages: ['node:', 'eventsource-parser'], pure: false },
-  'client/level': { rooms: ['client/http'], packages: ['abstract-level'], pure: false },
-  'client/lab': { rooms: ['base', 'client/http'], packages: ['node:'], pure: false },
-  'client/backup': { rooms: ['base', 'protocols', 'core/placement', 'client/http'], packages: ['node:'], pure: false },
+  'client/http': { modules: ['base'], packages: ['node:', 'eventsource-parser'], pure: false },
+  'client/level': { modules: ['client/http'], packages: ['abstract-level'], pure: false },
+  'client/lab': { modules: ['base', 'client/http'], packages: ['node:'], pure: false },
+  'client/backup': {
+    modules: ['base', 'protocols', 'core/placement', 'client/http'],
+    packages: ['node:'],
+    pure: false
+  },
   cli: {
-    rooms: [
+    modules: [
       'base',
       'protocols',
       'client/backup',
@@ -136,18 +144,22 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
   page: {
-    rooms: ['overview', 'ports', 'client/lab'],
+    modules: ['overview', 'ports', 'client/lab'],
     files: ['src/overview/words.ts'],
     packages: ['preact', 'eventsource-parser'],
     pure: false
   },
   // src/program, and the two entries directly in src. Only they create adapters.
-  program: { rooms: ROOMS, packages: ['node:'], pure: false },
+  program: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
-  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log'], packages: ['node:', 'yaml'], pure: false }
+  sim: {
+    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log'],
+    packages: ['node:', 'yaml'],
+    pure: false
+  }
 }
 
-/** Names that a pure room must not use, except as names of properties. */
+/** Names that a pure module must not use, except as names of properties. */
 export const IMPURE_NAMES: ReadonlySet<string> = new Set([
   'Date',
   'performance',
@@ -171,7 +183,7 @@ export const IMPURE_NAMES: ReadonlySet<string> = new Set([
   'eval'
 ])
 
-/** Exceptions for single files of pure rooms: a snapshot is read and sent as an asynchronous stream. */
+/** Exceptions for single files of pure modules: a snapshot is read and sent as an asynchronous stream. */
 export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   'src/node/snapshots/snapshot-sender.ts': ['async', 'await'],
   'src/disk/log/snapshot.ts': ['async', 'await', 'Promise']
@@ -198,10 +210,10 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
 ])
 
 /**
- * The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are
+ * The modules inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are
  * above all of them.
  */
-export const NODE_ROOMS: readonly string[] = [
+export const NODE_MODULES: readonly string[] = [
   'persistence',
   'connections',
   'context',
@@ -218,25 +230,25 @@ export const NODE_ROOMS: readonly string[] = [
 ]
 
 /**
- * The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room
+ * The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown module
  * there.
  */
 export function floorOf(path: string): number | undefined {
-  const [, room = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
-  if (file === undefined) return NODE_ROOMS.length
-  const floor = NODE_ROOMS.indexOf(room)
+  const [, module = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
+  if (file === undefined) return NODE_MODULES.length
+  const floor = NODE_MODULES.indexOf(module)
   return floor === -1 ? undefined : floor
 }
 
-/** The room of a file; undefined if it is in none. */
-export function roomOf(path: string): string | undefined {
+/** The module of a file; undefined if it is in none. */
+export function moduleOf(path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
   if (top === 'src') return third === undefined ? 'program' : GROUPS.includes(second) ? `${second}/${third}` : second
   return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 
-/** Whether other rooms may import this file. */
+/** Whether other modules may import this file. */
 export function isDoor(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
-  return path === `src/${roomOf(path) ?? ''}/index.ts` || path === POLYFILL
+  return path === `src/${moduleOf(path) ?? ''}/index.ts` || path === POLYFILL
 }

@@ -146,7 +146,7 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test('says why the asked node is not ready, and that its disk is nearly full', () => {
-    expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { room: 'short' } }), [
+    expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { freeSpace: 'short' } }), [
       'a is not ready: admitted: why',
       'the disk of a is nearly full: free some space, or delete keys'
     ])

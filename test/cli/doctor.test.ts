@@ -140,8 +140,8 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     ))
 
   for (const [change, expected] of [
-    [{ availableBytes: 9e8 }, 'critical no_room'],
-    [{ availableBytes: 5e9 }, 'warning little_room'],
+    [{ availableBytes: 9e8 }, 'critical no_free_space'],
+    [{ availableBytes: 5e9 }, 'warning little_free_space'],
     [{ syncMs: [1, 40, 50] }, 'warning fsync_slow'],
     [{ syncMs: [1, 2, 500] }, ''],
     [{ fileSystem: 'memory' }, 'warning disk_in_memory'],

@@ -19,11 +19,11 @@ const MEMBER = {
   answer: 'given',
   version: '0.1.0',
   ready: true,
-  room: 'ample',
+  freeSpace: 'ample',
   freeBytes: 3 * 2 ** 29
 }
 
-const UNTOLD = { answer: 'silent', version: null, ready: null, room: null, freeBytes: null, localHealth: null }
+const UNTOLD = { answer: 'silent', version: null, ready: null, freeSpace: null, freeBytes: null, localHealth: null }
 
 const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
   answering(() => [status, body], use)
@@ -110,7 +110,7 @@ suite('gokeydb members', ({ test }) => {
     const members = [
       MEMBER,
       { ...other, name: 'b', ...UNTOLD },
-      { ...other, name: 'c', room: 'none', freeBytes: 0, ready: false },
+      { ...other, name: 'c', freeSpace: 'none', freeBytes: 0, ready: false },
       { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
     ]
     const advice = [

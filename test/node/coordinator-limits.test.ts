@@ -49,7 +49,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.equal(next(), [])
   })
 
-  test('a disk that stays full loses all its copies in the end, and gets them back once it has room', () => {
+  test('a disk that stays full loses all its copies in the end, and gets them back once it has free space', () => {
     const fixture = new CoordinatorFixture(5, 8)
     let nowMs = fixture.settle(0)
     fixture.full.add(5)
@@ -66,7 +66,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.ok((fixture.load[4] ?? 0) >= 4, fixture.load.join())
   })
 
-  test('a disk with room for two copies gets no third one, except in trials that become rare', () => {
+  test('a disk with free space for two copies gets no third one, except in trials that become rare', () => {
     const fixture = new CoordinatorFixture(4, 8)
     const startMs = fixture.settle(0)
     let [fullMs, arrivedCount] = [0, 0]

@@ -35,7 +35,7 @@ function watchReads(world: World): () => number {
 }
 
 suite('full disks', ({ test }) => {
-  test('with two copies, the only vote goes to the disk that has room, and stays there', async () => {
+  test('with two copies, the only vote goes to the disk that has free space, and stays there', async () => {
     const world = await grown('two copies, one full', 'abcd', 8, { replicas: 2 })
     await filled(world, KEYS)
     await world.run(5000)

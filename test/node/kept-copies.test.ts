@@ -131,7 +131,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'is deleted first if the disk has no room for both copies',
+    'is deleted first if the disk has no free space for both copies',
     async () => {
       const world = await refilled('no room')
       await isComplete(world)
@@ -144,7 +144,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'is deleted after a failed first attempt, if the disk seemed to have room for both copies but did not',
+    'is deleted after a failed first attempt, if the disk seemed to have free space for both copies but did not',
     async () => {
       const world = await refilled('nearly room')
       await isComplete(world)

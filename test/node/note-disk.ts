@@ -1,4 +1,4 @@
-import type { Disk, DiskError, DiskOperation, DiskRoom } from '../../src/ports/index.js'
+import type { Disk, DiskError, DiskOperation, FreeSpace } from '../../src/ports/index.js'
 
 /** A disk that only records batches and finishes them when told to. */
 export class NoteDisk implements Disk {
@@ -24,7 +24,7 @@ export class NoteDisk implements Disk {
   freeBytes(): number {
     return 1
   }
-  room(): DiskRoom {
+  freeSpace(): FreeSpace {
     return 'ample'
   }
 

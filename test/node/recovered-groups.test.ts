@@ -77,7 +77,7 @@ class Started {
         throw new Error('not used')
       },
       freeBytes: () => 1,
-      room: () => 'ample' as const
+      freeSpace: () => 'ample' as const
     }
     const effects = diskEffects(disk, {
       flushed(error) {

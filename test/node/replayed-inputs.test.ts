@@ -32,7 +32,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       batchBytesMax: disk.batchBytesMax,
       get: (key) => read(() => disk.get(key)),
       freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
-      room: (pendingBytes) => read(() => disk.room(pendingBytes)),
+      freeSpace: (pendingBytes) => read(() => disk.freeSpace(pendingBytes)),
       // Opened only when the transport reads the frames of a snapshot, which a replay does not do.
       snapshot: () => disk.snapshot()
     },

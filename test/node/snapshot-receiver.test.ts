@@ -55,7 +55,7 @@ class Receiving {
   constructor(
     checkInstall: () => void = () => {},
     header = mapHeader,
-    disk: Pick<GroupCommit, 'room' | 'freeBytes'> = { room: 'ample', freeBytes: 0 }
+    disk: Pick<GroupCommit, 'freeSpace' | 'freeBytes'> = { freeSpace: 'ample', freeBytes: 0 }
   ) {
     const replica = {
       partition: header.partition,
@@ -214,7 +214,7 @@ suite('the receiver of a snapshot', ({ test }) => {
         partition: toPartitionId(0),
         slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined }
       } as const
-      const receiving = new Receiving(undefined, header, { room: 'short', freeBytes })
+      const receiving = new Receiving(undefined, header, { freeSpace: 'short', freeBytes })
       expect.equal(receiving.closed, [])
       expect.is(receiving.wanted, 1)
       expect.equal(

@@ -95,7 +95,7 @@ function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cl
 }
 
 suite('a move of a large partition that cannot be completed', ({ test }) => {
-  test('does not keep another partition from getting a missing copy on a disk that has room', () => {
+  test('does not keep another partition from getting a missing copy on a disk that has free space', () => {
     const cluster = placed(4, [
       [1, 2, 3],
       [1, 3, 4]
@@ -118,7 +118,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     expect.equal(cluster.voters, ['123', '124'])
   })
 
-  test('is not begun if a member with room can take the copy, even if such members are too few for all copies', () => {
+  test('is not begun if a member with free space can take the copy, even if such members are too few for all copies', () => {
     const cluster = placed(5, [
       [1, 3, 4],
       [2, 3, 5],
@@ -131,7 +131,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     expect.equal(cluster.voters, ['124', '125', '124', '125'])
   })
 
-  test('gets another member instead of a voter that has no room for its snapshot', () => {
+  test('gets another member instead of a voter that has no free space for its snapshot', () => {
     const cluster = placed(5, [[1, 2, 3]])
     cluster.full.add(2)
     cluster.stateless.add(2)
@@ -320,8 +320,8 @@ suite('a member whose copies could only move to a full disk', ({ test }) => {
     cluster.full.add(4)
     leave(cluster, leaver)
     cluster.run(REPLACE_AFTER_MS / 2)
-    expect.match(problems.ofLeave(cluster.map, leaver) ?? '', /have room for it/)
-    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have room again soon')
+    expect.match(problems.ofLeave(cluster.map, leaver) ?? '', /have free space for it/)
+    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have free space again soon')
     cluster.run(REPLACE_AFTER_MS)
     expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), true)
   })

@@ -207,7 +207,7 @@ suite('a survey of the partitions', ({ test }) => {
 })
 
 suite('a survey of the members', ({ test }) => {
-  test('tells the version, the readiness and the room on the disk of each member', async () => {
+  test('tells the version, the readiness and the free space on the disk of each member', async () => {
     const world = await cluster('members')
     world.node('e').disk.isFull = true
     world.node('f').driver?.drain()
@@ -217,7 +217,9 @@ suite('a survey of the members', ({ test }) => {
       members.map(() => ['given', '0.0.0', 0])
     )
     expect.equal(
-      members.filter(({ room }) => room !== 'ample').map(({ name, room, freeBytes }) => [name, room, freeBytes]),
+      members
+        .filter(({ freeSpace }) => freeSpace !== 'ample')
+        .map(({ name, freeSpace, freeBytes }) => [name, freeSpace, freeBytes]),
       [['e', 'none', 0]]
     )
     expect.equal(
@@ -276,7 +278,7 @@ suite('surveys', ({ test }) => {
     for (let i = 0; i < 10; i++) {
       const old = (await membersAt(world, 'j1')).find(({ name }) => name === 'a')
       expect.equal(
-        [old?.health, old?.reached, old?.answer, old?.version, old?.room],
+        [old?.health, old?.reached, old?.answer, old?.version, old?.freeSpace],
         ['alive', true, 'silent', undefined, undefined]
       )
     }

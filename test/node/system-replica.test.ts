@@ -65,7 +65,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
       throw new Error('not used')
     },
     freeBytes: () => 1,
-    room: () => 'ample' as const
+    freeSpace: () => 'ample' as const
   }
   const effects = diskEffects(disk)
   const commit = new GroupCommit(

@@ -51,7 +51,7 @@ export class WatchClient {
   position: string | undefined
   ended: KvErrorDetail | undefined
   /** How many more events the client takes before it asks for a pause. */
-  room = Infinity
+  capacity = Infinity
   at = ''
   readonly #world: World
   readonly #request: WatchRequest
@@ -101,8 +101,8 @@ export class WatchClient {
     this.#handle = undefined
   }
 
-  resume(room = Infinity): void {
-    this.room = room
+  resume(capacity = Infinity): void {
+    this.capacity = capacity
     this.#handle?.resume()
   }
 
@@ -129,13 +129,13 @@ export class WatchClient {
   }
 
   #take(event: WatchEvent): boolean {
-    if (this.room <= 0 && event.kind !== 'ended') this.problems.push('an event came during a pause')
+    if (this.capacity <= 0 && event.kind !== 'ended') this.problems.push('an event came during a pause')
     this.events.push(event)
     this.position = event.kind === 'reset' ? 'start' : (event.position ?? this.position)
     if (event.kind === 'ended') this.ended = event.detail
     if (event.kind === 'reset') for (const known of [this.copy, this.#revisions]) known.clear()
     if (event.kind === 'changes') for (const change of event.changes) this.#apply(change)
-    return --this.room > 0
+    return --this.capacity > 0
   }
 
   #apply(change: KeyChange): void {

@@ -51,7 +51,7 @@ suite("watches that get in each other's way", ({ test }) => {
     for (let i = 0; i < 8; i++) await transact(world, 'a', 1, [setOf(`${i}`, 'x'.repeat(MIB))])
     const clients = Array.from({ length: 17 }, () => new WatchClient(world, [prefix('', 1)], { since: 'start' }))
     for (const client of clients) {
-      client.room = 2
+      client.capacity = 2
       client.connect('a')
     }
     await world.run(2000)
@@ -78,7 +78,7 @@ suite("watches that get in each other's way", ({ test }) => {
       (_, i) => new WatchClient(world, [prefix('', 1)], { since, latestOnly: i % 2 === 0 })
     )
     for (const client of clients) {
-      client.room = 2
+      client.capacity = 2
       client.connect('a')
     }
     await world.run(200)
@@ -95,7 +95,7 @@ suite("watches that get in each other's way", ({ test }) => {
     const large = [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB)))
     await transact(world, 'a', 1, large)
     const client = new WatchClient(world, [prefix('', 1)], { withPrevious: true })
-    client.room = 1
+    client.capacity = 1
     await client.open('a')
     await transact(world, 'a', 1, large)
     await transact(world, 'a', 2, [setOf('of another database', '1')])
@@ -112,7 +112,7 @@ suite("watches that get in each other's way", ({ test }) => {
     const world = await grown('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
     const slow = Array.from({ length: 7 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
     for (const [i, client] of slow.entries()) {
-      client.room = 1
+      client.capacity = 1
       await client.open('a')
       await transact(
         world,

@@ -8,8 +8,8 @@ import { fakeContext } from './fake-context.js'
 const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
-function emptyHistory(room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
-  const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, room }
+function emptyHistory(freeSpace: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
+  const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, freeSpace }
   return new History(
     fakeContext({
       commit,
@@ -57,7 +57,7 @@ suite('the history for watches', ({ test }) => {
     )
   })
 
-  test('keeps no more in memory than its budget while the disk is short of room', () => {
+  test('keeps no more in memory than its budget while the disk is short of free space', () => {
     const history = emptyHistory('short', 16 * 1024)
     for (let revision = 1; revision <= 2000; revision++) apply(history, revision)
     history.trim()

@@ -42,10 +42,10 @@ function disturb(world: World, random: Prng): void {
 function stir(world: World, { client }: Watcher, random: Prng): void {
   const chance = random.between(0, 99)
   if (chance === 0) client.close()
-  else if (chance === 1) client.room = Math.min(client.room, 2)
+  else if (chance === 1) client.capacity = Math.min(client.capacity, 2)
   else if (chance < 10 && client.isOpen) client.resume()
   else if (chance < 15 && !client.isOpen) {
-    client.room = Infinity
+    client.capacity = Infinity
     client.connect(pick(random, world.running()).name)
   }
 }

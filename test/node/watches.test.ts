@@ -241,7 +241,7 @@ suite('watches: positions and history', ({ test }) => {
     const world = await grown('watch-reset', 'abc', 4)
     await filled(world, 600)
     const client = new WatchClient(world, [prefix('key')], { since: 'start' })
-    client.room = 2
+    client.capacity = 2
     await client.open('b')
     await client.gets(1)
     const expected = numbered(600)
@@ -351,8 +351,8 @@ suite('watches: how they end', ({ test }) => {
       new WatchClient(world, [prefix('')], { latestOnly: true }),
       new WatchClient(world, [prefix('')])
     ]
-    slow.room = 3
-    latest.room = 1
+    slow.capacity = 3
+    latest.capacity = 1
     for (const client of [slow, latest, fast]) await client.open('a')
     for (let i = 0; i < 60; i++) await world.set('a', `key ${i % 2}`, `${i}`.padEnd(100 * KIB))
     expect.equal([slow.ended?.code, slow.changes.length, (await fast.gets(60)).length], ['reader_too_slow', 2, 60])
@@ -369,7 +369,7 @@ suite('watches: how they end', ({ test }) => {
       [62, undefined],
       'too many different keys are read from the history'
     )
-    slow.room = Infinity
+    slow.capacity = Infinity
     await (await slow.open('a')).gets(120)
     expect.equal(slow.values, fast.values)
   })

@@ -26,7 +26,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
   const has = (trouble: Trouble): boolean => troubles.includes(trouble)
   const queue = {
     replica: {
-      group: { hasRoom: !has('full disk'), needsFullLog: has('full log'), lastIndex: 1, appliedIndex: 1 },
+      group: { hasFreeSpace: !has('full disk'), needsFullLog: has('full log'), lastIndex: 1, appliedIndex: 1 },
       voterCount: 1,
       holdsWrites: () => has('lagging slave')
     },

@@ -20,7 +20,7 @@ const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Fact
   answer: 'given',
   version: '1.0.0',
   ready: true,
-  room: 'ample',
+  freeSpace: 'ample',
   cannotReach: [],
   ...said
 })
@@ -82,7 +82,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
   [
     'disks fill up',
-    surveyed(told('n1', { room: 'short' }), told('n2', { room: 'none' })),
+    surveyed(told('n1', { freeSpace: 'short' }), told('n2', { freeSpace: 'none' })),
     'warning disk_full disk_short'
   ],
   [
@@ -112,7 +112,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ],
   [
     'a survey is older than a death',
-    factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', room: 'none' })] }),
+    factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', freeSpace: 'none' })] }),
     'warning member_dead'
   ],
   [

@@ -82,7 +82,7 @@ suite('the budgets of a memory limit', ({ test }) => {
       )
       expect.ok(
         Math.max(budgets.queuedBodiesBytesMax, budgets.unroutedBytesMax) < budgets.bodiesBytesMax,
-        'other requests have room beside it'
+        'other requests have capacity beside it'
       )
     }
   })

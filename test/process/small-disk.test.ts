@@ -148,8 +148,8 @@ suite('A small disk', ({ test, afterEach }) => {
     const small = start(disk(160 * MEBIBYTE), '--join', multiaddr)
     await second.listening()
     const { http: smallHttp } = await small.listening()
-    const room = async (): Promise<string> =>
-      ((await json(smallHttp, '/status')) as { storage: { room: string } }).storage.room
+    const freeSpace = async (): Promise<string> =>
+      ((await json(smallHttp, '/status')) as { storage: { freeSpace: string } }).storage.freeSpace
     await eventually(
       'all three have copies of everything',
       async () => ((await json(http, '/status')) as { failureTolerance: number }).failureTolerance === 1,
@@ -161,7 +161,7 @@ suite('A small disk', ({ test, afterEach }) => {
       await post(http, '/set', `key=k${count}&value=${count}${value}`)
       count++
     }
-    while ((await room()) !== 'none') await set()
+    while ((await freeSpace()) !== 'none') await set()
     expect.ok(count > 20, `${count} values`)
     for (const end = 2 * count; count < end;) await set()
     for (const key of ['k0', `k${count - 1}`])
@@ -178,7 +178,7 @@ suite('A small disk', ({ test, afterEach }) => {
       120_000,
       100
     )
-    await eventually('it has enough space again', async () => (await room()) === 'ample', 120_000, 100)
+    await eventually('it has enough space again', async () => (await freeSpace()) === 'ample', 120_000, 100)
     expect.equal([first.exit, second.exit, small.exit], [undefined, undefined, undefined])
   })
 })

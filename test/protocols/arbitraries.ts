@@ -238,7 +238,7 @@ export const replicationMessage: fc.Arbitrary<ReplicationMessage | NodeHeartbeat
     promiseMs: count,
     unfit: fc.boolean(),
     logFull: fc.boolean(),
-    room: fc.constantFrom('ample' as const, 'short' as const, 'none' as const)
+    freeSpace: fc.constantFrom('ample' as const, 'short' as const, 'none' as const)
   }),
   fc.record({
     kind: fc.constant('vote-request' as const),
@@ -864,7 +864,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
       version: text(16),
       isReady: fc.boolean(),
       localHealth: count,
-      room: fc.constantFrom('ample', 'short', 'none'),
+      freeSpace: fc.constantFrom('ample', 'short', 'none'),
       freeBytes: count,
       unreached: fc.array(member, { maxLength: 3 })
     }),

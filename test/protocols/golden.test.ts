@@ -91,7 +91,7 @@ suite('the golden bytes', ({ test, after }) => {
     golden(`membership ${message.kind}`, [message], encodeMembershipFrame, decodeMembershipFrame)
   for (const message of replicationSamples)
     golden(
-      `replication ${message.kind}${'quiesceSession' in message && message.quiesceSession !== 0 ? ' to quiesce' : ''}${'promiseMs' in message && message.promiseMs !== 0 ? ' with a promise' : ''}${'unfit' in message && message.unfit ? ' of an unfit node' : ''}${'heardRound' in message && message.heardRound !== 0 ? ' that is dated' : ''}${'room' in message && message.room !== 'ample' ? ' from a full disk' : ''}${'logFull' in message && message.logFull ? ' with a full log' : ''}`,
+      `replication ${message.kind}${'quiesceSession' in message && message.quiesceSession !== 0 ? ' to quiesce' : ''}${'promiseMs' in message && message.promiseMs !== 0 ? ' with a promise' : ''}${'unfit' in message && message.unfit ? ' of an unfit node' : ''}${'heardRound' in message && message.heardRound !== 0 ? ' that is dated' : ''}${'freeSpace' in message && message.freeSpace !== 'ample' ? ' from a full disk' : ''}${'logFull' in message && message.logFull ? ' with a full log' : ''}`,
       [message],
       encodeReplicationFrame,
       decodeReplicationFrame

@@ -281,11 +281,11 @@ suite('hostile counts', ({ test }) => {
     }
   })
 
-  test('a survey reply is refused with one partition or one byte of its version too many, and skipped with an unknown room', () => {
-    const reply = (version: string, room: number, rest: Uint8Array = hex('')): Buffer =>
+  test('a survey reply is refused with one partition or one byte of its version too many, and skipped with an unknown value of free space', () => {
+    const reply = (version: string, freeSpace: number, rest: Uint8Array = hex('')): Buffer =>
       frameOf(
         21,
-        new Writer().uint(1, 1).string(2, version).bool(3, true).uint(4, 0).uint(5, room).uint(6, 0).finish(),
+        new Writer().uint(1, 1).string(2, version).bool(3, true).uint(4, 0).uint(5, freeSpace).uint(6, 0).finish(),
         rest
       )
     for (const entry of ['3a0c080110011801200128013001', '4206080110011801']) {

@@ -132,7 +132,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 0,
     promiseMs: 0,
     unfit: false,
-    room: 'ample',
+    freeSpace: 'ample',
     logFull: false
   },
   {
@@ -186,7 +186,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 70_000,
     promiseMs: 0,
     unfit: false,
-    room: 'ample',
+    freeSpace: 'ample',
     logFull: false
   },
   {
@@ -201,7 +201,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 0,
     promiseMs: 300,
     unfit: false,
-    room: 'ample',
+    freeSpace: 'ample',
     logFull: false
   },
   {
@@ -216,7 +216,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 0,
     promiseMs: 0,
     unfit: true,
-    room: 'ample',
+    freeSpace: 'ample',
     logFull: false
   },
   {
@@ -231,7 +231,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 0,
     promiseMs: 0,
     unfit: false,
-    room: 'none',
+    freeSpace: 'none',
     logFull: false
   },
   {
@@ -246,7 +246,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
     quiesceSession: 0,
     promiseMs: 0,
     unfit: false,
-    room: 'ample',
+    freeSpace: 'ample',
     logFull: true
   },
   {
@@ -632,7 +632,14 @@ export const clusterSamples: readonly ClusterMessage[] = [
   {
     kind: 'survey-reply',
     id: 12,
-    condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32, unreached: [] },
+    condition: {
+      version: '0.1.0',
+      isReady: true,
+      localHealth: 1,
+      freeSpace: 'short',
+      freeBytes: 2 ** 32,
+      unreached: []
+    },
     mastered: [
       {
         partition: toPartitionId(1),

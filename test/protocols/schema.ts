@@ -127,14 +127,14 @@ export function replicationPlain(messages: ReadonlyArray<ReplicationMessage | No
           }
         }
         case 'append-reply': {
-          const { quiesceSession: session, promiseMs, unfit, room, logFull, kind: _, ...numbers } = message
+          const { quiesceSession: session, promiseMs, unfit, freeSpace, logFull, kind: _, ...numbers } = message
           return {
             appendReply: {
               ...numbers,
               ...optional('quiesceSession', session === 0 ? undefined : session),
               ...optional('promiseMs', promiseMs === 0 ? undefined : promiseMs),
               ...optional('unfit', unfit || undefined),
-              ...optional('room', room === 'ample' ? undefined : room === 'short' ? 1 : 2),
+              ...optional('freeSpace', freeSpace === 'ample' ? undefined : freeSpace === 'short' ? 1 : 2),
               ...optional('logFull', logFull || undefined)
             }
           }

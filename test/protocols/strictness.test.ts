@@ -60,7 +60,7 @@ const MAY_BE_ABSENT = new Set([
   'AppendReply.quiesceSession',
   'AppendReply.promiseMs',
   'AppendReply.unfit',
-  'AppendReply.room',
+  'AppendReply.freeSpace',
   'AppendReply.logFull'
 ])
 

@@ -31,7 +31,12 @@ class FakeHeap implements Heap {
 
 suite('the memory guard', ({ test }) => {
   for (const [what, heap, collections, pauseMs] of [
-    ['does nothing within the budget, and checks less often the more room there is', new FakeHeap(20, 10, 10), [], 60],
+    [
+      'does nothing within the budget, and checks less often the more headroom there is',
+      new FakeHeap(20, 10, 10),
+      [],
+      60
+    ],
     ['collects only the young generation if that is enough', new FakeHeap(20, 10, 70), ['young'], 70],
     ['collects everything if it is not', new FakeHeap(20, 75, 10), ['young', 'all'], 80]
   ] as const) {

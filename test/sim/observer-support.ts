@@ -235,7 +235,7 @@ export const accept = (term: number, index: number): Message<'append-reply'> => 
   quiesceSession: 0,
   promiseMs: 0,
   unfit: false,
-  room: 'ample',
+  freeSpace: 'ample',
   logFull: false
 })
 export const refuse = (term: number, index: number): Message<'append-reply'> => ({

@@ -455,7 +455,7 @@ function randomMessage(random: Prng): ReplicationMessage {
         quiesceSession: number(),
         promiseMs: number(),
         unfit: flag(),
-        room: 'ample',
+        freeSpace: 'ample',
         logFull: false
       }
     case 2:

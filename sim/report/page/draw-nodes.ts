@@ -65,12 +65,12 @@ export function drawFaults({ surface, model, view, colours, rows }: NodesScene):
     context.fillRect(x0, y, 2, FAULT_ROW - 3)
     const textX = (isSpan ? Math.max(x0, view.left) : x0) + 6
     context.fillStyle = colours.text
-    const room = Math.min(limit, view.left + view.width) - textX - 4
-    const isShown = fillClipped(context, fault.text, textX, y + FAULT_ROW / 2 - 1, room)
+    const widthMax = Math.min(limit, view.left + view.width) - textX - 4
+    const isShown = fillClipped(context, fault.text, textX, y + FAULT_ROW / 2 - 1, widthMax)
     surface.addBox(
       x0,
       y,
-      isShown ? Math.max(x1, textX + Math.min(context.measureText(fault.text).width, room)) : x1,
+      isShown ? Math.max(x1, textX + Math.min(context.measureText(fault.text).width, widthMax)) : x1,
       y + FAULT_ROW - 3,
       eventId('fault', i)
     )

@@ -130,13 +130,13 @@ export function fillClipped(
   text: string,
   x: number,
   y: number,
-  room: number
+  widthMax: number
 ): boolean {
-  if (room < 10) return false
+  if (widthMax < 10) return false
   let shown = text
   const width = context.measureText(text).width
-  if (width > room) {
-    const count = Math.floor((text.length * room) / width) - 1
+  if (width > widthMax) {
+    const count = Math.floor((text.length * widthMax) / width) - 1
     if (count < 2) return false
     shown = `${text.slice(0, count)}…`
   }

@@ -25,7 +25,7 @@ interface Member {
   readonly answer?: string
   readonly version?: string | null
   readonly ready?: boolean | null
-  readonly room?: string | null
+  readonly freeSpace?: string | null
   readonly freeBytes?: number | null
 }
 
@@ -93,7 +93,9 @@ function notesOf(members: readonly Member[]): string[] {
       : [
           `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`
         ]),
-    ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
+    ...others
+      .filter(({ freeSpace }) => freeSpace === 'short' || freeSpace === 'none')
+      .map(({ name }) => fullDiskAdvice(name))
   ]
 }
 
@@ -114,9 +116,9 @@ async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus
     .slice(0, 1)
 }
 
-function diskText({ room, freeBytes }: Member): string {
+function diskText({ freeSpace, freeBytes }: Member): string {
   if (typeof freeBytes !== 'number') return UNKNOWN
-  return `${sizeText(freeBytes)}${room === 'none' ? ' (full)' : room === 'short' ? ' (nearly full)' : ''}`
+  return `${sizeText(freeBytes)}${freeSpace === 'none' ? ' (full)' : freeSpace === 'short' ? ' (nearly full)' : ''}`
 }
 
 /** As `--join` takes it. */

@@ -69,12 +69,12 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
       `${directory} is on a network file system, whose locks and fsync may not be reliable.`,
       'Use a local disk or a block device.'
     )
-  const room = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
+  const summary = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
   if (availableBytes < reserveBytes)
-    yield critical('no_room', room, 'Free disk space: a node takes no new values without its reserve.')
+    yield critical('no_free_space', summary, 'Free disk space: a node takes no new values without its reserve.')
   else if (availableBytes < Math.max(2 * reserveBytes, Math.min(LOW_SHARE * capacityBytes, LOW_BYTES_MAX)))
-    yield warning('little_room', room, 'Free disk space soon, or add nodes.')
-  else yield ok('room', room)
+    yield warning('little_free_space', summary, 'Free disk space soon, or add nodes.')
+  else yield ok('free_space', summary)
   const medianMs = syncMs[syncMs.length >> 1]
   if (medianMs === undefined) return
   const times = `An fsync takes ${medianMs.toFixed(1)} ms; the slowest of ${syncMs.length} took ${syncMs.at(-1)?.toFixed(1)} ms.`

@@ -1,14 +1,14 @@
 import type { WithToken } from '../asking/ask-node.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
-/** What `examineLog` of the storage room finds. It documents the fields. */
+/** What `examineLog` of `src/disk/level` finds. It documents the fields. */
 export interface LogFacts {
   readonly fileCount: number
   readonly damaged: readonly string[]
   readonly isElsewhere: boolean
 }
 
-/** What `examineDirectory` of the storage room finds. It documents the fields. */
+/** What `examineDirectory` of `src/disk/level` finds. It documents the fields. */
 export type DirectoryFacts =
   | { readonly unusable: string; readonly advice?: string }
   | {

@@ -21,7 +21,7 @@ export interface Status {
   readonly version: string
   readonly multiaddrs: readonly string[]
   readonly time?: { readonly estimateMs: number }
-  readonly storage?: { readonly freeBytes: number | null; readonly room: string }
+  readonly storage?: { readonly freeBytes: number | null; readonly freeSpace: string }
 }
 
 /** A node's status, and by how much this machine's clock is ahead of the cluster's time. */
@@ -105,11 +105,11 @@ export async function runningDiagnoses(reached: Contact, machine: Machine): Prom
   ])
   const found = parts.flat()
   const isFine = (area: Area): boolean => !found.some((each) => each.area === area)
-  const { freeBytes, room } = status.storage ?? {}
+  const { freeBytes, freeSpace } = status.storage ?? {}
   return [
     diagnosesOf('ports').ok('running', `${status.name} runs, and answers at ${node.url}.`),
-    ...(room === 'ample' && typeof freeBytes === 'number'
-      ? [diagnosesOf('disk').ok('node_room', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)]
+    ...(freeSpace === 'ample' && typeof freeBytes === 'number'
+      ? [diagnosesOf('disk').ok('node_free_space', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)]
       : []),
     ...clockDiagnoses(reached, isFine('clock')),
     ...found

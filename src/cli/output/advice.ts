@@ -30,7 +30,7 @@ export interface AdvisedStatus {
   readonly failureTolerance?: number | null
   readonly level?: { readonly cluster: number; readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
-  readonly storage?: { readonly room?: string }
+  readonly storage?: { readonly freeSpace?: string }
   /** `count` is 0 if the node belongs to no cluster yet. */
   readonly partitions?: { readonly count: number; readonly masterless?: number }
 }
@@ -74,7 +74,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
   const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
-    ...(storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : []),
+    ...(storage?.freeSpace === 'short' || storage?.freeSpace === 'none' ? [fullDiskAdvice(name)] : []),
     ...(masterless > 0
       ? [
           `${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`,
@@ -163,7 +163,7 @@ function masterlessAdvice(missing: readonly AdvisedMember[], address: string, is
   ]
 }
 
-/** What to do about a member whose disk has little or no room. */
+/** What to do about a member whose disk has little or no free space. */
 export const fullDiskAdvice = (name: string): string =>
   `the disk of ${name} is nearly full: free some space, or delete keys`
 

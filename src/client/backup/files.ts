@@ -96,7 +96,7 @@ export class Files {
 
 /** The message of an error of a temporary file. */
 export const withSpaceAdvice = (error: unknown): string =>
-  `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more room` : ''}`
+  `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more free space` : ''}`
 
 export interface Target {
   readonly path: string

@@ -109,7 +109,7 @@ export class Writes {
   }
 
   /**
-   * Begins to set the keys, and to delete those without a value, as soon as there is room.
+   * Begins to set the keys, and to delete those without a value, as soon as there is capacity.
    * @throws {BackupError} if an earlier write has failed
    */
   async add(keys: readonly SavedKey[]): Promise<void> {

@@ -6,7 +6,7 @@ const UNKNOWN = -1
 /** A slot of the index is two numbers: the key's hash, and the entry's address. Address 0 marks a free slot. */
 const SLOT_BYTES = 2 * Int32Array.BYTES_PER_ELEMENT
 const FIRST_ADDRESS = 1
-/** Room for entries, for each slot. Index and entries fill up together if keys have 26 bytes. */
+/** Space for entries, for each slot. Index and entries fill up together if keys have 26 bytes. */
 const ENTRY_BYTES_PER_SLOT = 24
 const LOAD_MAX = 3 / 4
 const SLOT_COUNT_MIN = 64
@@ -86,9 +86,9 @@ export class SizeCache {
   }
 
   #add(hash: number, text: string, size: number): void {
-    if (!this.#hasRoom(text)) this.#makeRoom()
+    if (!this.#hasCapacity(text)) this.#freeCapacity()
     const address = this.#end
-    if (!this.#hasRoom(text) || !this.#enter(hash, address)) return
+    if (!this.#hasCapacity(text) || !this.#enter(hash, address)) return
     const entries = this.#entries
     entries.setInt32(address, size, true)
     entries.setUint16(address + KEY_LENGTH, text.length, true)
@@ -106,11 +106,11 @@ export class SizeCache {
     return true
   }
 
-  #hasRoom(text: string): boolean {
+  #hasCapacity(text: string): boolean {
     return 2 * this.#count < LOAD_MAX * this.#index.length && this.#end + KEY + text.length <= this.#entries.byteLength
   }
 
-  #makeRoom(): void {
+  #freeCapacity(): void {
     const old = this.#index
     const oldCount = old.length / 2
     if (oldCount === this.#slotCountMax) return this.clear()

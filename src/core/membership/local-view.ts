@@ -248,7 +248,7 @@ export class LocalView {
       this.#effects.remember(record)
       return
     }
-    this.#makeRoom()
+    this.#freeCapacity()
     this.#apply(undefined, record, from, nowMs)
   }
 
@@ -308,7 +308,7 @@ export class LocalView {
     return this.list.size >= this.#options.membersMax && this.list.presentCount === this.list.size
   }
 
-  #makeRoom(): void {
+  #freeCapacity(): void {
     if (this.list.size < this.#options.membersMax) return
     const [longestAbsent] = this.list.absent().sort((a, b) => a.sinceMs - b.sinceMs)
     if (longestAbsent !== undefined) this.#forget(longestAbsent.record)

@@ -114,8 +114,9 @@ export class MessageSender {
     const subject = about === undefined ? undefined : list.get(about)?.record
     if (subject !== undefined && subject.health !== 'alive') add(subject)
 
-    const room = Math.max(0, this.#options.updatesPerMessageMax - updates.size)
-    for (const record of broadcasts.take(room, retransmitLimit(this.#options, this.#view.presentCount))) add(record)
+    const remainingCount = Math.max(0, this.#options.updatesPerMessageMax - updates.size)
+    for (const record of broadcasts.take(remainingCount, retransmitLimit(this.#options, this.#view.presentCount)))
+      add(record)
     return [...updates.values()]
   }
 }

@@ -101,7 +101,7 @@ export interface MembershipOptions {
    */
   readonly stallMsMax: number
   /**
-   * Maximum number of listed members besides this node, 1–1023, because one sync has room for 1024 records. A higher
+   * Maximum number of listed members besides this node, 1–1023, because one sync has space for 1024 records. A higher
    * value allows larger clusters; a lower one means less memory and smaller syncs. Default 1023.
    */
   readonly membersMax: number

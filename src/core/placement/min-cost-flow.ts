@@ -21,8 +21,8 @@ export interface AssignmentInput {
    */
   readonly preferred: readonly number[]
   /**
-   * The order in which partitions get members. If a member has too little room, the last partitions in this order have
-   * to take another member.
+   * The order in which partitions get members. If a member has too little capacity, the last partitions in this order
+   * have to take another member.
    */
   readonly order: readonly number[]
 }
@@ -73,13 +73,13 @@ class Assignment {
     this.#cameFrom = new Int32Array(this.#partitionCount + memberCount)
   }
 
-  /** Gives each partition its preferred member, if that member is listed in `edges[partition]` and has room. */
+  /** Gives each partition its preferred member, if that member is listed in `edges[partition]` and has capacity. */
   givePreferred(edges: ReadonlyArray<readonly number[]>): void {
     this.#input.preferred.forEach((member, partition) => {
       const given = at(this.given, partition)
       if (given.length === this.#input.perPartition || given.includes(member) || !at(edges, partition).includes(member))
         return
-      if (this.#hasRoom(member)) this.#give(partition, member)
+      if (this.#hasCapacity(member)) this.#give(partition, member)
     })
   }
 
@@ -106,19 +106,19 @@ class Assignment {
   keepPresent(keepsPreferred: boolean): void {
     const dead = new Uint8Array(this.#costs.length)
     for (const partition of this.#rounds()) {
-      if (dead[partition] === 1 || this.#giveRoomiest(partition, this.#input.present)) continue
+      if (dead[partition] === 1 || this.#giveLeastLoaded(partition, this.#input.present)) continue
       const end = this.#search(partition, { edges: this.#input.present, costMin: 0, keepsPreferred, dead })
       if (end !== undefined) this.#follow(end)
     }
   }
 
   /**
-   * Gives each partition its missing members, always picking the allowed member with the most room. If all allowed
+   * Gives each partition its missing members, always picking the allowed member with the most capacity. If all allowed
    * members are full, the cheapest chain of exchanges makes room.
    */
   complete(): void {
     for (const partition of this.#rounds()) {
-      if (this.#giveRoomiest(partition, this.#input.allowed)) continue
+      if (this.#giveLeastLoaded(partition, this.#input.allowed)) continue
       const end = this.#search(partition, {
         edges: this.#input.allowed,
         costMin: 1,
@@ -137,34 +137,35 @@ class Assignment {
     }
   }
 
-  #hasRoom(member: number): boolean {
+  #hasCapacity(member: number): boolean {
     const { size } = at(this.#held, member)
     return size < this.#share || (size === this.#share && this.#extraCount < this.#extraMax)
   }
 
   /**
-   * Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has room.
+   * Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has
+   * capacity.
    */
-  #giveRoomiest(partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
+  #giveLeastLoaded(partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
     const given = at(this.given, partition)
-    let roomiest: number | undefined
+    let leastLoaded: number | undefined
     let sizeMin = Infinity
     for (const member of at(edges, partition)) {
       const { size } = at(this.#held, member)
-      if (size >= sizeMin || !this.#hasRoom(member) || given.includes(member)) continue
-      roomiest = member
+      if (size >= sizeMin || !this.#hasCapacity(member) || given.includes(member)) continue
+      leastLoaded = member
       sizeMin = size
     }
-    if (roomiest === undefined) return false
-    this.#give(partition, roomiest)
+    if (leastLoaded === undefined) return false
+    this.#give(partition, leastLoaded)
     return true
   }
 
   /**
-   * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a
-   * partition gets a member that has no room, and that member gives up another partition in return. Alternatively, a
-   * member with exactly `#share` partitions can take one more, if a member with `#share + 1` gives one up. The search
-   * ends early if it finds a path with cost `costMin`, the lowest possible.
+   * Finds the cheapest path from a partition to a member with capacity, that is, a chain of exchanges. In each
+   * exchange, a partition gets a member that has no capacity, and that member gives up another partition in return.
+   * Alternatively, a member with exactly `#share` partitions can take one more, if a member with `#share + 1` gives one
+   * up. The search ends early if it finds a path with cost `costMin`, the lowest possible.
    * @returns the path's last node, or undefined if there is no path
    */
   #search(start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
@@ -194,7 +195,7 @@ class Assignment {
         continue
       }
       const member = node - this.#partitionCount
-      if (this.#hasRoom(member)) {
+      if (this.#hasCapacity(member)) {
         if (cost < endCost) {
           end = node
           endCost = cost

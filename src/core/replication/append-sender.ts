@@ -42,7 +42,7 @@ export class AppendSender {
   quorumContactMs: number | undefined
   /**
    * Whether followers that are full (out of disk space, or at the size limit of their log) are sent no entries until
-   * they have room again. True only if the voters that are not full form a quorum.
+   * they have free space again. True only if the voters that are not full form a quorum.
    */
   skipsFull = false
   /**

@@ -230,7 +230,7 @@ export class Following {
    * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers
    * even if nothing else is due.
    */
-  roomChanged(): void {
+  freeSpaceChanged(): void {
     this.#mustAnswer = true
   }
 
@@ -309,7 +309,7 @@ export class Following {
       promiseMs,
       nowMs,
       isUnfit,
-      room,
+      freeSpace,
       isLogFull,
       freshness
     } = this.#state
@@ -328,7 +328,7 @@ export class Following {
       quiesceSession,
       promiseMs,
       unfit: isUnfit,
-      room,
+      freeSpace,
       logFull: installing && isLogFull
     } as const
     if (isDurable) effects.sendNow(this.#leader, message)

@@ -214,8 +214,8 @@ export class GroupView {
   get fullMembers(): readonly MemberId[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
-    const full = [...role.followers].filter(({ room }) => room !== 'ample').map(({ member }) => member)
-    return this.#state.room === 'ample' ? full : [this.#state.self, ...full]
+    const full = [...role.followers].filter(({ freeSpace }) => freeSpace !== 'ample').map(({ member }) => member)
+    return this.#state.freeSpace === 'ample' ? full : [this.#state.self, ...full]
   }
 
   /**
@@ -251,9 +251,9 @@ export class GroupView {
    * Whether this replica leads, and both it and a quorum have enough disk space for new values. Deletions are always
    * allowed.
    */
-  get hasRoom(): boolean {
+  get hasFreeSpace(): boolean {
     const role = this.#roles.current
-    return role.role === 'leader' && role.hasRoom
+    return role.role === 'leader' && role.hasFreeSpace
   }
 
   /**

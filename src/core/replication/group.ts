@@ -1,7 +1,7 @@
 import { toTerm } from '../../base/index.js'
 import type { LogIndex, MemberId, Prng, Term } from '../../base/index.js'
 import { encodeConfiguration, findConfigurationProblem } from '../../../protocols/replication/index.js'
-import type { DiskRoom, EntryKind, ReplicationMessage } from '../../../protocols/replication/index.js'
+import type { FreeSpace, EntryKind, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { GroupBoot } from './boot.js'
 import { nextConfiguration, type ConfigurationChange } from './configurations.js'
 import { noEffects, type GroupEffects } from './effects.js'
@@ -266,17 +266,17 @@ export class ReplicationGroup extends GroupView {
    * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full: on each
    * such call, a leader checks again whether it can hand leadership to another voter.
    */
-  setRoom(room: DiskRoom, nowMs: number): void {
+  setFreeSpace(freeSpace: FreeSpace, nowMs: number): void {
     const state = this.#state
-    const isNews = room !== state.room
-    if (!isNews && room === 'ample') return
+    const isNews = freeSpace !== state.freeSpace
+    if (!isNews && freeSpace === 'ample') return
     this.#touch(nowMs)
-    state.room = room
+    state.freeSpace = freeSpace
     const role = this.#roles.current
-    if (role.role === 'leader' && room !== 'ample') role.handOverIfUnfit()
+    if (role.role === 'leader' && freeSpace !== 'ample') role.handOverIfUnfit()
     if (role.role !== 'follower' || !isNews) return
-    if (room === 'ample' && state.preferred === state.self) role.wake()
-    role.roomChanged()
+    if (freeSpace === 'ample' && state.preferred === state.self) role.wake()
+    role.freeSpaceChanged()
   }
 
   /**

@@ -4,7 +4,7 @@ import { encodeConfiguration } from '../../../protocols/replication/index.js'
 import type { EntryKind, ReplicationMessage } from '../../../protocols/replication/index.js'
 import { AppendSender } from './append-sender.js'
 import { hasSameVoters, isVoter } from './configurations.js'
-import { FollowersRoom } from './followers-room.js'
+import { FollowersFreeSpace } from './followers-free-space.js'
 import { Handover } from './handover.js'
 import { LeaderReads } from './leader-reads.js'
 import { leaseMsOf } from './leases.js'
@@ -46,7 +46,7 @@ export class Leadership {
   readonly #sender: AppendSender
   readonly #rounds: Rounds
   readonly #thriftyQuorum: ThriftyQuorum
-  readonly #room: FollowersRoom
+  readonly #followersSpace: FollowersFreeSpace
   /** The first entry of this leader's term. Once it is committed, all earlier entries are known to be committed too. */
   readonly #termStartIndex: LogIndex
   #uncommittedBytes = 0
@@ -91,7 +91,7 @@ export class Leadership {
     this.#rounds = new Rounds(2 * options.electionTimeoutMsMax)
     this.#sender = new AppendSender(state, this.#rounds)
     this.#thriftyQuorum = new ThriftyQuorum(state)
-    this.#room = new FollowersRoom(state, this.#progress)
+    this.#followersSpace = new FollowersFreeSpace(state, this.#progress)
     this.handover = new Handover(state, this.#progress)
     this.#updateFollowers()
     for (let index = state.commitIndex + 1; index <= log.lastIndex; index++)
@@ -177,17 +177,17 @@ export class Leadership {
     this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
 
   /** Whether this leader and a quorum have enough disk space to accept all writes, not just deletions. */
-  get hasRoom(): boolean {
-    if (this.#room.isAnyShort) this.#readLiveness()
-    return this.#room.isAmple
+  get hasFreeSpace(): boolean {
+    if (this.#followersSpace.isAnyShort) this.#readLiveness()
+    return this.#followersSpace.isAmple
   }
 
   /**
    * Whether no quorum can be formed without a follower whose log has reached its size limit
-   * (`FollowersRoom.needsFullLog`).
+   * (`FollowersFreeSpace.needsFullLog`).
    */
   get needsFullLog(): boolean {
-    return this.#room.needsFullLog
+    return this.#followersSpace.needsFullLog
   }
 
   /**
@@ -487,7 +487,7 @@ export class Leadership {
   snapshotSent(to: MemberId, ok: boolean): void {
     const progress = this.#progress.get(to)
     if (progress === undefined) return
-    const failure = progress.room === 'ample' ? 'failed' : 'no-room'
+    const failure = progress.freeSpace === 'ample' ? 'failed' : 'no-space'
     progress.snapshots.end(ok ? 'read' : failure, this.#rounds.newest, this.#state.nowMs)
   }
 
@@ -562,7 +562,7 @@ export class Leadership {
     let isNoticePending = false
     // Heartbeats also tell followers how fresh the commit index is.
     this.#sender.quorumContactMs = this.#mustSend && this.isReady ? this.quorumContactMs : undefined
-    this.#sender.skipsFull = this.#room.canSkipFull
+    this.#sender.skipsFull = this.#followersSpace.canSkipFull
     this.#deferredEntriesMs = Infinity
     if (this.handover.isUnderWay) this.#thriftyQuorum.hurry()
     for (const progress of this.#progress.values()) {

@@ -138,6 +138,6 @@ export function assertGroupOptions(options: GroupOptions): void {
     options.inflightAppendsMax >= 1 && options.inflightBytesMax >= 1,
     'the in-flight limits allow at least one append'
   )
-  assert(options.appendBytesMax >= 1 && options.appendEntriesMax >= 1, 'an append has room for an entry')
+  assert(options.appendBytesMax >= 1 && options.appendEntriesMax >= 1, 'an append has space for an entry')
   assert(options.uncommittedBytesMax >= 1 && options.snapshotTimeoutMs > 0, 'limits are positive')
 }

@@ -1,6 +1,6 @@
 import { assert, toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId } from '../../base/index.js'
-import type { DiskRoom, ReplicationMessage } from '../../../protocols/replication/index.js'
+import type { FreeSpace, ReplicationMessage } from '../../../protocols/replication/index.js'
 import { SnapshotSchedule } from './snapshot-schedule.js'
 import { InflightWindow } from './inflight.js'
 import type { GroupOptions } from './options.js'
@@ -93,7 +93,7 @@ export class Progress {
    */
   isUnfit = false
   /** The free space on the follower's disk, as last reported. */
-  room: DiskRoom = 'ample'
+  freeSpace: FreeSpace = 'ample'
   /**
    * Whether the follower reports that its log has reached its size limit. A follower that lacks the state machine's
    * data cannot compact its log, and only such a follower reports a full log.
@@ -136,9 +136,9 @@ export class Progress {
     return this.#nextIndex
   }
 
-  /** Whether the follower has no room for more entries, on its disk or in its log. */
+  /** Whether the follower has no space for more entries, on its disk or in its log. */
   get isFull(): boolean {
-    return this.room === 'none' || this.isLogFull
+    return this.freeSpace === 'none' || this.isLogFull
   }
 
   /**
@@ -150,16 +150,16 @@ export class Progress {
     index,
     snapshotWanted,
     unfit,
-    room,
+    freeSpace,
     logFull
   }: ReplicationMessage & { readonly kind: 'append-reply' }): void {
     if (round < this.echoedRound) return
     this.wantsSnapshot = snapshotWanted
     this.hasLog = index > 0
-    this.isUnfit = unfit || room !== 'ample'
-    // It has more room than before.
-    if (room !== this.room && (room === 'ample' || this.room === 'none')) this.snapshots.retry()
-    this.room = room
+    this.isUnfit = unfit || freeSpace !== 'ample'
+    // It has more free space than before.
+    if (freeSpace !== this.freeSpace && (freeSpace === 'ample' || this.freeSpace === 'none')) this.snapshots.retry()
+    this.freeSpace = freeSpace
     this.isLogFull = logFull
   }
 
@@ -286,7 +286,7 @@ export class Progress {
    * longer has them.
    */
   neededFrom(startIndex: LogIndex, nowMs: number): LogIndex | undefined {
-    if (this.room === 'none') return undefined
+    if (this.freeSpace === 'none') return undefined
     const snapshotFrom = this.snapshots.neededFrom(nowMs)
     if (snapshotFrom !== undefined) return snapshotFrom
     if (this.#mode === 'snapshot') return undefined

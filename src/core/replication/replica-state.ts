@@ -1,7 +1,7 @@
 import { assert, toLogIndex, toTerm } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import type {
-  DiskRoom,
+  FreeSpace,
   HardState,
   LogEntry,
   LoggedConfiguration,
@@ -69,7 +69,7 @@ export class ReplicaState {
   /** Whether the log has reached its size limit. Only valid while `installing`, when the log cannot be compacted. */
   isLogFull = false
   /** The free space on this replica's disk. */
-  room: DiskRoom = 'ample'
+  freeSpace: FreeSpace = 'ample'
   /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */
   isContradicted = false
   /**

@@ -309,7 +309,7 @@ export class Roles {
    * Tells the leader of an older term about this replica's newer term. The leader may not learn of it in any other way.
    */
   refuseAppend(from: MemberId): void {
-    const { effects, partition, term, log, installing, isUnfit, room } = this.#state
+    const { effects, partition, term, log, installing, isUnfit, freeSpace } = this.#state
     effects.sendAfter(from, {
       kind: 'append-reply',
       partition,
@@ -322,7 +322,7 @@ export class Roles {
       quiesceSession: 0,
       promiseMs: 0,
       unfit: isUnfit,
-      room,
+      freeSpace,
       logFull: false
     })
   }

@@ -75,16 +75,16 @@ export class SnapshotSchedule {
   }
 
   /**
-   * @param outcome `read`: the follower has read the stream to its end. `no-room`: the snapshot failed because the
+   * @param outcome `read`: the follower has read the stream to its end. `no-space`: the snapshot failed because the
    * follower's disk is full
    * @param newestRound the leader's newest round
    */
-  end(outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
+  end(outcome: 'read' | 'failed' | 'no-space', newestRound: number, nowMs: number): void {
     const isRead = outcome === 'read'
     this.#isUnderWay = false
     if (isRead) this.#backoff.reset()
     else this.#backoff.failed(nowMs)
-    const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-room' && this.#isOutdated)
+    const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-space' && this.#isOutdated)
     this.#isOutdated = false
     this.#notBeforeMs = isRepeatedSoon ? this.#backoff.untilMs : nowMs + this.#timeoutMs
     this.#needsLogUntilMs = isRead ? nowMs + CATCH_UP_MS : -Infinity

@@ -50,7 +50,7 @@ export class ThriftyQuorum {
     if (thriftyDelayMs === 0) return
     const needed = voters.quorumCount - (voters.includes(self) ? 1 : 0)
     const fit = [...followers].filter(
-      (progress) => voters.includes(progress.member) && progress.isFitToLead(nowMs) && progress.room !== 'none'
+      (progress) => voters.includes(progress.member) && progress.isFitToLead(nowMs) && progress.freeSpace !== 'none'
     )
     if (fit.length < needed) return
     const quickestMs = Math.min(...fit.map(({ replyMs }) => replyMs))

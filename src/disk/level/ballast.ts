@@ -81,7 +81,7 @@ export class Ballast {
    * @param availableBytes the free space now
    * @param neededBytes the space that LevelDB needs to open the database
    */
-  async makeRoom(availableBytes: number, neededBytes: number): Promise<void> {
+  async giveUpSpace(availableBytes: number, neededBytes: number): Promise<void> {
     await this.release(
       Math.max(0, Math.min(KEPT_BYTES, this.#sizeBytes, availableBytes + this.#sizeBytes - neededBytes))
     )

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { isOpenToOthers, PRIVATE_FILE_MODE } from '../../base/index.js'
 import { livingHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
-import { measureRoom } from './free-space.js'
+import { measureSpace } from './free-space.js'
 import { examineLog } from './log-examination.js'
 import type { LogExamination } from './log-examination.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
@@ -64,11 +64,11 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
     if (log.fileCount > 0) await access(logDirectory(directory), constants.W_OK)
     const key = await stat(join(directory, keyFile)).catch(() => undefined)
     if (key !== undefined) await access(join(directory, keyFile), constants.R_OK)
-    const room = await measureRoom(existing)
-    if (room.capacityBytes === 0) return { unusable: 'its file system does not store files' }
-    const { reserveBytes } = defaultLevelDiskOptions(room.capacityBytes)
+    const space = await measureSpace(existing)
+    if (space.capacityBytes === 0) return { unusable: 'its file system does not store files' }
+    const { reserveBytes } = defaultLevelDiskOptions(space.capacityBytes)
     return {
-      ...room,
+      ...space,
       exists,
       reserveBytes,
       holder: await livingHolder(directory),
@@ -77,7 +77,7 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
       isKeyExposed: process.platform !== 'win32' && key !== undefined && (key.mode & 0o004) !== 0,
       exposed: exists && process.platform !== 'win32' ? await exposedIn(directory) : [],
       fileSystem: process.platform === 'linux' ? FILE_SYSTEMS.get((await statfs(existing)).type >>> 0) : undefined,
-      syncMs: room.availableBytes < reserveBytes ? [] : await timeSyncs(existing)
+      syncMs: space.availableBytes < reserveBytes ? [] : await timeSyncs(existing)
     }
   } catch (error) {
     return { unusable: describeCause(error) }

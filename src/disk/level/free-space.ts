@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import type { DiskRoom } from '../../ports/index.js'
+import type { FreeSpace } from '../../ports/index.js'
 import type { Ballast } from './ballast.js'
 import type { FirstLevels } from './first-levels.js'
 
@@ -12,20 +12,20 @@ const REFRESH_INTERVAL_MS = 1000
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**
- * The reserve is space that is kept free for compactions and restarts. `FreeSpace.isShort` is true if the free space
- * above the reserve is less than both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted data is
- * then freed more eagerly. This happens before `FreeSpace.room` returns `short`.
+ * The reserve is space that is kept free for compactions and restarts. `FreeSpaceMeter.isShort` is true if the free
+ * space above the reserve is less than both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted
+ * data is then freed more eagerly. This happens before `FreeSpaceMeter.freeSpace` returns `short`.
  */
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
 
 /** The free and the total space of a file system. */
-export interface Room {
+export interface FileSystemSpace {
   readonly availableBytes: number
   readonly capacityBytes: number
 }
 
-export async function measureRoom(path: string): Promise<Room> {
+export async function measureSpace(path: string): Promise<FileSystemSpace> {
   const { bavail, bsize, blocks } = await statfs(path)
   return { availableBytes: bavail * bsize, capacityBytes: blocks * bsize }
 }
@@ -49,7 +49,7 @@ const USABLE_SHARE = 0.2
  * The space that is kept free, so that the database can be compacted and started even when no more data is accepted.
  */
 export interface Reserve {
-  /** The minimum size of the reserve. `FreeSpace.bytes` counts only free space above the reserve. */
+  /** The minimum size of the reserve. `FreeSpaceMeter.bytes` counts only free space above the reserve. */
   readonly reserveBytes: number
   /**
    * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of
@@ -69,26 +69,26 @@ export interface Reserve {
  * up the reserve unnoticed. If a measurement fails, the last one remains in use. When free space falls below
  * `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
  */
-export class FreeSpace {
+export class FreeSpaceMeter {
   readonly #path: string
   readonly #reserve: Reserve
   readonly #timer: NodeJS.Timeout
-  #room: Room
-  /** The size of the reserve when `#room` was measured. */
+  #space: FileSystemSpace
+  /** The size of the reserve when `#space` was measured. */
   #reserveBytes: number
-  /** The size of the ballast when `#room` was measured. */
+  /** The size of the ballast when `#space` was measured. */
   #ballastBytes = 0
-  #reportedRoom: DiskRoom = 'ample'
+  #reported: FreeSpace = 'ample'
   #spentBytes = 0
-  /** `#spentBytes` when `#room` was measured. */
+  /** `#spentBytes` when `#space` was measured. */
   #measuredAtBytes = 0
   #refreshing: Promise<void> | undefined
   #refreshedMs = performance.now()
 
-  private constructor(path: string, reserve: Reserve, room: Room) {
+  private constructor(path: string, reserve: Reserve, space: FileSystemSpace) {
     this.#path = path
     this.#reserve = reserve
-    this.#room = room
+    this.#space = space
     this.#reserveBytes = reserve.reserveBytes
     this.#ballastBytes = reserve.ballast.sizeBytes
     this.#timer = setInterval(() => {
@@ -98,16 +98,16 @@ export class FreeSpace {
     this.#refresh()
   }
 
-  static async watch(path: string, reserve: Reserve): Promise<FreeSpace> {
-    return new FreeSpace(path, reserve, await measureRoom(path))
+  static async watch(path: string, reserve: Reserve): Promise<FreeSpaceMeter> {
+    return new FreeSpaceMeter(path, reserve, await measureSpace(path))
   }
 
   get capacityBytes(): number {
-    return this.#room.capacityBytes
+    return this.#space.capacityBytes
   }
 
   get #availableBytes(): number {
-    return this.#room.availableBytes - (this.#spentBytes - this.#measuredAtBytes)
+    return this.#space.availableBytes - (this.#spentBytes - this.#measuredAtBytes)
   }
 
   /**
@@ -124,13 +124,13 @@ export class FreeSpace {
    * and `short` goes back to `ample` only when free space exceeds the reserve plus the size of the usable part.
    * Otherwise the result would change with every compaction, because each compaction takes some space temporarily.
    */
-  room(pendingBytes: number): DiskRoom {
+  freeSpace(pendingBytes: number): FreeSpace {
     const bytes = this.#aboveReserveBytes - pendingBytes
     const usableBytes = USABLE_SHARE * this.#reserve.reserveBytes
-    if (bytes > usableBytes || (bytes > 0 && this.#reportedRoom === 'ample')) this.#reportedRoom = 'ample'
-    else if (bytes <= -usableBytes || (bytes <= 0 && this.#reportedRoom === 'none')) this.#reportedRoom = 'none'
-    else this.#reportedRoom = 'short'
-    return this.#reportedRoom
+    if (bytes > usableBytes || (bytes > 0 && this.#reported === 'ample')) this.#reported = 'ample'
+    else if (bytes <= -usableBytes || (bytes <= 0 && this.#reported === 'none')) this.#reported = 'none'
+    else this.#reported = 'short'
+    return this.#reported
   }
 
   /** Whether space is so short that the space of deleted data should be freed more eagerly. */
@@ -144,7 +144,7 @@ export class FreeSpace {
   }
 
   get #shortBytes(): number {
-    return Math.min(SHORT_SHARE * this.#room.capacityBytes, SHORT_BYTES)
+    return Math.min(SHORT_SHARE * this.#space.capacityBytes, SHORT_BYTES)
   }
 
   get #aboveReserveBytes(): number {
@@ -180,11 +180,11 @@ export class FreeSpace {
     await this.#inSequence(async () => {
       await this.#measure()
       const { ballast, startBytes } = this.#reserve
-      if (this.#room.availableBytes < sizeBytes && ballast.sizeBytes > startBytes) {
+      if (this.#space.availableBytes < sizeBytes && ballast.sizeBytes > startBytes) {
         await ballast.release(startBytes)
         await this.#measure()
       }
-      isFree = this.#room.availableBytes >= sizeBytes
+      isFree = this.#space.availableBytes >= sizeBytes
     })
     return isFree
   }
@@ -192,7 +192,7 @@ export class FreeSpace {
   /** The free space, measured now, plus the size of the ballast, which can be deleted. */
   async bytesWithoutBallast(): Promise<number> {
     await this.#inSequence(() => this.#measure())
-    return this.#room.availableBytes + this.#ballastBytes
+    return this.#space.availableBytes + this.#ballastBytes
   }
 
   /**
@@ -202,7 +202,7 @@ export class FreeSpace {
   async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
       await this.#measure()
-      await this.#reserve.ballast.makeRoom(this.#room.availableBytes, neededBytes)
+      await this.#reserve.ballast.giveUpSpace(this.#space.availableBytes, neededBytes)
     })
     try {
       await open()
@@ -240,7 +240,7 @@ export class FreeSpace {
   async #adjustBallast(): Promise<void> {
     await this.#measure()
     const { ballast, reserveBytes, startBytes, firstLevels } = this.#reserve
-    const freeBytes = this.#room.availableBytes
+    const freeBytes = this.#space.availableBytes
     const usableBytes = USABLE_SHARE * reserveBytes
     if (freeBytes > NO_BALLAST_ABOVE * reserveBytes && ballast.sizeBytes > 0) await ballast.release()
     else if (freeBytes < usableBytes / 2 && ballast.sizeBytes > startBytes) await ballast.release(startBytes)
@@ -258,7 +258,7 @@ export class FreeSpace {
 
   async #measure(): Promise<void> {
     const spentBytes = this.#spentBytes
-    this.#room = await measureRoom(this.#path)
+    this.#space = await measureSpace(this.#path)
     const { ballast, reserveBytes, firstLevels } = this.#reserve
     this.#reserveBytes = Math.max(
       reserveBytes,

@@ -4,7 +4,7 @@ import type {
   DiskDone,
   DiskEntry,
   DiskOperation,
-  DiskRoom,
+  FreeSpace,
   DiskSnapshot,
   DiskUse,
   KeyRange,
@@ -13,7 +13,7 @@ import type {
 } from '../../ports/index.js'
 import { removePid } from './claim.js'
 import { toDiskError } from './disk-errors.js'
-import type { FreeSpace } from './free-space.js'
+import type { FreeSpaceMeter } from './free-space.js'
 import { LAST_KEY } from './garbage.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
@@ -154,11 +154,11 @@ export class LevelDisk implements Disk {
     return this.#opened.free.bytes(pendingBytes)
   }
 
-  room(pendingBytes = 0): DiskRoom {
-    return this.#opened.free.room(pendingBytes)
+  freeSpace(pendingBytes = 0): FreeSpace {
+    return this.#opened.free.freeSpace(pendingBytes)
   }
 
-  get free(): FreeSpace {
+  get free(): FreeSpaceMeter {
     return this.#opened.free
   }
 

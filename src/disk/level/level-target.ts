@@ -97,7 +97,7 @@ export class LevelTarget implements WriteTarget {
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
     // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop
     // is over.
-    if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
+    if (!isRepeated && this.#opened.free.isShort) await this.#awaitFreeSpace(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX)
       await this.#writeChained(operations, sizeBytes)
     else await this.#writeArray(operations)
@@ -112,7 +112,7 @@ export class LevelTarget implements WriteTarget {
    * compacting its first levels, one table at a time. Does not wait if no compaction of these levels is running or due,
    * or if the batch is small.
    */
-  async #awaitRoom(writtenBytes: number): Promise<void> {
+  async #awaitFreeSpace(writtenBytes: number): Promise<void> {
     const { free, firstLevels } = this.#opened
     for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
       const { compactionBytes, isShrinking } = firstLevels.measure()

@@ -11,7 +11,7 @@ import { openWithLowPriorityCompactions } from './compaction-thread.js'
 import { damaged, describeCause, hasCode, toDiskError } from './disk-errors.js'
 import { makeDirectory, syncDirectory } from './durable-file.js'
 import { FirstLevels } from './first-levels.js'
-import { FreeSpace, measureRoom } from './free-space.js'
+import { FreeSpaceMeter, measureSpace } from './free-space.js'
 import { LevelDisk } from './level-disk.js'
 import type { Database } from './level-entries.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
@@ -32,7 +32,7 @@ export async function openLevelDisk(
 ): Promise<LevelDisk> {
   try {
     await makeWritableDirectory(directory)
-    const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes, budgets)
+    const options = toLevelDiskOptions(chosen, (await measureSpace(directory)).capacityBytes, budgets)
     const claim = claimDirectory(directory)
     try {
       return await openClaimed(directory, options, claim.release)
@@ -78,9 +78,9 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
   const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
   // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no
   // more writes.
-  const { availableBytes } = await measureRoom(directory)
+  const { availableBytes } = await measureSpace(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
-    await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
+    await ballast.giveUpSpace(availableBytes, await measureOpeningBytes(directory))
   const logs = await ReplayedLogs.keep(directory)
   // LevelDB takes no mode, so only this folder keeps its files private.
   await makeDirectory(databaseDirectory(directory))
@@ -99,7 +99,7 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
     await writePid(directory)
     const startBytes = startBytesOf(options)
     const firstLevels = new FirstLevels(database, startBytes)
-    const free = await FreeSpace.watch(directory, {
+    const free = await FreeSpaceMeter.watch(directory, {
       reserveBytes: options.reserveBytes,
       startBytes,
       ballast,

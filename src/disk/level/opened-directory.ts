@@ -1,13 +1,13 @@
 import type { Backlog } from './backlog.js'
 import type { FirstLevels } from './first-levels.js'
-import type { FreeSpace } from './free-space.js'
+import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
 
 /** The results of `openLevelDisk` that other files need. */
 export interface OpenedDirectory {
   readonly directory: string
   readonly database: Database
-  readonly free: FreeSpace
+  readonly free: FreeSpaceMeter
   readonly firstLevels: FirstLevels
   readonly backlog: Backlog
   readonly reclaimIntervalMs: number

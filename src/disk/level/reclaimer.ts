@@ -1,7 +1,7 @@
 import { doubling } from '../../base/index.js'
 import type { DiskUse, KeyRange } from '../../ports/index.js'
 import type { FirstLevels } from './first-levels.js'
-import type { FreeSpace } from './free-space.js'
+import type { FreeSpaceMeter } from './free-space.js'
 import { GARBAGE_SHARE_MIN, withGaps, worthCompacting } from './garbage.js'
 import type { Stretch } from './garbage.js'
 import { cutAfter } from './key-cut.js'
@@ -63,7 +63,7 @@ const REST_MS_MAX = 10_000
  */
 export class Reclaimer {
   readonly #database: Database
-  readonly #free: FreeSpace
+  readonly #free: FreeSpaceMeter
   readonly #firstLevels: FirstLevels
   readonly #uses: () => readonly DiskUse[]
   readonly #writeSomething: () => Promise<void>
@@ -71,7 +71,7 @@ export class Reclaimer {
   #running: Promise<void> | undefined
   #endRest: (() => void) | undefined
   #isClosed = false
-  /** `FreeSpace.spentBytes` at the last search. */
+  /** `FreeSpaceMeter.spentBytes` at the last search. */
   #seenBytes = 0
   /** Whether the node was idle between the last two searches. */
   #isIdle = false

@@ -1,6 +1,6 @@
 import type { DiskError } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
-import type { FreeSpace } from './free-space.js'
+import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import { measureOpeningBytes } from './replayed-logs.js'
@@ -31,7 +31,7 @@ const WAIT_MS_MAX = 5000
 export class Reopening {
   readonly #directory: string
   readonly #database: Database
-  readonly #free: FreeSpace
+  readonly #free: FreeSpaceMeter
   #away: ((isAway: boolean) => void) | undefined
   #isAway = false
   #waitMs = 0

@@ -110,8 +110,8 @@ export class Cleaner {
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
-   * How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need
-   * more.
+   * How many segments are still to be surveyed as on a full disk, even if it has some free space again: a snapshot may
+   * need more.
    */
   #fullSurveysLeft = 0
   #quietTicks = 0

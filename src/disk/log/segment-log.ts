@@ -6,7 +6,7 @@ import type {
   DiskDone,
   DiskEntry,
   DiskOperation,
-  DiskRoom,
+  FreeSpace,
   DiskSnapshot,
   KeyRange,
   RangeRead,
@@ -139,8 +139,8 @@ export class SegmentLog implements Disk {
     return this.#parts.database.freeBytes(pendingBytes + this.#writer.overlay.waitingBytes)
   }
 
-  room(pendingBytes = 0): DiskRoom {
-    return this.#parts.database.room(pendingBytes + this.#writer.overlay.waitingBytes)
+  freeSpace(pendingBytes = 0): FreeSpace {
+    return this.#parts.database.freeSpace(pendingBytes + this.#writer.overlay.waitingBytes)
   }
 
   /** Bytes of the changes that wait for a checkpoint to begin. */
@@ -152,7 +152,7 @@ export class SegmentLog implements Disk {
   tick(isShort: boolean): void {
     if (!this.#writer.isRunning) return
     if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()
-    this.#cleaner.tick(isShort, isShort && this.room() !== 'ample')
+    this.#cleaner.tick(isShort, isShort && this.freeSpace() !== 'ample')
   }
 
   /**

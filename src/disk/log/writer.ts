@@ -255,7 +255,7 @@ export class LogWriter {
       else this.#fail(error)
       this.#proceed()
     })
-    if (!this.#isAppending) this.#startJob() // it may have waited for room in the overlay
+    if (!this.#isAppending) this.#startJob() // it may have waited for space in the overlay
   }
 
   #writeCheckpoint(done: DiskDone): void {

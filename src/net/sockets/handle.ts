@@ -45,7 +45,7 @@ export function setCarrier(secure: Inside, carrier: Socket): void {
 
 /**
  * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A
- * socket whose stream does gets the methods of other streams, which read only while there is room in the stream. Its
+ * socket whose stream does gets the methods of other streams, which read only while there is space in the stream. Its
  * handle must not have been stopped by `pause`.
  */
 export function keepStreamMethods(socket: Socket): void {

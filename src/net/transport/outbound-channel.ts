@@ -72,7 +72,7 @@ export class OutboundChannel implements Writer {
       frame.length <= this.#rules.frameBytesMax,
       `a frame of ${frame.length} bytes for ${this.#rules.protocol}, at most ${this.#rules.frameBytesMax} are allowed`
     )
-    if (!this.#makeRoom(frame)) return
+    if (!this.#freeCapacity(frame)) return
     this.#queue.push(frame)
     if (this.#stream === undefined) this.open()
     else this.#host.writeScheduler.request()
@@ -182,7 +182,7 @@ export class OutboundChannel implements Writer {
   }
 
   /** Makes room for a frame in a full queue. Returns false if the frame itself must be dropped. */
-  #makeRoom(frame: Bytes): boolean {
+  #freeCapacity(frame: Bytes): boolean {
     const { counters } = this.#host
     const size = FRAME_LENGTH_BYTES + frame.length
     if (this.#fits(size)) return true

@@ -86,7 +86,7 @@ export class PeerLinks implements LinkHost {
   getOrAdd(peer: PeerId): PeerLink | undefined {
     let link = this.#links.get(peer)
     if (link !== undefined) return link
-    if (this.#links.size >= this.limits.peersMax && !this.#makeRoom()) {
+    if (this.#links.size >= this.limits.peersMax && !this.#freeCapacity()) {
       if (!this.#hasWarned) this.log.warn('too many peers; new ones are ignored', { peersMax: this.limits.peersMax })
       this.#hasWarned = true
       return undefined
@@ -109,7 +109,7 @@ export class PeerLinks implements LinkHost {
     return link
   }
 
-  #makeRoom(): boolean {
+  #freeCapacity(): boolean {
     for (const link of this.#links.values()) {
       if (!link.idle) continue
       this.forget(link)

@@ -93,8 +93,8 @@ class Answer {
     let bytes = Buffer.alloc(0)
     this.received = new Promise((resolve, reject) => {
       stream.addEventListener('message', (event) => {
-        const room = 1 + REASON_BYTES_MAX - bytes.length
-        bytes = Buffer.concat([bytes, event.data.subarray(0, Math.min(room, event.data.byteLength))])
+        const remainingBytes = 1 + REASON_BYTES_MAX - bytes.length
+        bytes = Buffer.concat([bytes, event.data.subarray(0, Math.min(remainingBytes, event.data.byteLength))])
         if (bytes[0] === ANSWER_OK) resolve()
         else this.reason = new Error(`the receiver gave up: ${bytes.subarray(1).toString()}`)
       })

@@ -42,11 +42,11 @@ class PieceWriter implements Writer {
   constructor(stream: Stream, writeScheduler: WriteScheduler) {
     this.#stream = stream
     this.#writeScheduler = writeScheduler
-    const onRoom = (): void => {
+    const onDrain = (): void => {
       writeScheduler.request()
     }
-    stream.addEventListener('drain', onRoom)
-    stream.addEventListener('idle', onRoom)
+    stream.addEventListener('drain', onDrain)
+    stream.addEventListener('idle', onDrain)
     stream.addEventListener('close', (event) => {
       this.#waiting?.reject(event.error ?? new Error('the stream closed'))
     })

@@ -59,7 +59,7 @@ export class MapHistory {
   }
 
   /**
-   * Adds older changes that another node has sent. If there is not enough room for all, only the newest of them are
+   * Adds older changes that another node has sent. If there is not enough capacity for all, only the newest of them are
    * added.
    */
   precede(after: Epoch, commands: readonly MapCommand[]): void {

@@ -41,9 +41,9 @@ export class EarlyFrames {
   }
 
   /**
-   * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer,
-   * and would keep that whole buffer in memory. The frames of all channels share one list, since the order of frames
-   * from different channels does not matter.
+   * Keeps a copy of a frame if there is capacity. The payload is copied because it may be a small view of a 64 KiB
+   * buffer, and would keep that whole buffer in memory. The frames of all channels share one list, since the order of
+   * frames from different channels does not matter.
    */
   keep(peer: PeerId, { channel, payload }: EarlyFrame): void {
     const kept = this.#keptByPeer.get(peer) ?? { frames: [], sizeBytes: 0 }

@@ -84,7 +84,7 @@ export class ChangeProblems {
   /**
    * Finds a partition that cannot move off `member` because too few of `others` can hold a usable copy of it. Returns
    * undefined if there is none.
-   * @param isFull whether a member's disk has no room for a new copy
+   * @param isFull whether a member's disk has no free space for a new copy
    */
   #withoutSuccessor(
     map: ClusterMap,
@@ -95,10 +95,10 @@ export class ChangeProblems {
     const recent = this.#unusable.current
     const full = others.map(({ id }) => id).filter(isFull)
     return map.partitions.find(({ id }) => {
-      const withoutRoom = full.filter((other) => !this.#reports.hasData(id, other))
+      const withoutSpace = full.filter((other) => !this.#reports.hasData(id, other))
       const unusable = [
         ...(this.#reports.of(id)?.unusable ?? []),
-        ...withoutRoom,
+        ...withoutSpace,
         ...recent.flatMap(({ partition, member: holder }) => (partition === id ? [holder] : []))
       ]
       const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter((each) => each.id !== member).length)
@@ -166,7 +166,7 @@ export class ChangeProblems {
       (other) => this.#fullDisks.isFull(other)
     )
     if (unmovable !== undefined)
-      return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have room for it: the health checks of the others say why`
+      return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have free space for it: the health checks of the others say why`
     if (presentCount >= Math.min(map.replicaCount, others.length)) return undefined
     return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
   }

@@ -128,8 +128,8 @@ export class CopyPlacer implements CopyPlacement {
     const attainable = partitions.map((partition, index) =>
       this.#attainable(map, partition, avoided[index] ?? [], nowMs)
     )
-    // `current` omits voters that the master cannot reach and copies for which a disk has no room, so that `nextMoves`
-    // replaces them. If there is no replacement, the partition keeps them.
+    // `current` omits voters that the master cannot reach and copies for which a disk has no free space, so that
+    // `nextMoves` replaces them. If there is no replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) =>
       (attainable[index] ?? []).filter(

@@ -9,8 +9,8 @@ import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 const REPORT_VALID_MS = 90_000
 /**
  * How long a member gets no new copies (replicas) after the last report that its disk is nearly full, in ms. A timeout
- * is needed: waiting for a report that the disk has room could take forever, because no master reports on a member
- * without copies.
+ * is needed: waiting for a report that the disk has free space could take forever, because no master reports on a
+ * member without copies.
  */
 const AVOIDED_MS = 60_000
 /**
@@ -34,7 +34,7 @@ const ROUND_MS = 60_000
 interface FullDisk {
   /**
    * The partitions whose masters report the disk as nearly full, and the times of their last reports. Empty once the
-   * disk has room again.
+   * disk has free space again.
    */
   readonly reportedMs: Map<PartitionId, number>
   /** The time since which the disk has been full, apart from pauses shorter than the backoff. */
@@ -42,12 +42,12 @@ interface FullDisk {
   /** The time of the last report that the disk is nearly full. */
   lastMs: number
   /**
-   * Whether a master has reported after `lastMs` that the disk has room again. No master reports this if the member has
-   * no copies left.
+   * Whether a master has reported after `lastMs` that the disk has free space again. No master reports this if the
+   * member has no copies left.
    */
-  hasRoom: boolean
+  hasFreeSpace: boolean
   readonly avoided: Backoff
-  /** The number of copies that the disk probably has room for, or Infinity if none has been moved off it yet. */
+  /** The number of copies that the disk probably has free space for, or Infinity if none has been moved off it yet. */
   keptCount: number
   /** The number of copies that the member held or was assigned at the last call of `plan`. */
   count: number
@@ -61,8 +61,8 @@ interface FullDisk {
 
 /**
  * Members whose disks are nearly full, according to the masters of their groups. They get no new copies. If a disk
- * stays full, some of its copies are moved to other members, more in each round until the disk has room. Moving all of
- * them at once could fill the other disks too.
+ * stays full, some of its copies are moved to other members, more in each round until the disk has free space. Moving
+ * all of them at once could fill the other disks too.
  */
 export class FullDisks {
   readonly #replaceAfterMs: number
@@ -82,14 +82,14 @@ export class FullDisks {
     for (const [member, disk] of this.#disks) {
       if (full.includes(member)) continue
       disk.reportedMs.delete(partition)
-      disk.hasRoom ||= voters.includes(member) || learners.includes(member)
+      disk.hasFreeSpace ||= voters.includes(member) || learners.includes(member)
     }
     for (const member of full) {
       const disk = this.#disks.get(member) ?? {
         reportedMs: new Map<PartitionId, number>(),
         sinceMs: nowMs,
         lastMs: nowMs,
-        hasRoom: false,
+        hasFreeSpace: false,
         avoided: new Backoff(doubling(AVOIDED_MS, AVOIDED_MS_MAX)),
         keptCount: Infinity,
         count: 0,
@@ -103,7 +103,7 @@ export class FullDisks {
         disk.roundCount = 1
       }
       disk.lastMs = nowMs
-      disk.hasRoom = false
+      disk.hasFreeSpace = false
       disk.reportedMs.set(partition, nowMs)
       this.#disks.set(member, disk)
     }
@@ -142,15 +142,15 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for
-   * the backoff after the last report. Without this delay, a copy could move back and forth between two full disks
-   * forever.
+   * Whether a member's disk is nearly full. Unless a master reports that the disk has free space again, it counts as
+   * full for the backoff after the last report. Without this delay, a copy could move back and forth between two full
+   * disks forever.
    */
   isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return (
       disk !== undefined &&
-      (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoided.delayMs))
+      (disk.reportedMs.size > 0 || (!disk.hasFreeSpace && this.#nowMs - disk.lastMs < disk.avoided.delayMs))
     )
   }
 
@@ -195,6 +195,7 @@ export class FullDisks {
 }
 
 /**
- * The current limit on the number of copies on a disk: twice as many as it has had room for so far, but at least one.
+ * The current limit on the number of copies on a disk: twice as many as it has had free space for so far, but at least
+ * one.
  */
 const mostCopies = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

@@ -78,8 +78,8 @@ export class Laggards {
 
   /**
    * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is
-   * likely to store it. A nearly full disk may still have enough room for the seal, so it only counts as a problem
-   * after the member has failed to store a seal in time.
+   * likely to store it. A nearly full disk may still have enough free space for the seal, so it only counts as a
+   * problem after the member has failed to store a seal in time.
    */
   sealProblemOf(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

@@ -113,8 +113,8 @@ export function nextStep(view: StepView): Step | undefined {
   const newcomer = [...desired.voters, ...desired.learners].find(
     (member) => !voters.includes(member) && !learners.includes(member)
   )
-  const needsRoom = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
-  const removable = undesired.find((member) => needsRoom || (!isReady(member) && !isSpare(member)))
+  const needsSlot = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
+  const removable = undesired.find((member) => needsSlot || (!isReady(member) && !isSpare(member)))
   if (removable !== undefined) return { kind: 'remove', member: removable }
   const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
   /** Voters that should not vote any more: unreachable ones first, then those that are behind, this master last. */

@@ -40,26 +40,26 @@ export class BucketWalk {
     return this.#runs[0]?.source
   }
 
-  get #room(): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
-    const room = {
+  get #remaining(): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
+    const remaining = {
       countMax: this.#limits.countMax - this.#keys.length,
       bytesMax: this.#limits.bytesMax - this.#sizeBytes
     }
-    return room.countMax > 0 && room.bytesMax >= 0 ? room : undefined
+    return remaining.countMax > 0 && remaining.bytesMax >= 0 ? remaining : undefined
   }
 
   nextReads(): Array<RunRead<Bucket>> {
-    const room = this.#room
-    if (room === undefined) return []
+    const remaining = this.#remaining
+    if (remaining === undefined) return []
     const { span, reverse } = this.#limits
     const reads: Array<RunRead<Bucket>> = []
     // While one bucket takes several rounds, it is in vain to read those behind it.
     this.#reach = this.bucket === this.#roundBucket ? 1 : this.#reach * REACH_FACTOR
     this.#roundBucket = this.bucket
-    let leftCount = room.countMax * this.#reach
+    let leftCount = remaining.countMax * this.#reach
     for (const run of this.#runs) {
       if (leftCount <= 0) break
-      reads.push({ run, span, reverse, after: run.after, countMax: room.countMax, bytesMax: room.bytesMax })
+      reads.push({ run, span, reverse, after: run.after, countMax: remaining.countMax, bytesMax: remaining.bytesMax })
       leftCount -= this.#keyCountOf(run.source)
     }
     return reads
@@ -67,9 +67,9 @@ export class BucketWalk {
 
   /** Takes the results of a round in order. Those behind a bucket that is not finished are dropped. */
   add(run: Run<Bucket>, { keys, after }: PagePart): void {
-    const room = this.#room
-    if (room === undefined || run !== this.#runs[0]) return
-    const taken = keys.slice(0, countOfFullPage(keys, room))
+    const remaining = this.#remaining
+    if (remaining === undefined || run !== this.#runs[0]) return
+    const taken = keys.slice(0, countOfFullPage(keys, remaining))
     for (const found of taken) {
       this.#keys.push(found)
       this.#sizeBytes += foundBytes(found)

@@ -203,8 +203,8 @@ function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | unde
 /** One read for each of the next buckets that have keys, as many as are expected to fill a page. */
 function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
   const reads: BucketRead[] = []
-  let roomCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
-  for (let at: number = place.bucket; at <= buckets.last && (roomCount > 0 || reads.length === 0); at++) {
+  let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
+  for (let at: number = place.bucket; at <= buckets.last && (remainingCount > 0 || reads.length === 0); at++) {
     const bucket = toBucket(at)
     if (counts.keyCountIn(bucket) === 0) continue
     const { from, passedCount } = bucket === place.bucket ? place : { from: NOTHING, passedCount: 0 }
@@ -216,7 +216,7 @@ function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
       countMax: PAGE_COUNT_MAX,
       bytesMax: PAGE_BYTES_MAX
     })
-    roomCount -= counts.keyCountIn(bucket) - passedCount
+    remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
   return reads
 }

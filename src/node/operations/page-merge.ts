@@ -81,7 +81,7 @@ export class PageMerge<Source> {
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
       // It is only less if a peer has sent keys out of order.
-      const room = Math.max(1, countMax - this.#countUpTo(run.after))
+      const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
       // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
@@ -89,7 +89,7 @@ export class PageMerge<Source> {
         span,
         after: run.after,
         reverse,
-        countMax: isLagging ? room : Math.min(room, share),
+        countMax: isLagging ? remainingCount : Math.min(remainingCount, share),
         bytesMax: isLagging ? bytesMax : bytesShare
       }
     })

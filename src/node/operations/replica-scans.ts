@@ -208,7 +208,7 @@ class ReplicaScan {
    */
   #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
     const { queue, query } = this.#asked
-    if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
+    if (read === undefined || !this.#mayCache || !queue.hasReadBudget) return false
     const part = this.#listings.get(this.#bucketRead(read, 0), query.withValues)
     if (part === undefined) return false
     queue.countRead(part.keys.reduce((sum, found) => sum + foundBytes(found), 0))

@@ -11,7 +11,7 @@ import type { StoreContext } from './bucket-requests.js'
 import { mapProblem } from './bucket-requests.js'
 
 /**
- * How long a client should wait if a partition has no room for its idempotency key. Records end all the time, each
+ * How long a client should wait if a partition has no capacity for its idempotency key. Records end all the time, each
  * after ten minutes.
  */
 const IDEMPOTENCY_RETRY_SECONDS = 10

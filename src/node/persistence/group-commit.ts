@@ -1,7 +1,7 @@
 import { assert, toBatchNumber } from '../../base/index.js'
 import type { BatchNumber } from '../../base/index.js'
 import { PutOfParts, valueSizeOf } from '../../ports/index.js'
-import type { DiskError, DiskOperation, DiskReader, DiskRoom, Effects } from '../../ports/index.js'
+import type { DiskError, DiskOperation, DiskReader, FreeSpace, Effects } from '../../ports/index.js'
 
 /**
  * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only if it
@@ -134,9 +134,9 @@ export class GroupCommit {
     return this.#flushing === undefined && this.#closed.length === 0 && this.#gathering.isEmpty
   }
 
-  /** How much room the disk has, if the records that wait here are counted as written. */
-  get room(): DiskRoom {
-    return this.#disk.room(this.#waitingBytes)
+  /** How much free space the disk has, if the records that wait here are counted as written. */
+  get freeSpace(): FreeSpace {
+    return this.#disk.freeSpace(this.#waitingBytes)
   }
 
   /** The free bytes on the disk, if the records that wait here are counted as written. */

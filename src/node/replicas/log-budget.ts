@@ -55,15 +55,15 @@ export class LogBudget {
    * How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not
    * need.
    */
-  get roomBytes(): number {
+  get remainingBytes(): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
   }
 
   /**
-   * Whether logs may keep growing after `roomBytes` is used up, to hold entries that lagging slaves need. See
+   * Whether logs may keep growing after `remainingBytes` is used up, to hold entries that lagging slaves need. See
    * `OVERDRAFT_SHARE`.
    */
   get allowsOverdraft(): boolean {
-    return this.roomBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
+    return this.remainingBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
   }
 }

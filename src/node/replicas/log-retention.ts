@@ -109,7 +109,7 @@ export class LogRetention {
     if (neededIndex < upTo) {
       const isAnswering = group.isNeededByAnswering(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
-      const bytesMax = Math.max(this.#records.bytes + this.#budget.roomBytes, keptBytes)
+      const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
       // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave
       // that answers gets one more share, or as much as the overdraft of all logs allows.
       const fits =

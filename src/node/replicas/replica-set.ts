@@ -41,7 +41,7 @@ import { noRequestsListener } from './replica-listener.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { ReplicaSchedule } from './replica-schedule.js'
 import type { ScheduledReplica } from './replica-schedule.js'
-import { RoomReports } from './room-reports.js'
+import { FreeSpaceReports } from './free-space-reports.js'
 import { forgetState, SplitAndMerge } from './split-and-merge.js'
 import type { ReplicaRegistry } from './split-and-merge.js'
 import type { SystemPartition } from './system-partition.js'
@@ -86,7 +86,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly #splitAndMerge: SplitAndMerge
   readonly recoveredGroups: RecoveredGroups
   readonly #schedule: ReplicaSchedule
-  readonly #room: RoomReports
+  readonly #freeSpaceReports: FreeSpaceReports
   readonly #replicaParts: ReplicaParts
   readonly #machineParts: KvMachineParts
   #replicas: Replica[] = []
@@ -133,7 +133,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#options = options
     this.queues = new RequestQueues(owner, commit, node.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, events, tuning, random)
-    this.#room = new RoomReports(commit, log)
+    this.#freeSpaceReports = new FreeSpaceReports(commit, log)
     this.#replicaParts = {
       replicas: this,
       events,
@@ -513,7 +513,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     )
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure)
     else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
-    this.#room.started(replica, nowMs)
+    this.#freeSpaceReports.started(replica, nowMs)
     this.#replicas.push(replica)
     this.#byPartition.set(partition, replica)
     return replica
@@ -549,7 +549,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   expire(nowMs: number): void {
-    this.#room.tell(this.#replicas, nowMs)
+    this.#freeSpaceReports.tell(this.#replicas, nowMs)
     this.queues.expire(nowMs)
   }
 

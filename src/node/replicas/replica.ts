@@ -14,7 +14,7 @@ import type {
 } from '../../core/replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
-import { DiskError, type DiskRoom } from '../../ports/index.js'
+import { DiskError, type FreeSpace } from '../../ports/index.js'
 import type { NodeEvents } from '../context/node-events.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ApplyPace } from './apply-pace.js'
@@ -294,9 +294,9 @@ export class Replica {
     this.#touch().read(id, nowMs)
   }
 
-  /** The node's disk has more or less room than before. */
-  setRoom(room: DiskRoom, nowMs: number): void {
-    if (this.#failure === undefined) this.#touch().setRoom(room, nowMs)
+  /** The node's disk has more or less free space than before. */
+  setFreeSpace(freeSpace: FreeSpace, nowMs: number): void {
+    if (this.#failure === undefined) this.#touch().setFreeSpace(freeSpace, nowMs)
   }
 
   memberDisconnected(member: MemberId, nowMs: number): void {

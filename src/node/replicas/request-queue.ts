@@ -61,7 +61,7 @@ export interface RequestQueueOwner {
    * What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of
    * each value they return.
    */
-  readRoomBytes: number
+  readBudgetBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
   readonly services: QueueServices
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
@@ -185,7 +185,7 @@ export class RequestQueue implements ReplicaListener {
    */
   readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
-    else if (this.#owner.readRoomBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
+    else if (this.#owner.readBudgetBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
     else this.#postpone(work, undefined)
   }
 
@@ -195,11 +195,11 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Answers as many postponed reads as this turn has room for. A linearizable read needs a new read index if, while it
-   * was postponed, the replica's state was replaced by one with a lower applied index.
+   * Answers as many postponed reads as this turn has capacity for. A linearizable read needs a new read index if, while
+   * it was postponed, the replica's state was replaced by one with a lower applied index.
    */
   answerPostponed(nowMs: number): void {
-    while (this.#owner.readRoomBytes > 0) {
+    while (this.#owner.readBudgetBytes > 0) {
       const read = this.#postponed.shift()
       if (read === undefined) return
       if (read.work.deadlineMs <= nowMs)
@@ -285,7 +285,7 @@ export class RequestQueue implements ReplicaListener {
 
   readReady(id: number): void {
     for (const work of this.#takeReads(id)) {
-      if (this.#owner.readRoomBytes > 0) this.#answer(work, LINEARIZABLE)
+      if (this.#owner.readBudgetBytes > 0) this.#answer(work, LINEARIZABLE)
       else this.#postpone(work, this.replica.group.appliedIndex)
     }
   }
@@ -373,13 +373,13 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Whether something is left of this turn's byte budget for reads. */
-  get hasReadRoom(): boolean {
-    return this.#owner.readRoomBytes > 0
+  get hasReadBudget(): boolean {
+    return this.#owner.readBudgetBytes > 0
   }
 
   /** Charges the values of an answer to this turn's byte budget for reads. */
   countRead(bytes: number): void {
-    this.#owner.readRoomBytes -= bytes
+    this.#owner.readBudgetBytes -= bytes
   }
 
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */

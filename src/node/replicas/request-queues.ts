@@ -24,7 +24,7 @@ const EXPIRE_PROPOSED_EVERY_MS = 1000
 export class RequestQueues implements RequestQueueOwner {
   /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
-  readRoomBytes: number
+  readBudgetBytes: number
   wantsTurn = false
   /** When clients' writes were last proposed here. */
   lastWriteMs = -Infinity
@@ -51,7 +51,7 @@ export class RequestQueues implements RequestQueueOwner {
     memory: MemoryGauge | undefined,
     { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>
   ) {
-    this.readRoomBytes = turnReadBytesMax
+    this.readBudgetBytes = turnReadBytesMax
     this.#turnReadBytesMax = turnReadBytesMax
     this.services = services
     this.#commit = commit
@@ -124,7 +124,7 @@ export class RequestQueues implements RequestQueueOwner {
     if (!this.#wasFull) return
     for (const queue of this.#busy) {
       queue.answerPostponed(nowMs)
-      if (this.readRoomBytes > 0) continue
+      if (this.readBudgetBytes > 0) continue
       this.#busy.delete(queue)
       this.#busy.add(queue)
       return
@@ -133,8 +133,8 @@ export class RequestQueues implements RequestQueueOwner {
 
   /** Called at the end of each turn. @returns whether reads may be waiting for another turn */
   endTurn(): boolean {
-    this.#wasFull = this.readRoomBytes <= 0
-    this.readRoomBytes = this.#turnReadBytesMax
+    this.#wasFull = this.readBudgetBytes <= 0
+    this.readBudgetBytes = this.#turnReadBytesMax
     const wantsTurn = this.#wasFull || this.wantsTurn
     this.wantsTurn = false
     return wantsTurn

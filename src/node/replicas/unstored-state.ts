@@ -2,8 +2,8 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import type { AppliedPosition } from './machine.js'
 
 /**
- * A slave (follower) may have no room for a snapshot. The master offers one again once its state shrinks below this
- * fraction of its peak size.
+ * A slave (follower) may have no free space for a snapshot. The master offers one again once its state shrinks below
+ * this fraction of its peak size.
  */
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
@@ -70,8 +70,8 @@ export class UnstoredState {
   }
 
   /**
-   * Whether the state has shrunk by more than a quarter. If so, slaves that had no room for it may have enough room
-   * now.
+   * Whether the state has shrunk by more than a quarter. If so, slaves that had no free space for it may have enough
+   * free space now.
    */
   hasShrunk(storedBytes: number): boolean {
     if (storedBytes > this.#largestBytes) this.#largestBytes = storedBytes

@@ -12,7 +12,7 @@ import type { PartitionClock, Stamp } from './partition-clock.js'
 import { MOVED } from './pending-request.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
 import type { Replica } from './replica.js'
-import { hasIdempotencyKey, needsRoom, needsTime } from './write-needs.js'
+import { hasIdempotencyKey, needsFreeSpace, needsTime } from './write-needs.js'
 
 /**
  * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
@@ -111,11 +111,11 @@ export class WriteAdmission {
 
   beginEntry(): EntryDraft {
     const { group, isMaster } = this.#queue.replica
-    const { hasRoom, needsFullLog } = group
+    const { hasFreeSpace, needsFullLog } = group
     const readBytes = this.#unappliedReadBytes
     if (isMaster) this.#inheritedIndex ??= group.lastIndex
     return {
-      hasFreeSpace: hasRoom,
+      hasFreeSpace,
       needsFullLog,
       readBytesBefore: readBytes,
       readBytes,
@@ -146,7 +146,7 @@ export class WriteAdmission {
 
     // An idempotency key takes space too. It may come with a write that deletes a stored key, as it does from the
     // client and the command line.
-    if (!entry.hasFreeSpace && (needsRoom(write) || (hasIdempotencyKey(write) && !this.#shrinksState(work))))
+    if (!entry.hasFreeSpace && (needsFreeSpace(write) || (hasIdempotencyKey(write) && !this.#shrinksState(work))))
       return this.#refuseIfNew(work, 'disk_full', 'that of the master, or those of most replicas')
     if (entry.needsFullLog && !this.#shrinksState(work))
       return this.#refuseIfNew(
@@ -259,7 +259,7 @@ export class WriteAdmission {
         return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
       const { database, operations } = operation.transaction
       return (
-        !needsRoom(operation) &&
+        !needsFreeSpace(operation) &&
         operations.some(({ op, key }) => definitionOf(op).isWrite && machine.read(bucket, key, database) !== undefined)
       )
     } catch (error) {

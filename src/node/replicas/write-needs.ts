@@ -6,7 +6,7 @@ import type { LoggedWrite } from '../../../protocols/kv/index.js'
  * Whether its operations may take more space than they free. Other writes are let through on a full disk, because they
  * are the way to make room.
  */
-export function needsRoom(write: LoggedWrite): boolean {
+export function needsFreeSpace(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'set'
   return write.transaction.operations.some(({ op }) => definitionOf(op).needsFreeSpace)
 }

@@ -280,7 +280,7 @@ export class Gateway implements RequestOwner {
     if (this.#closed) return { code: 'stopping' }
     const { requestsMax } = this.#options
     const isFull =
-      this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasRoom(requester.client, 1))
+      this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasCapacity(requester.client, 1))
     if (isFull) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
     if (partition === undefined || !this.#unrouted.refuses(partition, requestsMax)) return undefined
     return {

@@ -18,11 +18,12 @@ import { stateRanges } from '../persistence/state-ranges.js'
  * A snapshot is normally written beside the replica's old state. If the disk fills up during such an attempt, the next
  * attempt deletes the old state first, unless the free space has grown by this factor since the failed attempt began.
  */
-const MORE_ROOM = 5 / 4
+const MORE_FREE_SPACE = 5 / 4
 
 /**
- * If there is no room for both the old and the new state, the old one is deleted first. The check whether the new state
- * fits then counts only this share of the old state's space as free, so that the disk has some room left afterwards.
+ * If there is no free space for both the old and the new state, the old one is deleted first. The check whether the new
+ * state fits then counts only this share of the old state's space as free, so that the disk has some free space left
+ * afterwards.
  */
 const REPLACED_SHARE = 3 / 4
 
@@ -59,7 +60,7 @@ interface Install {
    */
   draft: BucketRange | undefined
   /** Free bytes when the snapshot began. */
-  roomBytes: number
+  freeBytes: number
   recordCount: number
   arrivedBytes: number
   /** Bytes of records that are not durable yet. */
@@ -75,10 +76,10 @@ interface Install {
  * the new one is written beside it. Once the new state is complete, it replaces the old one in one disk batch
  * (`BucketSides`).
  *
- * If there is no old state, or no room for both, the steps are: store a marker, delete what is there, write the records
- * of the new state, and complete it in one disk batch that also removes the marker. Until then, the replica neither
- * campaigns nor serves requests. After a restart, the marker shows that the state is incomplete, and the replica
- * requests a new snapshot.
+ * If there is no old state, or no free space for both, the steps are: store a marker, delete what is there, write the
+ * records of the new state, and complete it in one disk batch that also removes the marker. Until then, the replica
+ * neither campaigns nor serves requests. After a restart, the marker shows that the state is incomplete, and the
+ * replica requests a new snapshot.
  */
 export class SnapshotReceiver {
   readonly #node: ClusterContext
@@ -126,7 +127,7 @@ export class SnapshotReceiver {
       header: undefined,
       replica: undefined,
       draft: undefined,
-      roomBytes: 0,
+      freeBytes: 0,
       recordCount: 0,
       arrivedBytes: 0,
       unstoredBytes: 0,
@@ -223,12 +224,12 @@ export class SnapshotReceiver {
         : (this.#writerOf(slice.range) ?? this.#node.replicas.bucketConflict(replica, slice.range))
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
-    install.roomBytes = this.#roomBytes
+    install.freeBytes = this.#freeBytes
     const keepsState =
       hasOldState &&
       (slice.sizeBytes <= this.#alwaysFitsBytes ||
-        install.roomBytes >= Math.max(slice.sizeBytes, MORE_ROOM * (this.#tooFewBytes.get(replica) ?? 0)))
-    if (slice !== undefined && !keepsState && this.#lacksRoom(replica, slice.sizeBytes))
+        install.freeBytes >= Math.max(slice.sizeBytes, MORE_FREE_SPACE * (this.#tooFewBytes.get(replica) ?? 0)))
+    if (slice !== undefined && !keepsState && this.#lacksFreeSpace(replica, slice.sizeBytes))
       throw new DecodeError(
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
@@ -250,10 +251,10 @@ export class SnapshotReceiver {
       return
     }
     if (hasOldState)
-      log.warn('the disk has no room for the old and the new state of a partition: the old one is deleted first', {
-        partition: header.partition,
-        sizeBytes: slice.sizeBytes
-      })
+      log.warn(
+        'the disk has no free space for the old and the new state of a partition: the old one is deleted first',
+        { partition: header.partition, sizeBytes: slice.sizeBytes }
+      )
     if (slice !== undefined) this.#node.replicas.freeBuckets(replica, slice.range)
     replica.forgetState()
     replica.machine.beginInstall(header, false)
@@ -271,11 +272,11 @@ export class SnapshotReceiver {
   }
 
   /** Free bytes on the disk, minus those that snapshots in progress still need. */
-  get #roomBytes(): number {
-    let roomBytes = this.#node.commit.freeBytes
+  get #freeBytes(): number {
+    let freeBytes = this.#node.commit.freeBytes
     for (const { header, arrivedBytes } of this.#installs.values())
-      roomBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
-    return roomBytes
+      freeBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
+    return freeBytes
   }
 
   /**
@@ -283,10 +284,10 @@ export class SnapshotReceiver {
    * free, although it is only freed a little later. If the replica can still serve requests from the old state, only
    * `REPLACED_SHARE` of that space counts as free.
    */
-  #lacksRoom({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
+  #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
     return (
       sizeBytes >
-      Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
+      Math.max(this.#alwaysFitsBytes, this.#freeBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
     )
   }
 
@@ -313,10 +314,10 @@ export class SnapshotReceiver {
   /**
    * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an
    * open stream prevents the sender from reclaiming disk space. If the ended stream was writing a draft, the next
-   * attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
+   * attempt deletes the old state first, unless more space is free by then (`MORE_FREE_SPACE`).
    *
-   * The check uses `freeBytes` and not `GroupCommit.room`, which can still report `short` (nearly full) after space has
-   * been freed.
+   * The check uses `freeBytes` and not `GroupCommit.freeSpace`, which can still report `short` (nearly full) after
+   * space has been freed.
    */
   #next(install: Install): void {
     const { commit } = this.#node
@@ -327,7 +328,7 @@ export class SnapshotReceiver {
 
   #abort(install: Install): void {
     if (install.draft !== undefined && install.replica !== undefined)
-      this.#tooFewBytes.set(install.replica, install.roomBytes)
+      this.#tooFewBytes.set(install.replica, install.freeBytes)
     this.#fail(install, 'the disk of this node has no room at the moment')
   }
 

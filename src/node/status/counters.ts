@@ -15,7 +15,7 @@ export function countersOf(view: NodeView): Counters {
       healthy: commit.failure === undefined,
       durableBatch: commit.durable,
       freeBytes: commit.freeBytes,
-      room: commit.room,
+      freeSpace: commit.freeSpace,
       unstoredBytes: view.unstoredBytes,
       logBytes: view.logBytes
     },

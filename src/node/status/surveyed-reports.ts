@@ -56,7 +56,7 @@ function ownCondition(view: NodeView): NodeCondition {
     version: options.version,
     isReady: readinessReport(view).ready,
     localHealth: peerManager.localHealth,
-    room: commit.room,
+    freeSpace: commit.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
     freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER),
     unreached: (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
@@ -86,7 +86,7 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
       version: condition?.version,
       ready: condition?.isReady,
       localHealth: condition?.localHealth,
-      room: condition?.room,
+      freeSpace: condition?.freeSpace,
       freeBytes: condition?.freeBytes,
       cannotReach: condition?.unreached.flatMap((other) => running.get(other) ?? []).sort()
     }

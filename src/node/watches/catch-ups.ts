@@ -126,7 +126,8 @@ export class CatchUps {
   /** The live feed has advanced by this span. */
   overhear(span: ChangeSpan): void {
     for (const catchUp of this.#all.values()) {
-      if (catchUp.state !== undefined || !hasRoom(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range)) continue
+      if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
+        continue
       this.#take(catchUp, span)
       this.#due.add(catchUp)
     }
@@ -167,7 +168,7 @@ export class CatchUps {
    */
   #wantsMore({ watch, state }: CatchUp): boolean {
     return watch.latestOnly && state === undefined
-      ? hasRoom(watch) && !this.#isCrowdedOut(watch)
+      ? hasCapacity(watch) && !this.#isCrowdedOut(watch)
       : !watch.queue.isBlocked
   }
 
@@ -190,7 +191,7 @@ export class CatchUps {
     const { feed } = this.#parts
     if (
       watch.stage !== 'catching-up' ||
-      !hasRoom(watch) ||
+      !hasCapacity(watch) ||
       watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))
     )
       return false
@@ -266,4 +267,4 @@ export class CatchUps {
   }
 }
 
-const hasRoom = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)
+const hasCapacity = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)

@@ -59,8 +59,8 @@ export class History {
   readonly #node: NodeContext
   readonly #bytesMax: number
   /**
-   * The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is
-   * written then.
+   * The most bytes in open chunks. Also the size of the whole history while the disk is short of free space, since
+   * nothing is written then.
    */
   readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
@@ -163,7 +163,7 @@ export class History {
     }
     this.#chunks.push(chunk)
     this.#bytes += chargedBytes(chunk)
-    if (commit.room !== 'ample') {
+    if (commit.freeSpace !== 'ample') {
       chunk.record = [Buffer.concat(record)] // its parts would keep whole log entries in memory
       return
     }
@@ -201,7 +201,7 @@ export class History {
     const { commit } = this.#node
     if (this.#chunks.length > 1) {
       const bytesMax =
-        this.#bytes > this.#memoryBytesMax && commit.room !== 'ample'
+        this.#bytes > this.#memoryBytesMax && commit.freeSpace !== 'ample'
           ? Math.min(this.#memoryBytesMax, this.#bytesMax)
           : this.#bytesMax
       while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift() as Chunk)

@@ -18,7 +18,7 @@ import { Watches } from './watches.js'
 export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
 
 /**
- * Connects this room to the rest of the node: the history that it keeps for all nodes, and the watches of its own
+ * Connects this module to the rest of the node: the history that it keeps for all nodes, and the watches of its own
  * clients.
  */
 export class WatchService implements ChangeListener {

@@ -16,7 +16,7 @@ export interface Band {
 export const MASTER_BAND: Band = { inner: 142, outer: 178 }
 export const MARK_BAND: Band = { inner: 181, outer: 185 }
 export const NUMBER_RADIUS = 195
-/** The slaves share the room between the masters and this radius. */
+/** The slaves share the space between the masters and this radius. */
 export const CENTRE_RADIUS = 106
 const SLAVE_WIDTH_MAX = 15
 

@@ -23,7 +23,7 @@ import { recent } from './recent.js'
 type Partition = Json<OverviewPartition>
 type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
 
-/** With more partitions there is no room for their numbers, or for the names of their masters. */
+/** With more partitions there is no space for their numbers, or for the names of their masters. */
 const NUMBERED_COUNT_MAX = 32
 const NAMED_COUNT_MAX = 16
 /** With more, the colours of the nodes would blur to grey. Only trouble and the chosen node then stand out. */
@@ -181,17 +181,23 @@ function Labels({
 }): JSX.Element {
   const angle = middleOf(buckets)
   const radius = (MASTER_BAND.inner + MASTER_BAND.outer) / 2
-  const room = Math.floor(Math.min(100, angleOf(buckets.last - buckets.first + 1) * radius - 8) / LETTER_WIDTH)
+  const letterCountMax = Math.floor(
+    Math.min(100, angleOf(buckets.last - buckets.first + 1) * radius - 8) / LETTER_WIDTH
+  )
   const degrees = (angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0) // never upside down
   // The names in a cluster tend to differ at their ends.
   const name =
-    master === null ? 'no master' : master.length > room ? `…${master.slice(master.length + 1 - room)}` : master
+    master === null
+      ? 'no master'
+      : master.length > letterCountMax
+        ? `…${master.slice(master.length + 1 - letterCountMax)}`
+        : master
   return (
     <>
       <text class="position" transform={`translate(${pointAt(NUMBER_RADIUS, angle)})`}>
         {partition}
       </text>
-      {isNamed && room >= 4 && (
+      {isNamed && letterCountMax >= 4 && (
         <text
           class={master === null ? 'name none' : 'name'}
           transform={`translate(${pointAt(radius, angle)}) rotate(${degrees})`}

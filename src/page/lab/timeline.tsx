@@ -8,7 +8,7 @@ import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
 
 const FILE_NAME = 'lab.yaml'
-/** The bars have room for at least this, so that a first fault is seen to grow. */
+/** The bars have space for at least this, so that a first fault is seen to grow. */
 const SPAN_MS_MIN = 20_000
 
 /** `1:05` */

@@ -212,7 +212,7 @@ export class Slot {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
   }
 
-  /** Counts an amount for the connection's client, whether there is room or not. A negative one is given back. */
+  /** Counts an amount for the connection's client, whether there is capacity or not. A negative one is given back. */
   hold(budget: Budget, amount: number): void {
     this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
     budget.add(this.client, amount)
@@ -263,7 +263,7 @@ export class Slot {
     }
     // A proxy sends the requests of many clients over the same connections.
     return !this.isAnonymous ||
-      (connections.hasRoom(client, 1) && this.#protocolConnections?.hasRoom(client, 1) !== false)
+      (connections.hasCapacity(client, 1) && this.#protocolConnections?.hasCapacity(client, 1) !== false)
       ? undefined
       : NO_CONNECTIONS_LEFT
   }

@@ -261,9 +261,9 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
    * written has to ask first.
    */
-  hasAnswerRoom(sizeBytes: number): boolean {
+  hasAnswerBudget(sizeBytes: number): boolean {
     const { answers } = this.shared
-    return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasRoom(this.client, sizeBytes)
+    return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasCapacity(this.client, sizeBytes)
   }
 
   succeedJson(text: string): void {

@@ -20,7 +20,7 @@ import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
 const DISCARD_BYTES_MAX = 64 * 1024
-/** An outsider can leave a large answer unread. So outsiders get one only below this share of the room for those. */
+/** An outsider can leave a large answer unread. So outsiders get one only below this share of the budget for those. */
 const OUTSIDERS_SHARE = 1 / 8
 
 /** The bytes of a report, or why there is none. */

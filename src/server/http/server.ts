@@ -207,16 +207,16 @@ export class HttpServer {
   }
 
   /**
-   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a
-   * TLS handshake it counts as one of this server's connections, so it is closed like them to make room, or when the
-   * server stops.
+   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no capacity.
+   * During a TLS handshake it counts as one of this server's connections, so it is closed like them to make room, or
+   * when the server stops.
    */
   admit(socket: Socket, destination: Destination): void {
     const {
       connections,
       options: { tls }
     } = this.#shared
-    if (!this.#makeRoom()) return void socket.destroy()
+    if (!this.#freeCapacity()) return void socket.destroy()
     if (tls === undefined) return destination.open(socket, NOTHING)
     const arriving = connections.openAtGate(socket)
     tls.admit(socket, {
@@ -233,7 +233,7 @@ export class HttpServer {
    * the reserve any anonymous one.
    * @returns false if the new one has to be closed instead
    */
-  #makeRoom(): boolean {
+  #freeCapacity(): boolean {
     const {
       connections,
       gate: { limits },
@@ -243,18 +243,18 @@ export class HttpServer {
     const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
     if (connections.count < countMax) return true
     if (limits.anonymous.size < reserveCount) {
-      const closed = connections.makeRoom(countMax)
+      const closed = connections.freeCapacity(countMax)
       if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
       if (connections.count < countMax + reserveCount) return true
     }
-    const hasRoom = limits.evictAnonymous()
+    const hasCapacity = limits.evictAnonymous()
     this.#logClosedConnections(
-      hasRoom
+      hasCapacity
         ? 'too many connections; those without an admitted client are closed for new ones'
         : 'too many busy http connections; new ones are closed',
       1
     )
-    return hasRoom
+    return hasCapacity
   }
 
   #logClosedConnections(text: string, closed: number): void {

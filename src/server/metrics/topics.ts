@@ -214,7 +214,11 @@ function disk({ status, node, disk }: Readings): Family[] {
     ),
     gauge('disk_free_bytes', "Free space of the data directory, beyond the node's reserve.", status.storage.freeBytes),
     gauge('disk_capacity_bytes', 'Size of the file system of the data directory.', disk.capacityBytes),
-    gauge('disk_full', 'Whether the disk has too little room for new values.', status.storage.room !== 'ample'),
+    gauge(
+      'disk_full',
+      'Whether the disk has too little free space for new values.',
+      status.storage.freeSpace !== 'ample'
+    ),
     gauge(
       'disk_compaction_behind',
       "Whether LevelDB's compaction is so far behind that incoming snapshots wait.",

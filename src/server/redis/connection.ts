@@ -24,12 +24,12 @@ const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /**
- * Until a client is admitted, it has room for the longest `HELLO`, and for this many replies. So outsiders cannot use
- * up the budgets of the others.
+ * Until a client is admitted, it has capacity for the longest `HELLO`, and for this many replies. So outsiders cannot
+ * use up the budgets of the others.
  */
 const OUTSIDER_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
-/** How often a command that waits for room looks whether there is some, in ms. */
+/** How often a command that waits for capacity looks whether there is some, in ms. */
 const RECHECK_MS = 20
 /**
  * After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and
@@ -65,7 +65,7 @@ function flushChanged(): void {
  */
 export type EndPoint = 'pause' | 'command'
 
-/** A client's socket: reads commands while there is room for them, and writes their replies in order. */
+/** A client's socket: reads commands while there is capacity for them, and writes their replies in order. */
 export class Connection implements ReplyListener {
   readonly #socket: Socket
   readonly #server: ServerState
@@ -87,7 +87,7 @@ export class Connection implements ReplyListener {
   /** What `isStalled` saw last time, and how often in a row it has seen the same. */
   #progress = ''
   #sameCount = 0
-  /** Since when the command that is arriving has had to wait for room. Infinity if it has not. */
+  /** Since when the command that is arriving has had to wait for capacity. Infinity if it has not. */
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
@@ -173,7 +173,7 @@ export class Connection implements ReplyListener {
   /**
    * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a
    * connection without a token. A client that reads slowly is not stalled, nor is one that reads later while its
-   * commands are still taken: that ends when its replies have no room.
+   * commands are still taken: that ends when its replies have no capacity.
    */
   isStalled(nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
@@ -270,7 +270,7 @@ export class Connection implements ReplyListener {
     )
   }
 
-  /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
+  /** Takes commands as long as there is capacity and time for them. @returns whether the input is used up */
   #takeCommands(): boolean {
     const { slice } = this.#server.gate.limits
     let [needsInput, nowMs] = [false, performance.now()]
@@ -338,13 +338,13 @@ export class Connection implements ReplyListener {
     return replies.unansweredCount === 0 || this.#fitsBudgets(1, 1)
   }
 
-  /** Whether the node has room for more commands than the one that a connection may always have. */
+  /** Whether the node has capacity for more commands than the one that a connection may always have. */
   readonly #fitsBudgets = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server
     const { client } = this.#session.slot
     return (
-      gate.limits.requests.hasRoom(client, count, options.commandsMax) &&
-      commandBytes.hasRoom(client, sizeBytes, commandBytes.max / 2)
+      gate.limits.requests.hasCapacity(client, count, options.commandsMax) &&
+      commandBytes.hasCapacity(client, sizeBytes, commandBytes.max / 2)
     )
   }
 
@@ -379,7 +379,7 @@ export class Connection implements ReplyListener {
       options: { commandsBytesMax, timeoutMs }
     } = this.#server
     if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
-    if (commandBytes.hasRoom(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
+    if (commandBytes.hasCapacity(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
     const nowMs = performance.now()
     this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
     return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'over_budget'

@@ -28,13 +28,13 @@ export interface RedisOptions {
    */
   readonly commandsMax: number
   /**
-   * Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until
+   * Above this many bytes of unanswered commands in all, the same holds, and a large command waits for capacity, until
    * `timeoutMs`.
    */
   readonly commandsBytesMax: number
   /** Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. */
   readonly repliesBytesMax: number
-  /** How long a command waits for a master or for room, in ms. */
+  /** How long a command waits for a master or for capacity, in ms. */
   readonly timeoutMs: number
   /**
    * A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or

@@ -10,9 +10,9 @@ export interface ReadAheadBudget {
 }
 
 /**
- * Input of one connection that is kept unparsed, because there is no room for the replies. Synchronous clients, such as
- * redis-py, write a whole pipeline before they read. If their socket were paused then, both sides would wait for each
- * other. Commands are often far smaller than their replies.
+ * Input of one connection that is kept unparsed, because there is no capacity for the replies. Synchronous clients,
+ * such as redis-py, write a whole pipeline before they read. If their socket were paused then, both sides would wait
+ * for each other. Commands are often far smaller than their replies.
  */
 export class ReadAhead {
   heldBytes = 0

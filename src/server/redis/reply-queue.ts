@@ -56,7 +56,7 @@ export class PendingCommand implements WholeJob {
     this.#queue.count(0, bytes)
   }
 
-  /** Counts bytes of the reply. @returns false if there is no room for them */
+  /** Counts bytes of the reply. @returns false if there is no capacity for them */
   reserve(bytes: number): boolean {
     if (!this.#queue.budget.canKeep(bytes)) return false
     this.#queue.budget.hold(bytes)

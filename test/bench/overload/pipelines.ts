@@ -121,10 +121,10 @@ export class Pipelines {
     const beganMs = performance.now()
     let dueCount = 0
     this.#timer = setInterval(() => {
-      let hasRoom = true
+      let hasCapacity = true
       for (; dueCount < ((performance.now() - beganMs) / 1000) * perSecond; dueCount += RUN_COUNT) {
-        hasRoom &&= this.#send()
-        if (!hasRoom) this.counts.unsent += RUN_COUNT
+        hasCapacity &&= this.#send()
+        if (!hasCapacity) this.counts.unsent += RUN_COUNT
       }
     }, TICK_MS)
   }
@@ -138,7 +138,7 @@ export class Pipelines {
     while (this.#inFlightCount + RUN_COUNT <= this.#keptCount && this.#send());
   }
 
-  /** @returns false if no connection has room */
+  /** @returns false if no connection has capacity */
   #send(): boolean {
     for (let tried = 0; tried < this.#lines.length; tried++) {
       const line = this.#lines[this.#lineAt++ % this.#lines.length] as Line

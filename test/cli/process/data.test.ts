@@ -140,7 +140,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     )
   })
 
-  test('watch more keys than a URL has room for', async () => {
+  test('watch more keys than a URL has space for', async () => {
     const keys = Array.from({ length: 20 }, (_, index) => String(index).padEnd(1000, 'k'))
     await outOf(`set ${keys[19]} last --db 10`)
     expect.is(

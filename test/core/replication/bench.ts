@@ -128,7 +128,7 @@ export const accepted = (
   quiesceSession,
   promiseMs: 0,
   unfit: false,
-  room: 'ample',
+  freeSpace: 'ample',
   logFull: false
 })
 
@@ -144,7 +144,7 @@ export const refused = (term: number, index: number, hintTerm: number, round = 1
   quiesceSession: 0,
   promiseMs: 0,
   unfit: false,
-  room: 'ample',
+  freeSpace: 'ample',
   logFull: false
 })
 

@@ -29,35 +29,35 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
 
   test('tries again at once when the cause of a failure may be gone, but not beside a snapshot that is under way', () => {
     const schedule = new SnapshotSchedule(OPTIONS)
-    schedule.end('no-room', 1, 0)
+    schedule.end('no-space', 1, 0)
     expect.not(schedule.isDue(59_999))
     schedule.retry()
     expect.ok(schedule.isDue(1000))
-    schedule.end('no-room', 1, 1000)
+    schedule.end('no-space', 1, 1000)
     schedule.begin(toLogIndex(10), 61_000)
     schedule.retry()
     expect.not(schedule.isDue(62_000))
   })
 
-  for (const outcome of ['failed', 'no-room'] as const) {
+  for (const outcome of ['failed', 'no-space'] as const) {
     test(`forgets earlier failures if their cause ends while a snapshot is under way, which then ends as "${outcome}"`, () => {
       const schedule = new SnapshotSchedule(OPTIONS)
-      for (let failure = 0; failure < 10; failure++) schedule.end('no-room', 1, 0)
+      for (let failure = 0; failure < 10; failure++) schedule.end('no-space', 1, 0)
       schedule.begin(toLogIndex(10), 60_000)
       schedule.retry()
       schedule.end(outcome, 1, 61_000)
       expect.ok(schedule.isDue(62_000))
       schedule.begin(toLogIndex(10), 62_000)
-      schedule.end('no-room', 1, 62_000)
+      schedule.end('no-space', 1, 62_000)
       expect.not(schedule.isDue(121_999), 'only once')
     })
   }
 
-  test('waits for the timeout if the follower has no room, although a cause of failures had ended before the attempt', () => {
+  test('waits for the timeout if the follower has no free space, although a cause of failures had ended before the attempt', () => {
     const schedule = new SnapshotSchedule(OPTIONS)
     schedule.retry()
     schedule.begin(toLogIndex(10), 0)
-    schedule.end('no-room', 1, 0)
+    schedule.end('no-space', 1, 0)
     expect.not(schedule.isDue(59_999))
   })
 })

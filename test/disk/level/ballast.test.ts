@@ -21,7 +21,7 @@ suite('the ballast', ({ test }) => {
     ] as const) {
       const ballast = await Ballast.find(directory, FULL_BYTES)
       await ballast.growTo(FULL_BYTES)
-      await ballast.makeRoom(availableBytes * MEBIBYTE, neededBytes * MEBIBYTE)
+      await ballast.giveUpSpace(availableBytes * MEBIBYTE, neededBytes * MEBIBYTE)
       expect.is((await Ballast.find(directory, FULL_BYTES)).sizeBytes, ballast.sizeBytes)
       kept.push(ballast.sizeBytes / MEBIBYTE)
     }

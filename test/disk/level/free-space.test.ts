@@ -1,15 +1,15 @@
 import { tmpdir } from 'node:os'
 import type { Ballast } from '../../../src/disk/level/ballast.js'
 import type { FirstLevels } from '../../../src/disk/level/first-levels.js'
-import { FreeSpace } from '../../../src/disk/level/free-space.js'
+import { FreeSpaceMeter } from '../../../src/disk/level/free-space.js'
 import { expect, suite } from '../../harness.js'
 
 const RESERVE_BYTES = 1_000_000
 /** More than any disk has. */
 const TOO_MANY_BYTES = 2 ** 60
 
-const watched = (): Promise<FreeSpace> =>
-  FreeSpace.watch(tmpdir(), {
+const watched = (): Promise<FreeSpaceMeter> =>
+  FreeSpaceMeter.watch(tmpdir(), {
     reserveBytes: RESERVE_BYTES,
     startBytes: 0,
     firstLevels: { measure: () => ({ compactionBytes: 0 }) } as unknown as FirstLevels,
@@ -33,8 +33,8 @@ suite('the free space of a file system', ({ test }) => {
       [-1, 'short']
     ] as const
     expect.equal(
-      table.map(([aboveReserveBytes]) => space.room(freeBytes - aboveReserveBytes)),
-      table.map(([, room]) => room)
+      table.map(([aboveReserveBytes]) => space.freeSpace(freeBytes - aboveReserveBytes)),
+      table.map(([, freeSpace]) => freeSpace)
     )
     await space.stop()
   })

@@ -13,13 +13,13 @@ const KIB = 1024
 function limitsAfter(limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
   let nowMs = 0
   return tookMs.map((ms) => {
-    const { roomBytes } = limit
-    limit.sent(roomBytes)
+    const { sendableBytes } = limit
+    limit.sent(sendableBytes)
     limit.reached(nowMs)
     nowMs += ms
-    expect.ok(limit.confirmed(roomBytes))
+    expect.ok(limit.confirmed(sendableBytes))
     limit.adapt(roundTripMs, isWaiting, nowMs)
-    return limit.roomBytes / KIB
+    return limit.sendableBytes / KIB
   })
 }
 

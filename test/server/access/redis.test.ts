@@ -119,7 +119,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       )
     }))
 
-  test('an outsider that reads no replies takes almost none of the room for replies and commands', () =>
+  test('an outsider that reads no replies takes almost none of the budget for replies and commands', () =>
     withGuarded({}, async ({ grant, connect, redis }) => {
       connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
       await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)

@@ -21,7 +21,7 @@ import { commandsOf } from './fuzz-mutants.js'
 import { REDIS_SAMPLES } from './fuzz-samples.js'
 
 const PIPELINE_COUNT = 128
-/** A slice of 10 ms has room for 20 readings of the clock, and each request takes at least one. */
+/** A slice of 10 ms has space for 20 readings of the clock, and each request takes at least one. */
 const MS_PER_READING = 0.5
 const PER_TURN_MAX = 24
 /** One turn to arrive, and two to be served. */

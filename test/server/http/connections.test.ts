@@ -78,9 +78,9 @@ suite('idle connections', ({ test }) => {
     const connections = new Connections()
     const fresh = idle(connections, performance.now())
     fresh.bytesRead = 0
-    expect.is(connections.makeRoom(1), 0)
+    expect.is(connections.freeCapacity(1), 0)
     fresh.connection.activeAtMs -= 60_000
-    expect.is(connections.makeRoom(1), 1)
+    expect.is(connections.freeCapacity(1), 1)
     fresh.connection.socket.destroy()
   })
 
@@ -105,10 +105,10 @@ suite('idle connections', ({ test }) => {
   test('are kept if they were used again after they were selected for closing', async () => {
     const connections = new Connections()
     const all = [1, 2, 3, 4].map((activeAtMs) => idle(connections, activeAtMs))
-    expect.is(connections.makeRoom(4), 1)
+    expect.is(connections.freeCapacity(4), 1)
     const [, second] = all
     if (second !== undefined) second.connection.activeAtMs = 5
-    expect.is(connections.makeRoom(3), 1)
+    expect.is(connections.freeCapacity(3), 1)
     await nextTurn()
     expect.equal(
       all.map(({ connection }) => connection.socket.destroyed),

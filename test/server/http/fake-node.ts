@@ -269,7 +269,7 @@ export class FakeNode implements NodeApi {
       },
       requests: { waiting: 0, answered: 0, failed: 0 },
       remembered: { underWay: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
-      storage: { healthy: true, durableBatch: 1, freeBytes: 1, room: 'ample', unstoredBytes: 0, logBytes: 0 },
+      storage: { healthy: true, durableBatch: 1, freeBytes: 1, freeSpace: 'ample', unstoredBytes: 0, logBytes: 0 },
       partitions: { count: 4, replicas: 4, masters: 2, masterless: 0 },
       failureTolerance: this.looksUntilKnown-- > 0 ? undefined : 1
     }
@@ -374,7 +374,7 @@ export class FakeNode implements NodeApi {
           answer: 'given',
           version: '0.1.0',
           ready: true,
-          room: 'ample',
+          freeSpace: 'ample',
           freeBytes: undefined,
           cannotReach: []
         }))

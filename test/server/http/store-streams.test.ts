@@ -213,7 +213,7 @@ suite('watches over HTTP', ({ test }) => {
       expect.match(errorOf(await (await fetch(`${url}/v1/watch`, form(1001))).text()).message, 'at most 1000')
     }))
 
-  test('a form has room for a thousand of the longest keys and the longest position', () =>
+  test('a form has space for a thousand of the longest keys and the longest position', () =>
     withFixture({ bodiesBytesMax: 4 * MIB }, async ({ url, node }) => {
       const body = `${`key=${'%FF'.repeat(1024)}&`.repeat(1000)}since=${'A'.repeat(14_000)}`
       const responses: Response[] = [] // `fetch` closes the stream of a response that is garbage collected

@@ -135,7 +135,7 @@ suite('pipelines and their memory', ({ test }) => {
       expect.equal(await client.replies(4), ['1', '+PONG', '2', '3'])
     }))
 
-  test('a deep pipeline on one key takes few transactions, and is read only as far as there is room', () =>
+  test('a deep pipeline on one key takes few transactions, and is read only as far as there is capacity', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
       const replies = connect().pipeline(times(3000, () => 'INCR a'))
@@ -191,7 +191,7 @@ suite('pipelines and their memory', ({ test }) => {
       expect.is(await client.reply(), '1')
     }))
 
-  test('reads that share a transaction are put off one by one if their replies have no room', () =>
+  test('reads that share a transaction are put off one by one if their replies have no capacity', () =>
     withRedis({ repliesBytesMax: 256 * KIB, database: 1 }, async ({ connect, node, redis }) => {
       const client = connect()
       const values = times(6, (at) => String(at).repeat(100 * KIB))
@@ -206,7 +206,7 @@ suite('pipelines and their memory', ({ test }) => {
       )
     }))
 
-  test('a write is not done again if its reply is short of room', () =>
+  test('a write is not done again if its reply is short of capacity', () =>
     withRedis({ repliesBytesMax: 256 * KIB }, async ({ connect, node }) => {
       const client = connect()
       await client.ask(['SET', 'a', 'v'.repeat(200 * KIB)])
@@ -222,7 +222,7 @@ suite('pipelines and their memory', ({ test }) => {
       )
     }))
 
-  test('a write whose reply has no room at all says that it was carried out', () =>
+  test('a write whose reply has no capacity at all says that it was carried out', () =>
     withRedis({ repliesBytesMax: 150 * KIB }, async ({ connect, node }) => {
       const client = connect()
       await client.ask(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])

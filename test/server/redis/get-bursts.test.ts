@@ -154,7 +154,7 @@ suite('bursts of GET', ({ test }) => {
       expect.equal(await client.replies(2), ['nil', '+OK'])
     }))
 
-  test('a value that has no room waits for it, and so do the keys behind it', () =>
+  test('a value that has no capacity waits for it, and so do the keys behind it', () =>
     withRedis({ repliesBytesMax: MIB }, async ({ connect, node, redis }) => {
       const [client, greedy] = [connect(), connect()]
       const value = 'x'.repeat(MIB)
@@ -164,7 +164,7 @@ suite('bursts of GET', ({ test }) => {
       greedy.socket.pause()
       node.hold((call) => call.isWrite)
       greedy.send('SET c 1', ['ECHO', value])
-      await until('a reply that cannot be sent fills the room', () => redis.held.replyBytes > MIB)
+      await until('a reply that cannot be sent fills the budget', () => redis.held.replyBytes > MIB)
       burst.answer([found(value), found('read too early')])
       greedy.socket.resume()
       node.release()

@@ -16,16 +16,16 @@ const [KIB, MIB] = [1024, 1024 * 1024]
 const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
   Array.from({ length: count }, (_each, at) => make(at))
 
-/** A client that has begun to send a value of this size, and so holds room for it. */
+/** A client that has begun to send a value of this size, and so holds capacity for it. */
 async function hog({ connect, redis }: RedisFixture, bytes: number): Promise<RespClient> {
   const before = redis.held.commandBytes
   const client = connect().write(`*3\r\n$3\r\nSET\r\n$1\r\nh\r\n$${bytes}\r\n`)
-  await until('the value has its room', () => redis.held.commandBytes > before + bytes)
+  await until('the value has its share of the budget', () => redis.held.commandBytes > before + bytes)
   return client
 }
 
-suite('Redis clients while others hold the room for commands', ({ test }) => {
-  test('EXEC ends its transaction even without room', () =>
+suite('Redis clients while others hold the budget for commands', ({ test }) => {
+  test('EXEC ends its transaction even without capacity', () =>
     withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 20 }, async (fixture) => {
       const client = fixture.connect()
       await converse(client, [
@@ -39,7 +39,7 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
       ])
     }))
 
-  test('no EXEC succeeds after a WATCH that had no room', () =>
+  test('no EXEC succeeds after a WATCH that had no capacity', () =>
     withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 20 }, async (fixture) => {
       await hog(fixture, 35 * KIB)
       await converse(fixture.connect(), [
@@ -51,7 +51,7 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
       ])
     }))
 
-  test('a large command waits for room', () =>
+  test('a large command waits for capacity', () =>
     withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 60_000 }, async (fixture) => {
       const other = await hog(fixture, 35 * KIB)
       const client = fixture.connect().send('PING', ['SET', 'a', 'x'.repeat(30 * KIB)], 'STRLEN a')
@@ -60,7 +60,7 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
       expect.equal(await client.replies(2), ['+OK', String(30 * KIB)])
     }))
 
-  test('an inline command needs room too', () =>
+  test('an inline command needs capacity too', () =>
     withRedis({ commandsBytesMax: 40 * KIB }, async ({ connect, ownPort }) => {
       expect.match(
         await connect(ownPort)

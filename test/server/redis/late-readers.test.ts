@@ -9,7 +9,7 @@ const [KIB, MIB] = [1024, 1024 * 1024]
 const STALLED_MS = 200
 
 suite('Redis clients that read late', ({ test }) => {
-  test('a client can write a whole pipeline before it reads, though the replies have no room', () =>
+  test('a client can write a whole pipeline before it reads, though the replies have no capacity', () =>
     withRedis({ repliesBytesMax: MIB }, async ({ connect }) => {
       const client = connect()
       // More than the kernel's buffers take.
@@ -21,7 +21,7 @@ suite('Redis clients that read late', ({ test }) => {
       expect.is(await client.reply(), CLOSED)
     }))
 
-  test('the same if a read finds no room only after the socket was paused', () =>
+  test('the same if a read finds no capacity only after the socket was paused', () =>
     withRedis({ repliesBytesMax: 32 * MIB }, async ({ connect, node, redis }) => {
       const client = connect()
       await converse(client, [[['SET', 'a', 'x'.repeat(MIB)], '+OK']])

@@ -102,7 +102,7 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
     }))
 
   for (const write of ['EXPIRE a 100', 'SETNX a v']) {
-    test(`lets large values wait for room, also behind ${write}`, () =>
+    test(`lets large values wait for capacity, also behind ${write}`, () =>
       withRedis({ repliesBytesMax: 512 * KIB }, async ({ connect, node, redis }) => {
         const client = connect()
         await client.ask(['SET', 'a', 'v'.repeat(100 * KIB)])

@@ -133,7 +133,7 @@ suite('the reader of commands', ({ test }) => {
     }
   })
 
-  test('passes over a command with too large an argument or without room, and goes on behind it', () => {
+  test('passes over a command with too large an argument or without capacity, and goes on behind it', () => {
     const largest = 'v'.repeat(VALUE_BYTES_MAX)
     for (const size of [4099, 1e9]) {
       expect.equal(read(encoded(['set', `${largest}v`, 'x'], ['echo', largest]), [size]), [

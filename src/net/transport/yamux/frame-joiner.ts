@@ -16,8 +16,8 @@ export const JOINED_BYTES_MAX = 192 * 1024
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 /**
  * A connection is closed if this many frames are sent while the socket is full. The data of streams wait until the
- * socket has room, but each ping and each request to open a stream is answered immediately. Without this limit, a peer
- * that keeps sending pings or such requests and never reads would make this node buffer all the answers.
+ * socket has capacity, but each ping and each request to open a stream is answered immediately. Without this limit, a
+ * peer that keeps sending pings or such requests and never reads would make this node buffer all the answers.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 

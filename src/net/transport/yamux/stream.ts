@@ -67,14 +67,14 @@ export class YamuxStream extends AbstractStream {
     return WINDOW_BYTES - this.#ungrantedBytes
   }
 
-  get #roomBytes(): number {
-    return Math.min(this.#sendWindowBytes, this.#wire.roomBytes)
+  get #sendableBytes(): number {
+    return Math.min(this.#sendWindowBytes, this.#wire.sendableBytes)
   }
 
   /** Like `send`. The parts must not be changed afterwards. @throws {Error} if the writing end is closed */
   sendParts({ parts, length }: ByteParts): void {
     if (this.writeStatus !== 'writable') throw new Error(`the stream is ${this.writeStatus}`)
-    if (length <= this.#roomBytes && this.writeBufferLength === 0 && !this.#host.isFull) {
+    if (length <= this.#sendableBytes && this.writeBufferLength === 0 && !this.#host.isFull) {
       this.#sendFrame(parts, length)
       return
     }
@@ -119,7 +119,7 @@ export class YamuxStream extends AbstractStream {
   }
 
   sendData(data: Parameters<AbstractStream['sendData']>[0]): SendResult {
-    const sentBytes = Math.min(data.byteLength, this.#roomBytes)
+    const sentBytes = Math.min(data.byteLength, this.#sendableBytes)
     if (sentBytes > 0) this.#sendFrame(data.sublist(0, sentBytes), sentBytes)
     const isAllSent = sentBytes === data.byteLength
     if (!isAllSent) this.#wire.reached(performance.now())

@@ -34,7 +34,7 @@ export class WireLimit {
   }
 
   /** The bytes that may be sent now. */
-  get roomBytes(): number {
+  get sendableBytes(): number {
     return Math.max(0, this.#bytesAllowed - this.#bytes)
   }
 

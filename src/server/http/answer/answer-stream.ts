@@ -25,8 +25,8 @@ export class Piece {
 }
 
 export interface StreamOwner {
-  /** The stream was full, and has room again. */
-  onRoom(): void
+  /** The stream was full, and has capacity again. */
+  onDrain(): void
   /**
    * The request has failed after its answer had begun, for example because the server stops. The owner has to end the
    * stream.
@@ -77,8 +77,8 @@ export class AnswerStream {
     })
   }
 
-  /** Whether the owner may write more. If not, `onRoom` will be called. */
-  hasRoom(): boolean {
+  /** Whether the owner may write more. If not, `onDrain` will be called. */
+  hasCapacity(): boolean {
     if (this.#text.length >= FULL_BYTES) this.flush()
     this.#wasFull = this.#exchange.response.writableLength >= FULL_BYTES
     return !this.#wasFull
@@ -178,9 +178,9 @@ export class AnswerStream {
   }
 
   readonly #onSent = (): void => {
-    if (this.#wasFull && !this.#exchange.settled && this.hasRoom())
+    if (this.#wasFull && !this.#exchange.settled && this.hasCapacity())
       this.#exchange.run(() => {
-        this.#owner.onRoom()
+        this.#owner.onDrain()
       })
   }
 }

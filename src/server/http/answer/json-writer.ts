@@ -97,14 +97,14 @@ export class JsonWriter {
 
   /** Appends JSON that was written earlier. */
   copy(bytes: Uint8Array): this {
-    this.#room(bytes.length).set(bytes, this.#size)
+    this.#reserve(bytes.length).set(bytes, this.#size)
     this.#size += bytes.length
     return this
   }
 
   /** Appends short ASCII text as it is. */
   ascii(text: string): this {
-    const buffer = this.#room(text.length)
+    const buffer = this.#reserve(text.length)
     const start = this.#size
     for (let at = 0; at < text.length; at++) buffer[start + at] = text.charCodeAt(at)
     this.#size = start + text.length
@@ -113,7 +113,7 @@ export class JsonWriter {
 
   /** Like `ascii`, for text that is repeated many times in a large answer. */
   literal({ length, first, second, third, fourth }: Literal): this {
-    this.#room(LITERAL_BYTES_MAX)
+    this.#reserve(LITERAL_BYTES_MAX)
     const view = this.#view ?? this.#newView()
     const start = this.#size
     view.setInt32(start, first, true)
@@ -126,7 +126,7 @@ export class JsonWriter {
 
   /** Appends any text as it is. */
   text(text: string): this {
-    const written = this.#room(Buffer.byteLength(text)).write(text, this.#size)
+    const written = this.#reserve(Buffer.byteLength(text)).write(text, this.#size)
     this.#size += written
     return this
   }
@@ -135,7 +135,7 @@ export class JsonWriter {
   whole(number: number): this {
     let digitCount = 1
     for (let limit = 10; limit <= number; limit *= 10) digitCount++
-    const buffer = this.#room(digitCount)
+    const buffer = this.#reserve(digitCount)
     for (let at = digitCount - 1, rest = number; at >= 0; at--) {
       const digit = rest % 10
       buffer[this.#size + at] = ZERO + digit
@@ -166,7 +166,7 @@ export class JsonWriter {
    */
   string(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
-    const buffer = this.#room(length + 2)
+    const buffer = this.#reserve(length + 2)
     const start = this.#size + 1
     let needsCare = 0
     if (length > LOOPED_BYTES_MAX && buffer.length >= VIEWED_BYTES_MIN) {
@@ -182,7 +182,7 @@ export class JsonWriter {
     return this
   }
 
-  /** `string` for bytes that are not all plain. There is room for them, and for the quotes. */
+  /** `string` for bytes that are not all plain. There is space for them, and for the quotes. */
   #escaped(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
     let buffer = this.#buffer
@@ -195,7 +195,7 @@ export class JsonWriter {
       if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
       else if (escape === NOT_ASCII) return this.#base64(bytes, encodingField)
       else {
-        buffer = this.#room(size - this.#size + 6 + length - at)
+        buffer = this.#reserve(size - this.#size + 6 + length - at)
         buffer[size++] = BACKSLASH
         buffer[size++] = escape
         if (escape === escapes[0]) size = writeCodePoint(buffer, size, byte)
@@ -218,9 +218,9 @@ export class JsonWriter {
   }
 
   /**
-   * Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents.
+   * Returns the buffer, with space for `sizeBytes` after what is written. If it has to grow, it keeps all its contents.
    */
-  #room(sizeBytes: number): Buffer {
+  #reserve(sizeBytes: number): Buffer {
     return this.#size + sizeBytes <= this.#buffer.length ? this.#buffer : this.#grow(sizeBytes)
   }
 

@@ -202,7 +202,7 @@ export class Connections {
    * Closes the connections that have been idle longest, until fewer than `count` are left or none is idle. Returns how
    * many were closed.
    */
-  makeRoom(count: number): number {
+  freeCapacity(count: number): number {
     let ended = 0
     for (; this.count >= count; ended++) {
       const longest = this.#longestIdle()

@@ -38,7 +38,7 @@ export class LastingRequests {
    */
   enter(request: LastingRequest, finish: () => void): boolean {
     const { client } = request
-    if (!this.#budget.hasRoom(client, 1)) {
+    if (!this.#budget.hasCapacity(client, 1)) {
       request.fail({
         code: 'overloaded',
         reason: `it has ${this.#budget.held} watches, streams and waiting reads`,

@@ -28,7 +28,7 @@ const memberSchema = s.namedObject(
     answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
     version: s.optional(s.nullable(s.text())),
     ready: s.optional(s.nullable(s.flag())),
-    room: s.optional(s.nullable(freeSpace)),
+    freeSpace: s.optional(s.nullable(freeSpace)),
     freeBytes: s.optional(s.nullable(s.number())),
     cannotReach: s.optional(s.nullable(s.list(s.text())))
   },

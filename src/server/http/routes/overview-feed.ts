@@ -187,12 +187,12 @@ class Observer {
       ),
       (done) => {
         this.#api.surveyMembers((members) => {
-          this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({
+          this.#surveyed = members.map(({ name, answer, version, ready, freeSpace, cannotReach }) => ({
             name,
             answer,
             version,
             ready,
-            room,
+            freeSpace,
             cannotReach
           }))
           this.#answered(done)

@@ -183,7 +183,7 @@ class OverviewStream implements StreamOwner {
     })
   }
 
-  onRoom(): void {
+  onDrain(): void {
     this.#send()
   }
 
@@ -198,7 +198,7 @@ class OverviewStream implements StreamOwner {
     const edition = this.#newest
     if (edition === undefined || edition === this.#sent || this.#exchange.settled) return
     const stream = (this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this))
-    if (!stream.hasRoom()) return
+    if (!stream.hasCapacity()) return
     this.#sent = edition
     if (!stream.write(eventOf(edition))) this.#exchange.fail(answersOverloaded)
   }

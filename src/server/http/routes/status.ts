@@ -63,7 +63,7 @@ const statusSchema = s.namedObject('Status', {
     healthy: s.flag(),
     durableBatch: s.whole(),
     freeBytes: s.nullable(s.number()),
-    room: freeSpace,
+    freeSpace,
     unstoredBytes: s.whole(),
     logBytes: s.whole()
   }),

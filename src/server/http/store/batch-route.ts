@@ -117,7 +117,7 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
       for (const [index, result] of results.entries())
         writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
       const { bytes } = json.ascii(']}')
-      if (!exchange.hasAnswerRoom(bytes.length) && transaction.operations.some(isWriting)) return answerLost()
+      if (!exchange.hasAnswerBudget(bytes.length) && transaction.operations.some(isWriting)) return answerLost()
       exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
     })
   )
@@ -194,8 +194,8 @@ function answerEach(
     else writeResult(json, index, outcome.result, outcome.revision)
   }
   const { bytes } = json.ascii(']}')
-  if (!exchange.hasAnswerRoom(bytes.length) && operations.some(isWriting))
-    return exchange.fail({ code: 'write_unknown', reason: 'this node has no room for the results of the batch' })
+  if (!exchange.hasAnswerBudget(bytes.length) && operations.some(isWriting))
+    return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results of the batch' })
   exchange.succeed(bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
 }
 

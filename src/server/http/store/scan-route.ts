@@ -193,10 +193,10 @@ class ScanStream implements StreamOwner {
       () => {},
       () => {}
     )
-    this.onRoom()
+    this.onDrain()
   }
 
-  onRoom(): void {
+  onDrain(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
     // A sorted page of database 0 takes a seek in each of 1,024 buckets, whatever its size.
@@ -227,10 +227,10 @@ class ScanStream implements StreamOwner {
     if (answer.cursor === undefined) stream.end('complete')
     else if (this.#leftCount <= 0) this.#end({ cursor: answer.cursor }, 'complete')
     // The node may answer during the call, so without `setImmediate` a long scan could hold up the event loop.
-    else if (stream.hasRoom())
+    else if (stream.hasCapacity())
       setImmediate(
         exchange.awaitAnswer<void>(() => {
-          this.onRoom()
+          this.onDrain()
         })
       )
   }

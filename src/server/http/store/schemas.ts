@@ -17,7 +17,7 @@ export const revision = s.whole("The counter of the key's partition at the chang
 export const expiresAt = s.optional(s.whole('When the key ends, in ms since 1970.'))
 export const answerLost = s.described(
   v.literal(true),
-  'The write was applied, once. Its results were not kept: it was repeated, or the node had no room for them.'
+  'The write was applied, once. Its results were not kept: it was repeated, or the node had no capacity for them.'
 )
 export const ttlSeconds = s.seconds(TIME_MS_MAX, 'The key ends after this many seconds.')
 export const ttl = s.anyOf(ttlSeconds, s.described(s.oneOfWords('keep'), 'The key ends when it was going to.'))

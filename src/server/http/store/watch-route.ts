@@ -83,7 +83,7 @@ const changeSchema = s.namedObject('Change', {
   expiresAt,
   previous: s.optional(s.text('The value before, with `previous=1`.')),
   previousEncoding: base64('previous'),
-  previousOmitted: s.optional(s.flag('There was a value before, but the event has no room for it.')),
+  previousOmitted: s.optional(s.flag('There was a value before, but the event has no space for it.')),
   buckets: s.optional(
     s.object(
       { first: s.whole(), last: s.whole() },
@@ -126,7 +126,7 @@ export const watchRoutes: Route[] = [
     id: 'watchByForm',
     endpoint: `POST ${WATCH_PATH}`,
     need: 'read',
-    summary: 'Follow changes of more keys than a URL has room for',
+    summary: 'Follow changes of more keys than a URL has space for',
     body: { content: { [FORM]: s.object(watchFields, undefined, { key: ['greeting'] }) } },
     answers: watchAnswers,
     serve(exchange) {
@@ -249,10 +249,10 @@ class EventStream implements WatchReader, StreamOwner {
       this.#position = event.kind === 'reset' ? START : event.position
       stream.writeText(`event: ${event.kind}\nid: ${this.#position}\ndata: {"position":"${this.#position}"}\n\n`)
     }
-    return exchange.settled || stream.hasRoom()
+    return exchange.settled || stream.hasCapacity()
   }
 
-  onRoom(): void {
+  onDrain(): void {
     this.#watch?.resume()
   }
 

@@ -21,7 +21,7 @@ export interface Context {
 /** A command that is carried out alone: after all earlier ones of its connection, and before all later ones. */
 export interface Exclusive extends Context {
   readonly store: PatientStore
-  /** Counts bytes of a reply that is being gathered. @returns false if there is no room for them */
+  /** Counts bytes of a reply that is being gathered. @returns false if there is no capacity for them */
   reserve(bytes: number): boolean
   done(reply: Reply): void
 }

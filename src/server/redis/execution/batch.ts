@@ -75,7 +75,7 @@ export interface BatchHost {
 const SMALL_SOURCE_BYTES = 4096
 /**
  * The most bytes of values that the jobs of a batch with a write may fetch. Unlike a batch of reads, it cannot be put
- * off if its replies have no room.
+ * off if its replies have no capacity.
  */
 export const WITHHELD_BYTES_MAX = 64 * 1024
 const NO_CHECKS: readonly Check[] = []

@@ -10,7 +10,7 @@ import type { ReplyBudget } from './reply-budget.js'
 export const BURST_COUNT_MAX = 256
 /**
  * A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for
- * room.
+ * capacity.
  */
 export const BURST_BYTES_MAX = 128 * 1024
 /**
@@ -73,7 +73,7 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
 
   /**
    * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that
-   * partition. And once a value has no room, all later keys are read again with it.
+   * partition. And once a value has no capacity, all later keys are read again with it.
    */
   #answerEach(values: readonly NearbyValue[]): void {
     let fits = true

@@ -133,7 +133,7 @@ export class Lane {
   }
 
   /**
-   * Each read needs room of its own. The first may have some only because it is sent next, while the others have to
+   * Each read needs capacity of its own. The first may have some only because it is sent next, while the others have to
    * wait for other lanes.
    */
   #answer(jobs: readonly Job[], replies: readonly Reply[]): void {

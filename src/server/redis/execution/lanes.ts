@@ -108,7 +108,7 @@ export class Lanes implements LaneHost {
     if (writes && !this.#writes.admits(lane)) return true
     if ((readsFirst || !writes) && !this.#window.enters(lane)) return true
     if (writes) this.#writes.begin(lane, jobs)
-    // In the lane of a hot key, reads could not wait for room.
+    // In the lane of a hot key, reads could not wait for capacity.
     return readsFirst && !withholdsValues(jobs) && this.#passesToHotKey(lane, jobs)
   }
 

@@ -6,7 +6,7 @@ import type { Job } from './batch.js'
 
 /** A job whose reply may be made of many parts, which all take memory until the last has come. */
 export interface WholeJob extends Job {
-  /** Counts a part of the reply. @returns the part, or an error if there is no room for it */
+  /** Counts a part of the reply. @returns the part, or an error if there is no capacity for it */
   keep(part: Reply): Reply
 }
 

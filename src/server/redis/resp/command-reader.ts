@@ -109,7 +109,7 @@ export class CommandReader {
     return this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
   }
 
-  /** Whether the last call of `next` stopped because it was told to wait for room. */
+  /** Whether the last call of `next` stopped because it was told to wait for capacity. */
   get awaitsBudget(): boolean {
     return this.#awaitsBudget
   }
@@ -120,7 +120,7 @@ export class CommandReader {
   }
 
   /**
-   * Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in
+   * Returns the next command, or undefined if more input or capacity is needed. Empty commands are passed over, as in
    * Redis.
    */
   next(): Input | undefined {
@@ -154,8 +154,8 @@ export class CommandReader {
   }
 
   /**
-   * Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined,
-   * and consumes nothing.
+   * Consumes all input if it is up to `countMax` plain `SET`s, for which there is capacity. Otherwise returns
+   * undefined, and consumes nothing.
    */
   nextSets(countMax: number, fits: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
     const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)

@@ -14,8 +14,8 @@ const [GET_HEAD, SET_HEAD] = [Buffer.from('*2\r\n$3\r\nget\r\n'), Buffer.from('*
 /** The bits to set in a byte before it is compared with a head, so that letters match in either case. */
 const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))
 /**
- * A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for room while it is
- * read.
+ * A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for capacity while it
+ * is read.
  */
 const RUN_VALUE_BYTES_MAX = 4096
 /** What is returned instead of a position if the input has something else there, or ends too early to tell. */

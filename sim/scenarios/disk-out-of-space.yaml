@@ -5,7 +5,7 @@ about: |-
 clients: 100/s
 steps:
   - at: 2s
-    disk: {node: node3, fault: out-of-room, for: 8s}
+    disk: {node: node3, fault: out-of-space, for: 8s}
   - at: 5s
     set: {key: k, value: v, through: node3, answer: ok}
   - at: 6s

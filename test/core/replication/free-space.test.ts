@@ -1,12 +1,13 @@
-import type { DiskRoom } from '../../../protocols/replication/index.js'
+import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
 import { accepted, append, Bench, member, timeoutNow } from './bench.js'
 
 /**
- * Follower `from` reports its free disk space (`room`), and acknowledges the log up to `index`: by default, all of it.
+ * Follower `from` reports its free disk space (`freeSpace`), and acknowledges the log up to `index`: by default, all of
+ * it.
  */
-const say = (bench: Bench, from: number, room: DiskRoom, index: number = bench.group.lastIndex): void => {
-  bench.step(from, { ...accepted(bench.group.term, index), room })
+const say = (bench: Bench, from: number, freeSpace: FreeSpace, index: number = bench.group.lastIndex): void => {
+  bench.step(from, { ...accepted(bench.group.term, index), freeSpace })
 }
 
 const entryCount = (bench: Bench, to: number): number =>
@@ -15,15 +16,15 @@ const entryCount = (bench: Bench, to: number): number =>
 suite('free space on the disks of a group', ({ test }) => {
   test('sets need a leader and a quorum with free space', () => {
     const bench = new Bench().leadReady()
-    expect.is(bench.group.hasRoom, true)
+    expect.is(bench.group.hasFreeSpace, true)
     say(bench, 2, 'short')
-    expect.is(bench.group.hasRoom, true, 'one slave of two can be left behind')
+    expect.is(bench.group.hasFreeSpace, true, 'one slave of two can be left behind')
     say(bench, 3, 'none')
-    expect.is(bench.group.hasRoom, false)
+    expect.is(bench.group.hasFreeSpace, false)
     say(bench, 2, 'ample')
-    expect.is(bench.group.hasRoom, true)
-    bench.group.setRoom('short', bench.nowMs)
-    expect.is(bench.group.hasRoom, false, 'a leader needs space itself')
+    expect.is(bench.group.hasFreeSpace, true)
+    bench.group.setFreeSpace('short', bench.nowMs)
+    expect.is(bench.group.hasFreeSpace, false, 'a leader needs space itself')
   })
 
   test('an answer that a later one has overtaken does not bring the lack of space back', () => {
@@ -35,12 +36,12 @@ suite('free space on the disks of a group', ({ test }) => {
       bench.step(from, accepted(1, bench.group.lastIndex, round))
       bench.step(from, {
         ...accepted(1, bench.group.lastIndex, round - 1, true),
-        room: 'none',
+        freeSpace: 'none',
         unfit: true,
         logFull: true
       })
     }
-    expect.equal([bench.group.hasRoom, bench.group.needsFullLog], [true, false])
+    expect.equal([bench.group.hasFreeSpace, bench.group.needsFullLog], [true, false])
     expect.ok(bench.group.followers.every(({ isUnfit, hasState }) => !isUnfit && hasState))
   })
 
@@ -60,13 +61,13 @@ suite('free space on the disks of a group', ({ test }) => {
 
   test('a follower without space that lacks entries is offered a snapshot: once, again when the state has shrunk, and when it has space', () => {
     const bench = new Bench().leadReady()
-    const beat = (room: DiskRoom): void => {
+    const beat = (freeSpace: FreeSpace): void => {
       bench.pass(100)
       for (const from of [2, 3]) {
         const round = Math.max(...bench.peekSent('append', from).map((each) => each.round))
         bench.step(from, {
           ...accepted(1, from === 2 ? bench.group.lastIndex : 1, round),
-          room: from === 2 ? 'ample' : room
+          freeSpace: from === 2 ? 'ample' : freeSpace
         })
       }
     }
@@ -91,10 +92,10 @@ suite('free space on the disks of a group', ({ test }) => {
 
   test('a follower without a state is offered a snapshot again whenever it has more space than before', () => {
     const bench = new Bench().leadReady()
-    const offersAt = (room: DiskRoom): number => {
+    const offersAt = (freeSpace: FreeSpace): number => {
       bench.pass(100)
       const round = Math.max(...bench.takeSent('append', 3).map((each) => each.round))
-      bench.step(3, { ...accepted(1, 1, round, true), room })
+      bench.step(3, { ...accepted(1, 1, round, true), freeSpace })
       bench.step(2, accepted(1, 1, round))
       bench.group.snapshotSent(member(3), false, bench.nowMs)
       return bench.snapshotsWanted.splice(0).length
@@ -117,10 +118,10 @@ suite('free space on the disks of a group', ({ test }) => {
     for (let times = 0; times < 20; times++) {
       bench.pass(100)
       const { round } = bench.takeSent('append', 2).at(-1) ?? { round: 0 }
-      bench.step(2, { ...accepted(bench.group.term, bench.group.lastIndex), round, room: 'none' })
+      bench.step(2, { ...accepted(bench.group.term, bench.group.lastIndex), round, freeSpace: 'none' })
     }
     expect.is(bench.group.role, 'leader')
-    expect.is(bench.group.hasRoom, false, 'no quorum can store a set')
+    expect.is(bench.group.hasFreeSpace, false, 'no quorum can store a set')
     bench.takeSent('append')
     bench.propose()
     expect.is(entryCount(bench, 2), 1)
@@ -130,27 +131,27 @@ suite('free space on the disks of a group', ({ test }) => {
     const bench = new Bench()
     bench.step(2, append({ term: 1 })).flush()
     bench.sent = []
-    bench.group.setRoom('none', bench.nowMs)
+    bench.group.setFreeSpace('none', bench.nowMs)
     bench.take()
     expect.equal(
-      bench.takeSent('append-reply', 2).map(({ room }) => room),
+      bench.takeSent('append-reply', 2).map(({ freeSpace }) => freeSpace),
       ['none']
     )
   })
 
   test('a leader without space hands over if the others have some, and stays if not', () => {
-    for (const room of ['ample', 'short'] as const) {
+    for (const freeSpace of ['ample', 'short'] as const) {
       const bench = new Bench().leadReady()
       say(bench, 2, 'ample')
-      say(bench, 3, room)
+      say(bench, 3, freeSpace)
       bench.sent = []
       for (let times = 0; times < 2; times++) {
-        // the first setRoom notes the last log index; the second hands over if the others have it
-        bench.group.setRoom('short', bench.nowMs)
+        // the first setFreeSpace notes the last log index; the second hands over if the others have it
+        bench.group.setFreeSpace('short', bench.nowMs)
         bench.take()
         bench.pass(100)
       }
-      expect.equal(bench.takeSent('timeout-now')[0], room === 'ample' ? timeoutNow(1) : undefined)
+      expect.equal(bench.takeSent('timeout-now')[0], freeSpace === 'ample' ? timeoutNow(1) : undefined)
     }
   })
 })

@@ -1,13 +1,13 @@
 import type { MemberId } from '../../base/index.js'
-import type { DiskRoom } from '../../../protocols/replication/index.js'
+import type { FreeSpace } from '../../../protocols/replication/index.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries,
+ * Tells a leader whether a quorum has capacity (free disk space, and a log below its size limit) for more entries,
  * according to the followers' newest answers (FLOW.md, "Full disks").
  */
-export class FollowersRoom {
+export class FollowersFreeSpace {
   readonly #state: ReplicaState
   readonly #progress: ReadonlyMap<MemberId, Progress>
 
@@ -16,20 +16,23 @@ export class FollowersRoom {
     this.#progress = progress
   }
 
-  /** Whether any follower is short of room, on its disk or in its log. */
+  /** Whether any follower is short of space, on its disk or in its log. */
   get isAnyShort(): boolean {
-    for (const { room, isLogFull } of this.#progress.values()) if (room !== 'ample' || isLogFull) return true
+    for (const { freeSpace, isLogFull } of this.#progress.values()) if (freeSpace !== 'ample' || isLogFull) return true
     return false
   }
 
   /** Whether the leader and a quorum have enough disk space to accept all writes, not just deletions. */
   get isAmple(): boolean {
-    return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
+    return (
+      this.#state.freeSpace === 'ample' &&
+      (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasFreeSpace) === 1)
+    )
   }
 
   /**
-   * Whether the voters that still have room form a quorum, so that the leader can stop sending entries to followers
-   * that have none.
+   * Whether the voters that still have free space form a quorum, so that the leader can stop sending entries to
+   * followers that have none.
    */
   get canSkipFull(): boolean {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
@@ -41,14 +44,14 @@ export class FollowersRoom {
     return false
   }
 
-  readonly #hasRoom = (member: MemberId): number => (this.#roomOf(member) === 'ample' ? 1 : 0)
+  readonly #hasFreeSpace = (member: MemberId): number => (this.#freeSpaceOf(member) === 'ample' ? 1 : 0)
   readonly #takesEntries = (member: MemberId): number =>
-    this.#roomOf(member) === 'none' || this.#progress.get(member)?.isLogFull === true ? 0 : 1
+    this.#freeSpaceOf(member) === 'none' || this.#progress.get(member)?.isLogFull === true ? 0 : 1
 
   /** An unreachable follower counts as full, whatever it reported last. */
-  #roomOf(member: MemberId): DiskRoom {
+  #freeSpaceOf(member: MemberId): FreeSpace {
     const progress = this.#progress.get(member)
-    if (progress === undefined) return this.#state.room
-    return progress.isUnreachable(this.#state.nowMs) ? 'none' : progress.room
+    if (progress === undefined) return this.#state.freeSpace
+    return progress.isUnreachable(this.#state.nowMs) ? 'none' : progress.freeSpace
   }
 }
