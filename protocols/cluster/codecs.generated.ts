@@ -43,6 +43,8 @@ import type {
   ChangeRequest,
   ClusterMessage,
   ClusterShape,
+  ClusterVersionReply,
+  ClusterVersionRequest,
   ConfiguredPlacement,
   CopiesReply,
   CopiesRequest,
@@ -64,8 +66,6 @@ import type {
   Invite,
   InviteCertificate,
   InviteProof,
-  LevelReply,
-  LevelRequest,
   MapAddInvite,
   MapAddToken,
   MapAdmission,
@@ -184,7 +184,7 @@ export const helloCodec = message<Hello>('hello', {
       list: 'packed',
       countMax: LINEAGE_MARK_COUNT_MAX
     },
-    { number: 13, name: 'level', codec: uint(), absent: 'omitted' },
+    { number: 13, name: 'knownClusterVersion', codec: uint(), absent: 'omitted' },
     { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
     { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' }
   ]
@@ -441,7 +441,7 @@ export const clusterMapCodec = checked(
           absent: 'omitted',
           newer: 'skip-item'
         },
-        { number: 14, name: 'level', codec: uint(), absent: 'omitted' },
+        { number: 14, name: 'clusterVersion', codec: uint(), absent: 'omitted' },
         {
           number: 15,
           name: 'tokens',
@@ -716,7 +716,7 @@ export const mapRecoveryCodec = message<MapRecovery>('map recovery', {
 export const mapRaiseCodec = message<MapRaise>('map raise', {
   kind: 'raise',
   fields: [
-    { number: 1, name: 'level', codec: uint() },
+    { number: 1, name: 'clusterVersion', codec: uint() },
     { number: 2, name: 'epoch', codec: uint() }
   ]
 })
@@ -1093,13 +1093,13 @@ export const settingsReplyCodec = message<SettingsReply>('settings reply', {
   ]
 })
 
-export const levelRequestCodec = message<LevelRequest>('level request', {
-  kind: 'level-request',
+export const clusterVersionRequestCodec = message<ClusterVersionRequest>('cluster version request', {
+  kind: 'cluster-version-request',
   fields: [{ number: 1, name: 'promise', codec: uint() }]
 })
 
-export const levelReplyCodec = message<LevelReply>('level reply', {
-  kind: 'level-reply',
+export const clusterVersionReplyCodec = message<ClusterVersionReply>('cluster version reply', {
+  kind: 'cluster-version-reply',
   fields: [
     { number: 1, name: 'known', codec: uint() },
     { number: 2, name: 'promised', codec: uint() }
@@ -1203,8 +1203,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
   { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
   { number: 23, kind: 'settings-reply', codec: settingsReplyCodec },
-  { number: 24, kind: 'level-request', codec: levelRequestCodec },
-  { number: 25, kind: 'level-reply', codec: levelReplyCodec },
+  { number: 24, kind: 'cluster-version-request', codec: clusterVersionRequestCodec },
+  { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
 ])
@@ -1249,8 +1249,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
   { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
   { number: 23, kind: 'settings-reply', codec: settingsReplyCodec },
-  { number: 24, kind: 'level-request', codec: levelRequestCodec },
-  { number: 25, kind: 'level-reply', codec: levelReplyCodec },
+  { number: 24, kind: 'cluster-version-request', codec: clusterVersionRequestCodec },
+  { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
 ])

@@ -15,7 +15,7 @@ import type { ClusterMap, ClusterShape, MapAdmission, MapMember, MapPartition } 
 
 /**
  * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
- * - The epoch is at least 1. The level is absent, or at least 2.
+ * - The epoch is at least 1. The cluster version is absent, or at least 2.
  * - There are at most 512 members, with unique ids, names and peer ids. The system partition (the Raft group of the
  *   map) has 1 to 5 voters.
  * - The partitions cover all buckets (the fixed parts of the key space), and have 1 to 7 replicas each.
@@ -32,7 +32,8 @@ import type { ClusterMap, ClusterShape, MapAdmission, MapMember, MapPartition } 
 export function clusterMapProblem(map: ClusterMap): string | undefined {
   const { members, memberIdMax, systemVoters, systemInitialVoters, replicaCount, partitions } = map
   if (map.epoch < 1) return 'the epoch of a cluster map is at least 1'
-  if (map.level !== undefined && map.level < 2) return 'a cluster map names its level only from level 2 on'
+  if (map.clusterVersion !== undefined && map.clusterVersion < 2)
+    return 'a cluster map names its cluster version only from 2 on'
   if (Buffer.byteLength(map.clusterName) > CLUSTER_NAME_SIZE_BYTES_MAX) return 'the name of the cluster is too long'
   if (members.length > MAP_MEMBER_COUNT_MAX) return 'the cluster map has too many members'
   const misplaced =

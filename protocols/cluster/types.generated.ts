@@ -47,7 +47,7 @@ export interface InviteProof {
  */
 export interface Hello {
   readonly kind: 'hello'
-  /** The level of the sender's cluster, or 1 if it has none. A receiver that does not know it refuses the sender. */
+  /** The sender's cluster version, or 1 if it has no cluster. A receiver that does not know it refuses the sender. */
   readonly version: number
   readonly clusterName: string
   /** Undefined if the sender belongs to no cluster yet. */
@@ -66,8 +66,8 @@ export interface Hello {
    * `durableBatch` is lower, its disk was rolled back.
    */
   readonly heardBatch: BatchNumber
-  /** The highest level of commands that the sender knows. Absent if that is 1. */
-  readonly level?: number
+  /** The highest cluster version that the sender knows. Absent if that is 1. */
+  readonly knownClusterVersion?: number
   /** The sender's monotonic time. It asks for the receiver's clock, which comes with its `welcome`. */
   readonly askedMs?: number
   /** Present if the sender has joined with an invite, or wants to. */
@@ -84,7 +84,7 @@ export interface Hello {
  * read the reason.
  */
 export type RefusalCode =
-  /** One of the two nodes does not know the level of the other's cluster. */
+  /** One of the two nodes does not know the cluster version of the other's cluster. */
   | 'version'
   /** The peer belongs to another cluster. */
   | 'foreign_cluster'
@@ -439,10 +439,10 @@ export interface ClusterMap {
    */
   readonly requests?: readonly SettingRequest[]
   /**
-   * The level of commands that all members know and that logs may contain (`COMMAND_LEVEL_KNOWN`). It never falls.
-   * Absent at level 1.
+   * The cluster version that all members know and that logs may contain (`CLUSTER_VERSION_KNOWN`). It never falls.
+   * Absent at cluster version 1.
    */
-  readonly level?: number
+  readonly clusterVersion?: number
   /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
   readonly tokens?: readonly MapToken[]
   /** The last epoch in which a token or a node was revoked. Absent if none ever was. */
@@ -466,7 +466,7 @@ export interface EncodedClusterMap {
   readonly foundingPartitionCount: number | undefined
   readonly plan: ScalePlan | undefined
   readonly requests?: readonly SettingRequest[]
-  readonly level?: number
+  readonly clusterVersion?: number
   readonly tokens?: readonly MapToken[]
   readonly revokedEpoch?: Epoch
   readonly admission?: MapAdmission
@@ -669,11 +669,13 @@ export interface MapRecovery {
   readonly groups: readonly RecoveredGroup[]
 }
 
-/** Raises `ClusterMap.level`. */
+/** Raises `ClusterMap.clusterVersion`. */
 export interface MapRaise {
   readonly kind: 'raise'
-  readonly level: number
-  /** All members of the map with this epoch have promised the level, so any other map refuses the command. */
+  readonly clusterVersion: number
+  /**
+   * All members of the map with this epoch have promised the cluster version, so any other map refuses the command.
+   */
   readonly epoch: Epoch
 }
 
@@ -1065,16 +1067,18 @@ export interface SettingsReply {
   readonly requests: readonly SettingRequest[]
 }
 
-/** The coordinator asks a member about its level of commands. */
-export interface LevelRequest {
-  readonly kind: 'level-request'
-  /** If the member knows this level, it first records on its disk that no version below that level may start there. */
+/** The coordinator asks a member about its cluster version. */
+export interface ClusterVersionRequest {
+  readonly kind: 'cluster-version-request'
+  /**
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
+   */
   readonly promise: number
 }
 
-export interface LevelReply {
-  readonly kind: 'level-reply'
-  /** The highest level that the sender's version knows. */
+export interface ClusterVersionReply {
+  readonly kind: 'cluster-version-reply'
+  /** The highest cluster version that the sender's release knows. */
   readonly known: number
   /** No version that knows less can start on the sender's disk. */
   readonly promised: number
@@ -1149,8 +1153,8 @@ export type ForwardableMessage =
   | SurveyReply
   | SettingsRequest
   | SettingsReply
-  | LevelRequest
-  | LevelReply
+  | ClusterVersionRequest
+  | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
 
@@ -1191,8 +1195,8 @@ export type ClusterMessage =
   | SurveyReply
   | SettingsRequest
   | SettingsReply
-  | LevelRequest
-  | LevelReply
+  | ClusterVersionRequest
+  | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
 

@@ -16,7 +16,7 @@ import type { Transaction } from './transaction.js'
 
 /**
  * The short form of a transaction with one operation, no check and no expiry in database 0. Keys are 1–1024 bytes of
- * UTF-8, values 0–1 MiB of any bytes. Members of every level know it.
+ * UTF-8, values 0–1 MiB of any bytes.
  */
 export type WriteOperation =
   | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array }

@@ -74,7 +74,7 @@ export const INTEGER_MIN = -(2n ** 63n)
 export const INTEGER_MAX = 2n ** 63n - 1n
 
 /**
- * The level of commands that this version knows. A version that adds a command takes the next level, and uses the
- * command only once its cluster has that level (`src/core/cluster-map/DESIGN.md`, "Levels").
+ * The cluster version that this release knows. A release that adds a command takes the next cluster version, and uses
+ * the command only once its cluster has reached it (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
-export const COMMAND_LEVEL_KNOWN = 1
+export const CLUSTER_VERSION_KNOWN = 1

@@ -77,7 +77,7 @@ export type KvFailureCode =
   | 'read_timeout'
   | 'stopping'
 
-/** `trace` is sent only with the result of a query, or of a command of level 2. */
+/** `trace` is sent only with the result of a query, or of a command other than a plain set or delete. */
 export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaTrace } & (
   | { readonly kind: 'result'; readonly result: CommandResult }
   | {

@@ -153,7 +153,7 @@ export const STORE_PROMISES = {
   counter: 'a counter raised N times shows N, whatever was repeated',
   fencing: 'no write with an old fencing token is applied',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
-  upgrade: 'a cluster uses no level of commands that one of its members does not know'
+  upgrade: 'a cluster uses no cluster version that one of its members does not know'
 } as const
 
 export type InvariantName = keyof typeof INVARIANTS

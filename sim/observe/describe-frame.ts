@@ -184,7 +184,7 @@ function describeMapCommand(command: MapCommand): string {
     case 'cancel':
       return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
     case 'raise':
-      return `raise the level to ${command.level}`
+      return `raise the cluster version to ${command.clusterVersion}`
     case 'add-token':
       return `add the token ${command.token.name} as of epoch ${command.epoch}`
     case 'revoke-token':
@@ -240,10 +240,10 @@ function describeCluster(message: ClusterMessage): string {
       return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
     case 'copies-reply':
       return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
-    case 'level-request':
-      return `level-request promise ${message.promise}`
-    case 'level-reply':
-      return `level-reply known ${message.known} promised ${message.promised}`
+    case 'cluster-version-request':
+      return `cluster-version-request promise ${message.promise}`
+    case 'cluster-version-reply':
+      return `cluster-version-reply known ${message.known} promised ${message.promised}`
     case 'survey-reply':
       return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
     case 'settings-request':

@@ -54,7 +54,7 @@ export type Fault =
    * step changes it.
    */
   | { readonly do: 'wall-clock'; readonly node: NodeSelector; readonly aheadUs: number; readonly behindUs: number }
-  /** For the workload `upgrade`: stops a node, and starts it as a version that knows the next level of commands. */
+  /** For the workload `upgrade`: stops a node, and starts it as a release that knows the next cluster version. */
   | { readonly do: 'upgrade'; readonly node: NodeSelector }
   /** Cuts all links between different groups, in both directions. */
   | { readonly do: 'cut'; readonly groups: readonly (readonly NodeSelector[])[] }

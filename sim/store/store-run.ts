@@ -1,7 +1,7 @@
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { Observer } from '../observe/index.js'
 import type { Scenario, StoreLoad, Workload } from '../scenario/index.js'
-import { NEXT_LEVEL } from '../world/world.js'
+import { NEXT_CLUSTER_VERSION } from '../world/world.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { checkAnswers } from './checks/answers.js'
 import { DiskSamples } from './checks/disks.js'
@@ -80,9 +80,10 @@ export class StoreRun {
     this.#model = new Model(this.#logs, scenario.partitions, this.totals)
     if (!this.#has('upgrade')) return
     // A node that comes late is of the next version, because an older one could not join after the upgrade.
-    world.commandLevel = NEXT_LEVEL
+    world.knownClusterVersion = NEXT_CLUSTER_VERSION
     for (const node of world.nodes.values())
-      if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name)) node.commandLevel = NEXT_LEVEL
+      if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name))
+        node.knownClusterVersion = NEXT_CLUSTER_VERSION
   }
 
   #has(...workloads: Workload[]): boolean {
@@ -120,22 +121,28 @@ export class StoreRun {
     if (this.#has('locks')) this.#locks = runLocks(stage)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
-      if (this.#has('upgrade')) this.#checkLevel()
+      if (this.#has('upgrade')) this.#checkClusterVersion()
       if (!stage.isClosing) stage.world.events.after(SAMPLE_EVERY_US, sample)
     }
     sample()
   }
 
-  #checkLevel(): void {
+  #checkClusterVersion(): void {
     const { world } = this.#context
     const drivers = world.running().flatMap(({ driver }) => driver ?? [])
-    if (!drivers.some((driver) => driver.status().level.cluster === NEXT_LEVEL)) return
-    this.totals.add('upgrade: samples at the next level')
+    if (!drivers.some((driver) => driver.status().clusterVersion.current === NEXT_CLUSTER_VERSION)) return
+    this.totals.add('upgrade: samples at the next cluster version')
     const isMember = ({ peer }: VirtualNode): boolean =>
       drivers.every((driver) => driver.map()?.members.some((each) => each.peer === peer) !== false)
-    const old = [...world.nodes.values()].find((node) => node.commandLevel !== NEXT_LEVEL && isMember(node))
+    const old = [...world.nodes.values()].find(
+      (node) => node.knownClusterVersion !== NEXT_CLUSTER_VERSION && isMember(node)
+    )
     if (old !== undefined)
-      this.#report('upgrade', this.#nowUs, `the cluster has a level that its member ${old.name} does not know`)
+      this.#report(
+        'upgrade',
+        this.#nowUs,
+        `the cluster has a cluster version that its member ${old.name} does not know`
+      )
   }
 
   /** A process starts. */

@@ -3,7 +3,7 @@ import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../protocols/kv/index.js'
 import { VirtualTransport } from '../network/virtual-transport.js'
 import { strangerAddressAt } from './identities.js'
 import type { World } from './world.js'
@@ -91,7 +91,7 @@ export class Stranger {
     this.say({
       kind: 'hello',
       version: 1,
-      level: COMMAND_LEVEL_KNOWN,
+      knownClusterVersion: CLUSTER_VERSION_KNOWN,
       clusterName: 'simulated',
       clusterId: this.hello?.clusterId,
       name: toNodeName('nobody'),

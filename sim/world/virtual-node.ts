@@ -72,8 +72,8 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
-  /** The level of commands that the next process knows; undefined for that of this version. */
-  commandLevel: number | undefined
+  /** The cluster version that the next process knows; undefined for that of this release. */
+  knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
@@ -149,7 +149,7 @@ export class VirtualNode implements Machine {
     try {
       this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
       const disk = this.disk.open()
-      const loaded = loadBoot(disk.entries(metaRange()), this.commandLevel)
+      const loaded = loadBoot(disk.entries(metaRange()), this.knownClusterVersion)
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(
         loaded,
@@ -166,7 +166,7 @@ export class VirtualNode implements Machine {
         invite: this.invite,
         http: '',
         version: '0.0.0',
-        commandLevel: this.commandLevel,
+        knownClusterVersion: this.knownClusterVersion,
         tuning: figures,
         seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))

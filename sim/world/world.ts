@@ -1,7 +1,7 @@
 import { assert, Prng, silentLogger } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import type { AnswerCallback, KvAnswer, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../protocols/kv/index.js'
 import type { MediumHooks } from '../disk/medium.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
@@ -56,8 +56,10 @@ export interface WorldOptions {
   readonly log?: (node: string) => Logger
 }
 
-/** What the next version will know. It has no new commands here, so it shows only how the level is agreed on. */
-export const NEXT_LEVEL = COMMAND_LEVEL_KNOWN + 1
+/**
+ * What the next release will know. It has no new commands here, so it shows only how the cluster version is agreed on.
+ */
+export const NEXT_CLUSTER_VERSION = CLUSTER_VERSION_KNOWN + 1
 
 /**
  * Runs whole nodes with their production code. Only the clocks, the disks and the network are virtual. The seed
@@ -67,8 +69,8 @@ export class World {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
   readonly nodes = new Map<string, VirtualNode>()
-  /** The `VirtualNode.commandLevel` of nodes that are added from now on. */
-  commandLevel: number | undefined
+  /** The `VirtualNode.knownClusterVersion` of nodes that are added from now on. */
+  knownClusterVersion: number | undefined
   /**
    * The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`.
    */
@@ -177,7 +179,7 @@ export class World {
       origin,
       join
     })
-    node.commandLevel = this.commandLevel
+    node.knownClusterVersion = this.knownClusterVersion
     this.nodes.set(name, node)
     this.#names.set(address, name)
     return node
@@ -298,11 +300,11 @@ export class World {
     })
   }
 
-  /** Installs a version that knows the next level of commands. A running node is stopped and started again. */
+  /** Installs a release that knows the next cluster version. A running node is stopped and started again. */
   upgrade(name: string): void {
     const node = this.node(name)
-    if (node.commandLevel === NEXT_LEVEL) return
-    node.commandLevel = NEXT_LEVEL
+    if (node.knownClusterVersion === NEXT_CLUSTER_VERSION) return
+    node.knownClusterVersion = NEXT_CLUSTER_VERSION
     const restart = (): void => {
       this.crash(name, 'nothing')
       if (!node.hasDeparted) this.startIfStopped(name)

@@ -139,7 +139,10 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
 }
 
 /** Findings about things that should be the same on all members. */
-export function* agreementFindings({ surveyed, status: { level } }: Facts, state: ClusterState): Iterable<Finding> {
+export function* agreementFindings(
+  { surveyed, status: { clusterVersion } }: Facts,
+  state: ClusterState
+): Iterable<Finding> {
   const far = state.members.flatMap(({ name, clockAheadSeconds: ahead = 0 }) =>
     Math.abs(ahead) < CLOCK_FAR_SECONDS ? [] : `${name} (${Math.abs(ahead)} s ${ahead > 0 ? 'ahead' : 'behind'})`
   )
@@ -161,11 +164,11 @@ export function* agreementFindings({ surveyed, status: { level } }: Facts, state
       'Finish the upgrade, one node at a time (docs/how-to/upgrade.md).'
     )
   }
-  if (level.heldBackBy.length > 0) {
+  if (clusterVersion.heldBackBy.length > 0) {
     yield warning(
-      'level_held_back',
-      `The cluster stays at level ${level.cluster} of ${level.known} because of ${namesOf(level.heldBackBy)}.`,
-      sentence(level.advice ?? 'see docs/how-to/upgrade.md')
+      'cluster_version_held_back',
+      `The cluster version stays at ${clusterVersion.current} of ${clusterVersion.known} because of ${namesOf(clusterVersion.heldBackBy)}.`,
+      sentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
     )
   }
 }

@@ -69,7 +69,7 @@ export interface StatusReport extends Counters {
   readonly clusterName: string
   /** The version of the cluster map that this node has. */
   readonly epoch: number
-  readonly level: LevelReport
+  readonly clusterVersion: ClusterVersionReport
   readonly time: TimeReport
   /**
    * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster
@@ -122,14 +122,17 @@ export interface TimeReport {
   readonly warning: string | undefined
 }
 
-/** Which commands the cluster accepts (`COMMAND_LEVEL_KNOWN`). */
-export interface LevelReport {
-  /** The cluster's level according to this node's map; 1 without a map. */
-  readonly cluster: number
-  /** The highest level that this node's version knows. */
+/** Which commands the cluster accepts (`CLUSTER_VERSION_KNOWN`). */
+export interface ClusterVersionReport {
+  /** The cluster version according to this node's map; 1 without a map. */
+  readonly current: number
+  /** The highest cluster version that this node's release knows. */
   readonly known: number
-  /** The members that keep the cluster from its next level. Empty if it has the level `known`, or is about to rise. */
-  readonly heldBackBy: readonly LevelHolder[]
+  /**
+   * The members that keep the cluster from its next cluster version. Empty if it has the cluster version `known`, or is
+   * about to rise.
+   */
+  readonly heldBackBy: readonly ClusterVersionHolder[]
   /** Why `cluster` is below `known` and what to do, for people. Undefined if it is not, or if there is no map. */
   readonly advice: string | undefined
 }
@@ -138,7 +141,7 @@ export interface LevelReport {
  * A member that runs an `older` version, is `absent`, or runs but is `unconnected` to this node, which therefore does
  * not know its version.
  */
-export interface LevelHolder {
+export interface ClusterVersionHolder {
   readonly name: string
   readonly reason: 'older' | 'absent' | 'unconnected'
 }
@@ -424,8 +427,8 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged'; readonly id: number }
     /** Lost members were removed together in a recovery. */
     | { readonly kind: 'recover'; readonly lost: readonly string[] }
-    /** The cluster's level of commands rose. */
-    | { readonly kind: 'raise'; readonly level: number }
+    /** The cluster version rose. */
+    | { readonly kind: 'raise'; readonly clusterVersion: number }
     /** `token` is the token's name. */
     | { readonly kind: 'add-token' | 'revoke-token'; readonly token: string }
     | { readonly kind: 'add-invite' }

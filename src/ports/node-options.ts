@@ -65,10 +65,10 @@ export interface NodeOptions {
   readonly http: string
   readonly version: string
   /**
-   * The level of commands that this node says it knows. Default: `COMMAND_LEVEL_KNOWN`. Tests raise it to play the next
+   * The cluster version that this node says it knows. Default: `CLUSTER_VERSION_KNOWN`. Tests raise it to play the next
    * version.
    */
-  readonly commandLevel?: number | undefined
+  readonly knownClusterVersion?: number | undefined
   readonly tuning: NodeTuning
   /**
    * The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the

@@ -230,7 +230,7 @@ export const NODE_MODULES: readonly string[] = [
 ]
 
 /**
- * The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown module
+ * The layer of a file in src/node: higher layers may import lower ones. Undefined if the file is in an unknown module
  * there.
  */
 export function floorOf(path: string): number | undefined {

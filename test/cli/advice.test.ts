@@ -18,18 +18,21 @@ const NOT_YET =
   'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
 
 suite('advice below the table of members', ({ test }) => {
-  test('names who holds the level back, and a clock that is far off', () => {
+  test('names who holds the cluster version back, and a clock that is far off', () => {
     const status = {
       name: 'a',
-      level: { cluster: 1, advice: 'c runs an older version' },
+      clusterVersion: { current: 1, advice: 'c runs an older version' },
       time: { warning: 'the clock of this node is 9.0 s behind' }
     }
     expect.equal(advice(members('alive', 'alive', 'alive'), status), [
-      'the cluster is at level 1, and refuses the operations of newer versions: c runs an older version',
+      'the cluster version is 1, so the cluster refuses the operations of newer releases: c runs an older version',
       'the clock of a is 9.0 s behind'
     ])
     expect.equal(
-      advice(members('alive', 'alive', 'alive'), { level: { cluster: 2, advice: null }, time: { warning: null } }),
+      advice(members('alive', 'alive', 'alive'), {
+        clusterVersion: { current: 2, advice: null },
+        time: { warning: null }
+      }),
       []
     )
   })

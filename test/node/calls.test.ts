@@ -36,8 +36,8 @@ suite('calls between nodes', ({ test }) => {
   test('reach a handler for members only if a member sent them', () => {
     const calls = fakeCalls()
     const promises: number[] = []
-    calls.on('level-request', FROM_MEMBERS, ({ promise }) => promises.push(promise))
-    for (const number of [10, 2]) calls.step(peerOf(number), { kind: 'level-request', promise: number }, 0)
+    calls.on('cluster-version-request', FROM_MEMBERS, ({ promise }) => promises.push(promise))
+    for (const number of [10, 2]) calls.step(peerOf(number), { kind: 'cluster-version-request', promise: number }, 0)
     expect.equal(promises, [2])
   })
 

@@ -590,7 +590,7 @@ suite('a clear', ({ test }) => {
       })
     }
     const parts = {
-      cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
+      cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { command },
       listings: new Listings(fake({ map: undefined })),
       turn: { nowMs: 0 }
@@ -610,7 +610,7 @@ suite('a clear', ({ test }) => {
     const page: Scans['page'] = (_request, { options }) => {
       asked.push(options?.consistency ?? 'linearizable')
     }
-    const parts = { cluster: { map: {}, level: 2 }, turn: { nowMs: 0 } } as unknown as StoreContext
+    const parts = { cluster: { map: {} }, turn: { nowMs: 0 } } as unknown as StoreContext
     new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({
       database: 0,
       prefix: bytes('k')
@@ -646,7 +646,7 @@ suite('a count', ({ test }) => {
       })
     }
     const parts = {
-      cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
+      cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { query },
       listings: new Listings(fake({ map: undefined })),
       turn: { nowMs: 0 }

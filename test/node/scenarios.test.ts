@@ -180,7 +180,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     const late: ClusterMessage = {
       kind: 'hello',
       version: 1,
-      level: 2,
+      knownClusterVersion: 2,
       clusterName: 'simulated',
       clusterId: toClusterId(status?.clusterId ?? ''),
       name: toNodeName('c'),

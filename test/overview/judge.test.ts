@@ -139,14 +139,14 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['a clock is far behind', factsOf(withMembers(seven, 'n1', { clockAheadSeconds: -2 })), 'warning clock_skew'],
   ['versions differ', surveyed(told('n0'), told('n1', { version: '0.9.0' })), 'warning mixed_versions'],
   [
-    'the level is held back',
+    'the cluster version is held back',
     factsOf(seven, {
       status: {
         ...status,
-        level: { cluster: 1, known: 2, heldBackBy: [{ name: 'n1', reason: 'older' }], advice: 'upgrade n1' }
+        clusterVersion: { current: 1, known: 2, heldBackBy: [{ name: 'n1', reason: 'older' }], advice: 'upgrade n1' }
       }
     }),
-    'warning level_held_back'
+    'warning cluster_version_held_back'
   ],
   [
     'a certificate ends',

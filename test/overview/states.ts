@@ -66,7 +66,7 @@ export const factsOf = (state: ClusterState | undefined, others: Partial<Facts> 
     ready: true,
     reasons: [],
     failureTolerance: 1,
-    level: { cluster: 1, known: 1, heldBackBy: [], advice: undefined }
+    clusterVersion: { current: 1, known: 1, heldBackBy: [], advice: undefined }
   },
   state,
   surveyed: [],

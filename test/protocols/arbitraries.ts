@@ -630,10 +630,10 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
       fc.option(mapToken, { freq: 2 }),
       fc.option(admission, { freq: 2 })
     )
-    .map(([shared, rest, level, token, admission]) => ({
+    .map(([shared, rest, clusterVersion, token, admission]) => ({
       ...rest,
       ...shared,
-      ...(level > 1 ? { level } : {}),
+      ...(clusterVersion > 1 ? { clusterVersion } : {}),
       ...(token === null ? {} : { tokens: [token], revokedEpoch: rest.epoch }),
       ...(admission === null ? {} : { admission })
     }))
@@ -688,7 +688,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
     },
     { requiredKeys: ['kind', 'epoch', 'reason'] }
   ),
-  fc.record({ kind: fc.constant('raise' as const), level: count, epoch }),
+  fc.record({ kind: fc.constant('raise' as const), clusterVersion: count, epoch }),
   fc.record({ kind: fc.constant('add-token' as const), token: mapToken, epoch }),
   mapToken.map(({ name, hash }) => ({ kind: 'revoke-token' as const, name, hash })),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
@@ -826,8 +826,8 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     epoch,
     copies: fc.array(groupCopy, { maxLength: 5 })
   }),
-  fc.record({ kind: fc.constant('level-request' as const), promise: count }),
-  fc.record({ kind: fc.constant('level-reply' as const), known: count, promised: count }),
+  fc.record({ kind: fc.constant('cluster-version-request' as const), promise: count }),
+  fc.record({ kind: fc.constant('cluster-version-reply' as const), known: count, promised: count }),
   fc.record({ kind: fc.constant('activity-request' as const), id: count }),
   fc.record({
     kind: fc.constant('activity-reply' as const),
@@ -958,7 +958,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       durableBatch: batchNumber,
       heardBatch: batchNumber,
       lineage,
-      level: count,
+      knownClusterVersion: count,
       askedMs: count,
       invite: inviteProof
     },

@@ -70,7 +70,7 @@ const transaction: fc.Arbitrary<Transaction> = record(
   'idempotencyKey'
 )
 
-/** The writes of level 2. */
+/** The writes other than a plain set or delete. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
   record({ op: constant('transaction'), transaction }),
   record({ op: constant('clear'), database: oneof(database, constant('all')), buckets }),

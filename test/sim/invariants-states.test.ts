@@ -223,7 +223,7 @@ suite('the invariants of access', ({ test }) => {
   const closed = (epoch: number, ...joined: string[]) =>
     map([...NAMES, ...joined], {
       epoch: toEpoch(epoch),
-      level: 4,
+      clusterVersion: 4,
       systemVoters: [toMemberId(1)],
       systemInitialVoters: [toMemberId(1)],
       admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] }
@@ -269,9 +269,9 @@ suite('the invariants of access', ({ test }) => {
         databases: []
       }
     ]
-    const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), level: 4, tokens })
+    const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), clusterVersion: 4, tokens })
     script.write('node1', withToken(2))
-    script.write('node1', map(NAMES, { epoch: toEpoch(3), level: 4 }))
+    script.write('node1', map(NAMES, { epoch: toEpoch(3), clusterVersion: 4 }))
     script.write('node2', withToken(2))
     bites(script)
     script.write('node2', withToken(4))

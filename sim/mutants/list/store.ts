@@ -129,11 +129,11 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'level-rises-without-the-absent',
+    id: 'version-rises-without-the-absent',
     area: 'store',
-    about: 'The level rises as soon as the members that are running know the next one.',
-    breaks: 'upgrade: the cluster has no level that a member does not know',
-    file: 'src/node/coordinator/level-raiser.ts',
+    about: 'The cluster version rises as soon as the members that are running know the next one.',
+    breaks: 'upgrade: the cluster has no cluster version that a member does not know',
+    file: 'src/node/coordinator/cluster-version-raiser.ts',
     find: 'peer === undefined || id === cluster.selfMember ||',
     replace: 'peer === undefined || id === cluster.selfMember || !health.isRunning(id) ||',
     scenario: 'store-upgrade',

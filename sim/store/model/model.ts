@@ -28,7 +28,9 @@ export interface AppliedTransaction extends Moment {
   readonly transaction: Transaction
   readonly result: TransactionResult
   readonly isRepetition: boolean
-  /** Whether it was logged in the short form of level 1, whose answer does not say whether a key is new. */
+  /**
+   * Whether it was logged in the short form of a plain set or delete, whose answer does not say whether a key is new.
+   */
   readonly isShort: boolean
 }
 

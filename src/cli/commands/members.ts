@@ -70,7 +70,12 @@ export async function membersText(
     ...adviceOf(members, status, url.replace('http://', '')),
     ...(await olderFileAdvice(node, status))
   ]
-  if (json) return jsonText({ members, ...('level' in status ? { level: status['level'] } : {}), advice })
+  if (json)
+    return jsonText({
+      members,
+      ...('clusterVersion' in status ? { clusterVersion: status['clusterVersion'] } : {}),
+      advice
+    })
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
 

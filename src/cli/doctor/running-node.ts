@@ -54,7 +54,7 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   cut_off: 'reachability',
   out_of_reach: 'reachability',
   mixed_versions: 'versions',
-  level_held_back: 'versions',
+  cluster_version_held_back: 'versions',
   certificate: 'configuration',
   certificate_reload: 'configuration'
 }

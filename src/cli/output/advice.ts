@@ -28,7 +28,7 @@ export interface AdvisedStatus {
   readonly needsInvites?: boolean
   /** null if not known yet. */
   readonly failureTolerance?: number | null
-  readonly level?: { readonly cluster: number; readonly advice?: string | null }
+  readonly clusterVersion?: { readonly current: number; readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
   readonly storage?: { readonly freeSpace?: string }
   /** `count` is 0 if the node belongs to no cluster yet. */
@@ -53,7 +53,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
     failureTolerance,
     storage,
     partitions,
-    level,
+    clusterVersion,
     time,
     needsInvites = false
   } = status
@@ -88,8 +88,10 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
         ]
       : missing.map((member) => missingAdvice(member, members, address))),
     ...(needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : []),
-    ...(typeof level?.advice === 'string'
-      ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`]
+    ...(typeof clusterVersion?.advice === 'string'
+      ? [
+          `the cluster version is ${clusterVersion.current}, so the cluster refuses the operations of newer releases: ${clusterVersion.advice}`
+        ]
       : []),
     ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
     ...unreachedAdvice(members),

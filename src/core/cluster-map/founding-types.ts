@@ -37,8 +37,8 @@ export interface FoundingSetup {
    * configuration places the replicas.
    */
   readonly replicaCount: number
-  /** The level of commands with which this node would found a cluster. Default: 1. */
-  readonly level?: number
+  /** The cluster version with which this node would found a cluster. Default: 1. */
+  readonly clusterVersion?: number
   /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
   readonly freshClusterId: ClusterId
 }

@@ -23,7 +23,7 @@ export {
   isClosed,
   isMergedAway,
   isRevoked,
-  levelOf,
+  clusterVersionOf,
   memberById,
   memberByName,
   memberByPeer,

@@ -94,8 +94,8 @@ export function membersBeside(map: ClusterMap, member: MemberId): readonly Membe
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
 }
 
-/** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL_KNOWN`); 1 without a map. */
-export const levelOf = (map: ClusterMap | undefined): number => map?.level ?? 1
+/** The cluster version that the cluster's logs may contain (`CLUSTER_VERSION_KNOWN`); 1 without a map. */
+export const clusterVersionOf = (map: ClusterMap | undefined): number => map?.clusterVersion ?? 1
 
 /** Whether the cluster admits only invited nodes. */
 export const isClosed = (map: ClusterMap | undefined): boolean => map?.admission?.closedEpoch !== undefined

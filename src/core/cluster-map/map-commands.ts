@@ -19,7 +19,7 @@ import {
 } from '../../../protocols/cluster/index.js'
 import { applyAdmissionCommand, withInviteUsed } from './admission-commands.js'
 import { isSameList } from './group-roles.js'
-import { findPartition, isRevoked, levelOf, memberById, memberByName, memberByPeer } from './lookup.js'
+import { findPartition, isRevoked, clusterVersionOf, memberById, memberByName, memberByPeer } from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
 import { changed, refuse, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
@@ -75,7 +75,7 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
     case 'recover':
       return applyRecover(map, command)
     case 'raise':
-      return applyRaise(map, command.level, command.epoch)
+      return applyRaise(map, command.clusterVersion, command.epoch)
     case 'add-token':
       return applyAddToken(map, command)
     case 'revoke-token':
@@ -87,11 +87,11 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
   }
 }
 
-function applyRaise(map: ClusterMap, level: number, epoch: Epoch): MapStep {
-  if (level <= levelOf(map)) return unchanged(map)
+function applyRaise(map: ClusterMap, clusterVersion: number, epoch: Epoch): MapStep {
+  if (clusterVersion <= clusterVersionOf(map)) return unchanged(map)
   return epoch === map.epoch
-    ? changed(map, { level })
-    : refuse(map, 'outdated', 'the map has changed since its members promised the level')
+    ? changed(map, { clusterVersion })
+    : refuse(map, 'outdated', 'the map has changed since its members promised the cluster version')
 }
 
 function applyBind(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {

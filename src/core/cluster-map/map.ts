@@ -41,8 +41,8 @@ export interface FoundingPlan {
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
   readonly replicaCount: number
-  /** The highest level of commands that all nodes in `bound` know. Default: 1. */
-  readonly level?: number
+  /** The highest cluster version that all nodes in `bound` know. Default: 1. */
+  readonly clusterVersion?: number
 }
 
 /**
@@ -50,7 +50,7 @@ export interface FoundingPlan {
  * file. That file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function foundMap(plan: FoundingPlan): ClusterMap {
-  const { names, bound, replicaSets, replicaCount, partitionCount, level = 1 } = plan
+  const { names, bound, replicaSets, replicaCount, partitionCount, clusterVersion = 1 } = plan
   assert(
     [...bound.keys()].every((name) => names.includes(name)),
     'a peer is bound to a name that is not in the configuration'
@@ -94,7 +94,7 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
     partitionIdMax: toPartitionId(partitionCount - 1),
     foundingPartitionCount: partitionCount,
     plan: undefined,
-    ...(level > 1 ? { level } : {})
+    ...(clusterVersion > 1 ? { clusterVersion } : {})
   }
   const problem = clusterMapProblem(map)
   assert(problem === undefined, `the first map would be refused by every other node: ${problem}`)

@@ -44,10 +44,9 @@ export const KEY_PREFIX = {
   /** The buckets whose data is on the back side. Missing if there are none. */
   sides: 0x07,
   /**
-   * The level of commands that a version must know to start on this disk. Missing at level 1. The version before levels
-   * refuses the disk because it does not know this key.
+   * The cluster version that a release must know to start on this disk. Missing at cluster version 1.
    */
-  level: 0x08,
+  clusterVersion: 0x08,
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
   /**
@@ -85,7 +84,9 @@ export const KEY_PREFIX = {
   session: 0x41,
   /** `‖ sequence(8)`: which buckets and revisions a chunk of the history for watches covers. */
   historyLabel: 0x50,
-  /** `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is. */
+  /**
+   * `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is.
+   */
   data: 0x80,
   /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
   backData: 0x81,
@@ -139,7 +140,7 @@ export const foundingKey = (): Buffer => FOUNDING_KEY
 export const mapKey = (): Buffer => MAP_KEY
 export const systemMapKey = (): Buffer => SYSTEM_MAP_KEY
 export const sidesKey = (): Buffer => SIDES_KEY
-export const levelKey = (): Buffer => single(KEY_PREFIX.level)
+export const clusterVersionKey = (): Buffer => single(KEY_PREFIX.clusterVersion)
 export const peerKey = (peer: PeerId): Buffer => withText(single(KEY_PREFIX.peer), peer)
 export const hardStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.hardState, partition)
 export const logStartKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.logStart, partition)

@@ -19,7 +19,7 @@ import {
 } from '../../base/index.js'
 import { readSettingEdit, writeSettingEdits } from '../../../protocols/cluster/index.js'
 import type { SettingEdit } from '../../../protocols/cluster/index.js'
-import { batchKey, foundingKey, levelKey, nodeKey, peerKey } from './key-layout.js'
+import { batchKey, foundingKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
 import {
   decodeWithChecksum,
   encodeWithChecksum,
@@ -187,15 +187,16 @@ export function decodeBatchNumber(record: Uint8Array): BatchNumber {
   return decodeWithChecksum(batchKey(), record, (reader) => toBatchNumber(readOneNumber(reader)))
 }
 
-/** Encodes the level of commands that a version must know to start on this disk. */
-export function encodeLevel(level: number): Buffer {
-  return encodeWithChecksum(levelKey(), (writer) => {
-    writer.uint(1, level)
+/** Encodes the cluster version that a release must know to start on this disk. */
+export function encodeClusterVersion(clusterVersion: number): Buffer {
+  return encodeWithChecksum(clusterVersionKey(), (writer) => {
+    writer.uint(1, clusterVersion)
   })
 }
 
 /** @throws {DecodeError} */
-export const decodeLevel = (record: Uint8Array): number => decodeWithChecksum(levelKey(), record, readOneNumber)
+export const decodeClusterVersion = (record: Uint8Array): number =>
+  decodeWithChecksum(clusterVersionKey(), record, readOneNumber)
 
 /** The promises that this node has made to other nodes while a cluster was being founded (src/core/cluster-map). */
 export interface FoundingRecord {

@@ -1,13 +1,13 @@
 import type { NodeName, PeerId } from '../../base/index.js'
 import { memberByPeer } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { levelKnownBy } from '../connections/handshakes.js'
+import { clusterVersionKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Admission, Joining } from './admission.js'
 import type { EntryCheck } from './entry-check.js'
-import type { Levels } from './levels.js'
+import type { ClusterVersions } from './cluster-versions.js'
 import type { MapExchange } from './map-exchange.js'
 
 /** The coordinator's part in an admission. `EventRouter` implements it. */
@@ -28,7 +28,7 @@ export interface AdmitterParts {
   readonly system: SystemPartition
   readonly handshakes: Handshakes
   readonly exchange: MapExchange
-  readonly levels: Levels
+  readonly clusterVersions: ClusterVersions
   readonly entry: EntryCheck
 }
 
@@ -37,7 +37,7 @@ export interface AdmitterParts {
  * peer has waited too long.
  */
 export function admit(
-  { cluster, admissions, system, handshakes, exchange, levels, entry }: AdmitterParts,
+  { cluster, admissions, system, handshakes, exchange, clusterVersions, entry }: AdmitterParts,
   peer: PeerId,
   name: NodeName,
   nowMs: number
@@ -45,9 +45,10 @@ export function admit(
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined
-  // The command that raises the level may be in the log already, so the map's level is not enough to go by.
-  if (!isMember && hello !== undefined && levelKnownBy(hello) < levels.required) {
-    handshakes.refuseOlder(levels.required, nowMs, peer)
+  // The command that raises the cluster version may be in the log already, so the map's cluster version is not enough
+  // to go by.
+  if (!isMember && hello !== undefined && clusterVersionKnownBy(hello) < clusterVersions.required) {
+    handshakes.refuseOlder(clusterVersions.required, nowMs, peer)
     return
   }
   const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused

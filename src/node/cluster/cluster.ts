@@ -13,7 +13,7 @@ import {
   findMapProblem,
   isClosed,
   isRevoked,
-  levelOf,
+  clusterVersionOf,
   memberById,
   memberByPeer,
   membersBeside,
@@ -30,7 +30,7 @@ import type {
   RefusalCode,
   SettingEdit
 } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { EntryVerdict, HandshakesOwner, SelfIntroduction } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
@@ -43,9 +43,9 @@ import type { ClusterTime } from './cluster-time.js'
 import { EntryCheck } from './entry-check.js'
 import { Founder, type FounderOwner } from './founder.js'
 import { foundingSetup } from './founding-setup.js'
-import { Handshakes, levelKnownBy } from '../connections/handshakes.js'
+import { Handshakes, clusterVersionKnownBy } from '../connections/handshakes.js'
 import { Identity, type IdentityOwner } from './identity.js'
-import { Levels } from './levels.js'
+import { ClusterVersions } from './cluster-versions.js'
 import { MapCopy } from './map-copy.js'
 import { MapExchange } from './map-exchange.js'
 import type { MapHistory } from './map-history.js'
@@ -83,7 +83,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #identity: Identity
   readonly #handshakes: Handshakes
   readonly notices: Notices
-  readonly levels: Levels
+  readonly clusterVersions: ClusterVersions
   readonly entry: EntryCheck
   readonly #founder: Founder
   readonly #copy: MapCopy
@@ -115,9 +115,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
     this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
-    this.levels = new Levels(node, this.#handshakes, {
-      known: options.commandLevel ?? COMMAND_LEVEL_KNOWN,
-      stored: boot.level
+    this.clusterVersions = new ClusterVersions(node, this.#handshakes, {
+      known: options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN,
+      stored: boot.clusterVersion
     })
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
     this.#founder = new Founder(node, this, this.#exchange, this.#setup)
@@ -169,8 +169,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.map?.epoch ?? toEpoch(0)
   }
 
-  get level(): number {
-    return levelOf(this.map)
+  get clusterVersion(): number {
+    return clusterVersionOf(this.map)
   }
 
   /** This node's number in the map; undefined until it is admitted. */
@@ -286,9 +286,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /** This node's description of itself in its handshakes. */
   get introduction(): SelfIntroduction {
-    const levels = { version: this.level, ...(this.levels.known > 1 ? { level: this.levels.known } : {}) }
+    const { known } = this.clusterVersions
     return {
-      ...levels,
+      version: this.clusterVersion,
+      ...(known > 1 ? { knownClusterVersion: known } : {}),
       ...this.#time.question(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
       clusterId: this.#clusterId,
@@ -480,7 +481,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         )
         return
       case 'found-accept':
-        this.#founder.limitLevel(levelKnownBy(hello))
+        this.#founder.limitClusterVersion(clusterVersionKnownBy(hello))
         this.#founder.step({ kind: 'acceptance', peer: from, name, clusterId: message.clusterId }, this.#nowMs)
         return
       case 'map-request':
@@ -490,7 +491,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         return
       case 'map':
         if (
-          levelOf(message.map) > this.levels.known ||
+          clusterVersionOf(message.map) > this.clusterVersions.known ||
           (this.#clusterId === undefined && !this.entry.mayAdopt(from, message.map))
         )
           return
@@ -514,7 +515,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
               system: this.#system,
               handshakes: this.#handshakes,
               exchange: this.#exchange,
-              levels: this.levels,
+              clusterVersions: this.clusterVersions,
               entry: this.entry
             },
             from,
@@ -595,7 +596,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const { commit, log } = this.#node
     const memberId = memberByPeer(map, this.#options.peer)?.id
     this.#record.belong({ clusterId: map.clusterId, memberId })
-    this.levels.promise(levelOf(map))
+    this.clusterVersions.promise(clusterVersionOf(map))
     commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
     commit.afterUrgentFlush(() => {
       log.info('this node belongs to a cluster', {
@@ -605,7 +606,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       })
       this.#clusterId = map.clusterId
       this.#copy.begin(map)
-      this.#handshakes.refuseOlder(levelOf(map), this.#nowMs)
+      this.#handshakes.refuseOlder(clusterVersionOf(map), this.#nowMs)
       this.notices.clearObstacle()
       this.#node.events.mapStored(map)
       this.#admission.begin(this.#nowMs)
@@ -621,21 +622,22 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   takeMap(map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#node
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
-    if (levelOf(map) > this.levels.known) return // no correct member sends it: they refuse this node first
-    const [before, levelBefore, old = map] = [this.selfMember, this.level, this.map]
-    this.levels.promise(levelOf(map))
+    // No correct member sends it: they refuse this node first.
+    if (clusterVersionOf(map) > this.clusterVersions.known) return
+    const [before, versionBefore, old = map] = [this.selfMember, this.clusterVersion, this.map]
+    this.clusterVersions.promise(clusterVersionOf(map))
     this.#copy.take(map, command)
     for (const member of this.entry.mapTaken(old, map))
       if (member !== before)
         commit.afterUrgentFlush(() => {
           this.#node.events.memberRevoked(member)
         })
-    if (this.level > levelBefore) {
+    if (this.clusterVersion > versionBefore) {
       this.#node.log.info(
-        'the level of the cluster has risen: new operations are available, and older versions can no longer run in it',
-        { level: this.level }
+        'the cluster version has risen: new operations are available, and older releases can no longer run in it',
+        { clusterVersion: this.clusterVersion }
       )
-      this.#handshakes.refuseOlder(this.level, this.#nowMs)
+      this.#handshakes.refuseOlder(this.clusterVersion, this.#nowMs)
     }
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {

@@ -72,11 +72,11 @@ export class Founder {
   }
 
   /**
-   * A peer that knows only this level of commands is about to be counted as a founding member, so the cluster must not
+   * A peer that knows only this cluster version is about to be counted as a founding member, so the cluster must not
    * begin with a higher one.
    */
-  limitLevel(level: number): void {
-    if (level < (this.#setup.level ?? 1)) this.#setup = { ...this.#setup, level }
+  limitClusterVersion(clusterVersion: number): void {
+    if (clusterVersion < (this.#setup.clusterVersion ?? 1)) this.#setup = { ...this.#setup, clusterVersion }
   }
 
   step(input: FoundingInput, nowMs: number): void {

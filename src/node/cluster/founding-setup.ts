@@ -3,7 +3,7 @@ import { placementOf } from '../../core/cluster-map/index.js'
 import type { FoundingRole, FoundingSetup } from '../../core/cluster-map/index.js'
 import { placeGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 
 /** The settings in this node's configuration file, or undefined if it was started without one. */
@@ -17,8 +17,15 @@ export function configuredSettings(origin: NodeOptions['origin']): Omit<FileSett
 
 /** How this node was started, in the form needed for founding (bootstrapping) a cluster. */
 export function foundingSetup(options: NodeOptions): FoundingSetup {
-  const { origin, name, peer, clusterName, freshClusterId, commandLevel: level = COMMAND_LEVEL_KNOWN } = options
-  const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId, level }
+  const {
+    origin,
+    name,
+    peer,
+    clusterName,
+    freshClusterId,
+    knownClusterVersion: clusterVersion = CLUSTER_VERSION_KNOWN
+  } = options
+  const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId, clusterVersion }
   switch (origin.kind) {
     case 'lone':
       return {

@@ -90,7 +90,7 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'merged':
       return { epoch, kind: command.kind, id: command.partition }
     case 'raise':
-      return { epoch, kind: command.kind, level: command.level }
+      return { epoch, kind: command.kind, clusterVersion: command.clusterVersion }
     case 'add-token':
       return { epoch, kind: command.kind, token: command.token.name }
     case 'revoke-token':

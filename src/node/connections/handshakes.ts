@@ -46,8 +46,8 @@ const REFUSAL_READ_MS = 300
  */
 const ADMITTED_WITHIN_MS = 3000
 
-/** The highest level of commands that the sender of a handshake knows. */
-export const levelKnownBy = ({ level = 1 }: Hello): number => level
+/** The highest cluster version that the sender of a handshake knows. */
+export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
 
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
 export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; readonly reason: string }
@@ -55,12 +55,12 @@ export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; rea
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction {
   /**
-   * The level of commands of the node's cluster, or 1 if it has none. Every version refuses a handshake whose `version`
+   * The node's cluster version, or 1 if it has no cluster. Every release refuses a handshake whose `version`
    * it does not know.
    */
   readonly version: number
-  /** The highest level that the node knows; absent if that is 1. */
-  readonly level?: number
+  /** The highest cluster version that the node knows; absent if that is 1. */
+  readonly knownClusterVersion?: number
   /** Asks for the peer's clock (`ClusterTime`). */
   readonly askedMs?: number
   readonly clusterName: string
@@ -351,16 +351,16 @@ export class Handshakes {
   hello(from: PeerId, hello: Hello, nowMs: number): void {
     const link = this.#links.get(from)
     if (link === undefined || link.isShutOut) return
-    const { durableBatch, version, level = 1 } = this.#parts.cluster.introduction
-    if (hello.version < 1 || hello.version > level) {
+    const { durableBatch, version, knownClusterVersion: known = 1 } = this.#parts.cluster.introduction
+    if (hello.version < 1 || hello.version > known) {
       this.refuse(
         from,
         'version',
-        `this node knows commands up to level ${level}, and the cluster of ${hello.name} uses level ${hello.version}: upgrade this node`
+        `this node knows cluster versions up to ${known}, and the cluster of ${hello.name} is at ${hello.version}: upgrade this node`
       )
       return
     }
-    if (levelKnownBy(hello) < version) {
+    if (clusterVersionKnownBy(hello) < version) {
       this.#parts.cluster.peerRefused(from, 'version', this.#tellOlder(from, link, hello, version, nowMs), hello.name)
       return
     }
@@ -608,14 +608,19 @@ export class Handshakes {
   }
 
   /**
-   * Refuses the connected peers that do not know `level`, or only the one that is named. Nothing more is taken from
-   * them.
+   * Refuses the connected peers that do not know `clusterVersion`, or only the one that is named. Nothing more is taken
+   * from them.
    */
-  refuseOlder(level: number, nowMs: number, only?: PeerId): void {
+  refuseOlder(clusterVersion: number, nowMs: number, only?: PeerId): void {
     for (const [peer, link] of this.#links) {
       const { hello } = link
-      if (hello === undefined || levelKnownBy(hello) >= level || (only ?? peer) !== peer) continue
-      this.#parts.cluster.peerRefused(peer, 'version', this.#tellOlder(peer, link, hello, level, nowMs), hello.name)
+      if (hello === undefined || clusterVersionKnownBy(hello) >= clusterVersion || (only ?? peer) !== peer) continue
+      this.#parts.cluster.peerRefused(
+        peer,
+        'version',
+        this.#tellOlder(peer, link, hello, clusterVersion, nowMs),
+        hello.name
+      )
     }
   }
 
@@ -625,9 +630,9 @@ export class Handshakes {
    * decode.
    * @returns the reason that the peer was given
    */
-  #tellOlder(peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
+  #tellOlder(peer: PeerId, link: Link, hello: Hello, clusterVersion: number, nowMs: number): string {
     const { outbox } = this.#parts
-    const reason = `the cluster uses commands of level ${level}, and ${hello.name} runs an older version that knows only level ${levelKnownBy(hello)}: upgrade ${hello.name} (docs/how-to/upgrade.md)`
+    const reason = `the cluster version is ${clusterVersion}, and ${hello.name} runs an older release that knows only ${clusterVersionKnownBy(hello)}: upgrade ${hello.name} (docs/how-to/upgrade.md)`
     outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
     outbox.cluster(peer, { kind: 'refuse', code: 'version', reason, clusterId: undefined })
     Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })

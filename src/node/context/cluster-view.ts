@@ -13,10 +13,10 @@ export interface ClusterView {
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
   /**
-   * The level of commands that all members know, according to this node's map (`COMMAND_LEVEL_KNOWN`). It never falls.
+   * The cluster version that all members know, according to this node's map (`CLUSTER_VERSION_KNOWN`). It never falls.
    * 1 if there is no map.
    */
-  readonly level: number
+  readonly clusterVersion: number
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined
   memberOf(peer: PeerId): MemberId | undefined

@@ -13,7 +13,7 @@ import { ReportedTolerance } from './reported-tolerance.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
 import { Departures } from './departures.js'
-import { LevelRaiser } from './level-raiser.js'
+import { ClusterVersionRaiser } from './cluster-version-raiser.js'
 import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
@@ -39,7 +39,7 @@ export class Rebalancer {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #departures: Departures
-  readonly #levelRaiser: LevelRaiser
+  readonly #clusterVersionRaiser: ClusterVersionRaiser
   readonly #reconciler: Reconciler
   readonly #changes: Changes
   readonly #plans: CoordinatorQuestion<'plan'>
@@ -68,7 +68,7 @@ export class Rebalancer {
     })
     this.service = new CoordinatorService(node, coordinator, new Recovery(node, calls, random), this.reports)
     this.#departures = new Departures(replicas, health, coordinator, log)
-    this.#levelRaiser = new LevelRaiser(node, calls)
+    this.#clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
     this.#reconciler = new Reconciler(node, this.reports)
     this.#settingsService = new SettingsService(node, coordinator)
     this.settings = new CoordinatorQuestion(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
@@ -148,7 +148,7 @@ export class Rebalancer {
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
-      this.#levelRaiser.nextDeadlineMs
+      this.#clusterVersionRaiser.nextDeadlineMs
     )
   }
 
@@ -166,7 +166,7 @@ export class Rebalancer {
     if (map !== undefined && self !== undefined)
       this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
     this.#settingsService.tick(nowMs)
-    this.#levelRaiser.tick(nowMs)
+    this.#clusterVersionRaiser.tick(nowMs)
     this.#departures.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)

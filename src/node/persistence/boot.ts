@@ -33,7 +33,7 @@ import {
   decodeFoundingRecord,
   decodeInstalling,
   decodeKnownPeer,
-  decodeLevel,
+  decodeClusterVersion,
   decodeLogStart,
   decodeNodeRecord,
   decodeReplicaState,
@@ -41,7 +41,7 @@ import {
   decodeSides,
   encodeBatchNumber,
   encodeNodeRecord,
-  levelKey,
+  clusterVersionKey,
   nodeKey,
   parseMetaKey,
   verifiedPayload
@@ -60,7 +60,7 @@ import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../core/replic
 import type { GroupBoot } from '../../core/replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import { decodeHardState } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { withEdits } from './file-edits.js'
@@ -108,8 +108,8 @@ export interface BootState {
   /** The node's own record, written by an earlier process, or undefined if the disk is new. */
   readonly node: NodeRecord | undefined
   readonly founding: FoundingRecord
-  /** The level of commands that a version must know to start on this disk. */
-  readonly level: number
+  /** The cluster version that a release must know to start on this disk. */
+  readonly clusterVersion: number
   /** The newest cluster map that this node has stored. */
   readonly map: ClusterMap | undefined
   readonly knownPeers: ReadonlyMap<PeerId, KnownPeerRecord>
@@ -285,16 +285,22 @@ export interface BootLoader {
 /**
  * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from
  * running (`PartitionBoot.failure`). A damaged record of the node itself keeps the node from starting.
- * @param knownLevel the highest level of commands that this process knows
- * @throws {DiskError} code `corrupt`, also if the disk requires a higher level
+ * @param knownClusterVersion the highest cluster version that this process knows
+ * @throws {DiskError} code `corrupt`, also if the disk requires a higher cluster version
  */
-export function loadBoot(records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootState {
-  return beginBoot(records, knownLevel).finish()
+export function loadBoot(
+  records: readonly DiskEntry[],
+  knownClusterVersion: number = CLUSTER_VERSION_KNOWN
+): BootState {
+  return beginBoot(records, knownClusterVersion).finish()
 }
 
 /** Like `loadBoot`, but the logs may follow in pieces, so that they are never in memory as a whole. */
-export function beginBoot(records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootLoader {
-  const level = requiredLevel(records, knownLevel)
+export function beginBoot(
+  records: readonly DiskEntry[],
+  knownClusterVersion: number = CLUSTER_VERSION_KNOWN
+): BootLoader {
+  const clusterVersion = requiredClusterVersion(records, knownClusterVersion)
   const loaders = new PartitionLoaders()
   const knownPeers = new Map<PeerId, KnownPeerRecord>()
   let node: NodeRecord | undefined
@@ -344,7 +350,7 @@ export function beginBoot(records: readonly DiskEntry[], knownLevel: number = CO
         case 'history-label':
           history.load(meta, value)
           break
-        default: // the level, which was read first
+        default: // the cluster version, which was read first
       }
     } catch (error) {
       if (meta.kind !== 'system-map') throw unreadable(record, error)
@@ -375,7 +381,7 @@ export function beginBoot(records: readonly DiskEntry[], knownLevel: number = CO
         durableBatch,
         node,
         founding,
-        level,
+        clusterVersion,
         map,
         knownPeers,
         partitions,
@@ -388,22 +394,22 @@ export function beginBoot(records: readonly DiskEntry[], knownLevel: number = CO
 }
 
 /**
- * Checks the level before any other record, because a disk with a higher level may have records that this version would
- * call damaged.
+ * Checks the cluster version before any other record, because a disk with a higher cluster version may have records
+ * that this version would call damaged.
  */
-function requiredLevel(records: readonly DiskEntry[], knownLevel: number): number {
-  const key = levelKey()
+function requiredClusterVersion(records: readonly DiskEntry[], knownClusterVersion: number): number {
+  const key = clusterVersionKey()
   const record = records.find((each) => key.equals(each.key))
-  let level = 1
+  let clusterVersion = 1
   try {
-    if (record !== undefined) level = decodeLevel(record.value)
+    if (record !== undefined) clusterVersion = decodeClusterVersion(record.value)
   } catch (error) {
     throw record === undefined ? error : unreadable(record, error)
   }
-  if (level <= knownLevel) return level
+  if (clusterVersion <= knownClusterVersion) return clusterVersion
   throw new DiskError(
     'corrupt',
-    `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/how-to/upgrade.md)`
+    `this node's cluster is at cluster version ${clusterVersion}, and this release knows only ${knownClusterVersion}. The cluster version never falls: start the release that ran here last, or a newer one (docs/how-to/upgrade.md)`
   )
 }
 

@@ -208,7 +208,10 @@ export class Gateway implements RequestOwner {
     )
   }
 
-  /** Logs a command of level 2 in the partition that has `bucket`. May be called at any point of a turn. */
+  /**
+   * Logs a command other than a plain set or delete in the partition that has `bucket`. May be called at any point of a
+   * turn.
+   */
   command(
     bucket: Bucket,
     write: Exclude<LoggedWrite, WriteOperation>,

@@ -20,7 +20,7 @@ export function statusReport(view: NodeView): StatusReport {
     clusterId: cluster.clusterId,
     clusterName: cluster.map?.clusterName ?? options.clusterName,
     epoch: cluster.epoch,
-    level: cluster.levels.report,
+    clusterVersion: cluster.clusterVersions.report,
     time: view.time.report(view.nowMs),
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,

@@ -430,11 +430,11 @@ class Chaos {
   #demandProgress(): void {
     const { cluster } = this
     const target = (): number => Math.max(...cluster.members.map((node) => node.up.lastIndex))
-    const isLevel = (): boolean =>
+    const isCaughtUp = (): boolean =>
       cluster.leader?.up.isConfigurationCommitted === true &&
       cluster.members.every((node) => node.machine.index === target())
     const applied = (): number => cluster.nodes.reduce((sum, node) => sum + node.machine.index, 0)
-    for (let before = -1; !cluster.run(this.#untilMs, isLevel); before = applied()) {
+    for (let before = -1; !cluster.run(this.#untilMs, isCaughtUp); before = applied()) {
       if (applied() <= before) throw new Error(`liveness: the members do not catch up: ${this.#describe()}`)
     }
     const untilMs = this.#untilMs

@@ -184,7 +184,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** Whether all running nodes have applied the same log to its end. */
-  get isLevel(): boolean {
+  get isCaughtUp(): boolean {
     const ups = this.nodes.filter(({ group }) => group !== undefined)
     const last = Math.max(...ups.map(({ up }) => up.lastIndex))
     return ups.every((node) => node.machine.index === last)

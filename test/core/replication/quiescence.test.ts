@@ -297,7 +297,7 @@ suite('a quiescent group', ({ test }) => {
     expect.equal(offers, [true, true, true, true, true, true]) // one round for each read, and no replica wakes
     cluster.runFor(10_000)
     cluster.write(leader)
-    expect.ok(cluster.runFor(60, () => cluster.isLevel))
+    expect.ok(cluster.runFor(60, () => cluster.isCaughtUp))
     expect.ok(cluster.runFor(2000, () => cluster.leader === leader && leader.isQuiescent))
     expect.is(cluster.leaderChanges, 1)
   })
@@ -376,7 +376,7 @@ suite('a quiescent group', ({ test }) => {
       expect.ok(cluster.runFor(8000, () => cluster.leader?.isQuiescent === true))
       cluster.runFor(5000)
       cluster.start(gone)
-      expect.ok(cluster.runFor(2500, () => cluster.isLevel))
+      expect.ok(cluster.runFor(2500, () => cluster.isCaughtUp))
       expect.ok(cluster.runFor(6000, () => cluster.node(2).isQuiescent))
     }
   })
@@ -407,7 +407,7 @@ suite('a quiescent group', ({ test }) => {
     cluster.runFor(5000)
     expect.ok(leader.isQuiescent)
     cluster.start(cluster.node(4))
-    expect.ok(cluster.runFor(1300, () => cluster.isLevel))
+    expect.ok(cluster.runFor(1300, () => cluster.isCaughtUp))
   })
 
   test('returns leadership to the preferred voter before it becomes quiescent', () => {

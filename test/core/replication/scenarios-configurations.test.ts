@@ -74,7 +74,7 @@ function settle(cluster: Cluster, withinMs = 20_000): void {
     )
   }
   if (!cluster.runFor(withinMs, isWritten))
-    throw new Error(`seed ${cluster.options.seed}: not level:\n${cluster.log.join('\n')}`)
+    throw new Error(`seed ${cluster.options.seed}: not caught up:\n${cluster.log.join('\n')}`)
   for (const node of cluster.members) cluster.invariants.checkMachine(node.member, node.machine)
 }
 

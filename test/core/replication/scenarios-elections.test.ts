@@ -140,7 +140,7 @@ suite('scenarios of elections', ({ test }) => {
     expect.ok(
       cluster.runFor(
         3 * TIMEOUT_MS,
-        () => cluster.isLevel && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== undefined)
+        () => cluster.isCaughtUp && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== undefined)
       )
     )
     expect.ok(cluster.leaderChanges <= 2)
@@ -267,7 +267,7 @@ suite('scenarios of elections', ({ test }) => {
       expect.ok(cluster.nowMs - fromMs < 50, `took ${cluster.nowMs - fromMs} ms`)
     }
     cluster.runFor(500)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
   })
 
   test('12. a handover to a dead member is given up, and the leader continues', () => {

@@ -18,7 +18,7 @@ suite('scenarios of the log', ({ test }) => {
       }
       cluster.runFor(300)
       expect.is(cluster.acknowledgedCount, 50)
-      expect.ok(cluster.isLevel)
+      expect.ok(cluster.isCaughtUp)
     })
   }
 
@@ -28,7 +28,7 @@ suite('scenarios of the log', ({ test }) => {
     cluster.runFor(105 - (cluster.nowMs % 100))
     cluster.write(leader)
     cluster.runFor(60)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
   })
 
   test('2. figure 8: an entry of an earlier term on a majority is not reported as committed, and may be overwritten', () => {
@@ -75,7 +75,7 @@ suite('scenarios of the log', ({ test }) => {
     cluster.network.heal()
     delete cluster.hooks.drops
     cluster.start(s1)
-    expect.ok(cluster.runFor(10_000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(10_000, () => cluster.isCaughtUp))
     expect.is(cluster.invariants.committedEntry(2)?.term, 3)
     expect.is(cluster.termsOf(s1)[1], 3)
   })
@@ -103,7 +103,7 @@ suite('scenarios of the log', ({ test }) => {
     cluster.run(1000, () => cluster.node(1).up.role === 'leader')
     expect.is(cluster.node(1).up.role, 'leader')
     expect.ok(
-      cluster.runFor(300, () => cluster.isLevel),
+      cluster.runFor(300, () => cluster.isCaughtUp),
       'all have caught up before the second heartbeat'
     )
     for (const node of cluster.nodes) {
@@ -137,7 +137,7 @@ suite('scenarios of the log', ({ test }) => {
     cluster.elect()
     cluster.network.heal()
     cluster.start(two)
-    expect.ok(cluster.runFor(20_000, () => cluster.isLevel && cluster.leader !== undefined))
+    expect.ok(cluster.runFor(20_000, () => cluster.isCaughtUp && cluster.leader !== undefined))
   })
 
   test('5. power loss on all members at once, at any moment, loses no acknowledged write', () => {
@@ -190,7 +190,7 @@ suite('scenarios of the log', ({ test }) => {
     )
     cluster.write(leader)
     cluster.runFor(100)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
     expect.equal(cluster.anomalies, [])
   })
 
@@ -210,7 +210,7 @@ suite('scenarios of the log', ({ test }) => {
     for (const { from, to, message } of [...recorded].reverse()) cluster.step(cluster.node(to), from, message)
     cluster.write(leader)
     cluster.runFor(500)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
     expect.is(leader.up.role, 'leader')
     expect.equal(cluster.anomalies, [])
   })
@@ -237,7 +237,7 @@ suite('scenarios of the log', ({ test }) => {
     expect.is(cluster.acknowledgedCount, 2)
     cluster.network.heal()
     cluster.runFor(3000)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
   })
 
   test('18. reads at every member, during writes and handovers, see all writes acknowledged before', () => {

@@ -32,11 +32,11 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   test('19. a follower that needs compacted entries gets one snapshot, and the log from there', () => {
     const { cluster, leader, follower } = sleeper('behind')
     cluster.start(follower)
-    expect.ok(cluster.runFor(1000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(1000, () => cluster.isCaughtUp))
     expect.is(cluster.snapshotsInstalled, 1)
     cluster.write(leader)
     cluster.runFor(100)
-    expect.ok(cluster.isLevel)
+    expect.ok(cluster.isCaughtUp)
     expect.is(cluster.snapshotsInstalled, 1)
     cluster.invariants.checkMachine(follower.member, follower.machine)
   })
@@ -50,7 +50,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.runFor(50)
       cluster.start(follower)
       expect.ok(
-        cluster.runFor(8000, () => cluster.isLevel),
+        cluster.runFor(8000, () => cluster.isCaughtUp),
         `after ${at} ms`
       )
       cluster.invariants.checkMachine(follower.member, follower.machine)
@@ -64,7 +64,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.runFor(at)
       cluster.crash(leader)
       expect.ok(
-        cluster.runFor(12_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true),
+        cluster.runFor(12_000, () => cluster.isCaughtUp && cluster.leader?.up.isLeaderReady === true),
         `after ${at} ms`
       )
     }
@@ -93,7 +93,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.runFor(20)
       compactAll(cluster)
     }
-    expect.ok(cluster.runFor(5000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(5000, () => cluster.isCaughtUp))
     expect.ok(cluster.snapshotsInstalled >= 2)
     cluster.invariants.checkMachine(follower.member, follower.machine)
   })
@@ -114,7 +114,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
     }
     for (const node of cluster.nodes) if (node !== old) cluster.compact(node, 2)
     cluster.network.heal()
-    expect.ok(cluster.runFor(5000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(5000, () => cluster.isCaughtUp))
     expect.is(cluster.snapshotsInstalled, 1)
     cluster.invariants.checkMachine(old.member, old.machine)
   })
@@ -126,7 +126,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
     cluster.network.cut(leader.member, follower.member)
     cluster.runFor(100)
     cluster.network.heal()
-    expect.ok(cluster.runFor(5000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(5000, () => cluster.isCaughtUp))
   })
 
   test('20. with a window and batches of one entry, a follower that is far behind catches up, and no backlog builds up', () => {
@@ -154,7 +154,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
         underWay--
       })
     }
-    expect.ok(cluster.runFor(2000, () => cluster.isLevel))
+    expect.ok(cluster.runFor(2000, () => cluster.isCaughtUp))
     expect.is(most, 1)
   })
 
@@ -180,7 +180,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
         cluster.runFor(10)
       }
       expect.ok(
-        cluster.runFor(20_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true),
+        cluster.runFor(20_000, () => cluster.isCaughtUp && cluster.leader?.up.isLeaderReady === true),
         `seed ${seed}`
       )
     }

@@ -250,7 +250,7 @@ export class FakeNode implements NodeApi {
       clusterName: 'test',
       epoch: 1,
       time: { estimateMs: 1, source: 'own', clocks: 1, ownClockAheadMs: 0, warning: undefined },
-      level: { cluster: 2, known: 2, heldBackBy: [], advice: undefined },
+      clusterVersion: { current: 2, known: 2, heldBackBy: [], advice: undefined },
       coordinator: 'node1',
       generation: 1,
       uptimeMs: 5,

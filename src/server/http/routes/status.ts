@@ -44,9 +44,9 @@ const statusSchema = s.namedObject('Status', {
     memoryBytes: s.nullable(s.whole())
   }),
   failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
-  level: s.object({
-    cluster: s.whole('Which commands the cluster accepts.'),
-    known: s.whole('The highest level that this version knows.'),
+  clusterVersion: s.object({
+    current: s.whole('Which commands the cluster accepts.'),
+    known: s.whole('The highest cluster version that this release knows.'),
     heldBackBy: s.list(s.object({ name: s.text(), reason: s.oneOfWords('older', 'absent', 'unconnected') })),
     advice: s.nullable(s.text())
   }),

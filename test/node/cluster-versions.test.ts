@@ -1,29 +1,32 @@
-/** How the first release will get to the second: nodes that play the next version agree on its level of commands. */
+/** How the first release will get to the second: nodes that play the next release agree on its cluster version. */
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/core/cluster-map/index.js'
-import { levelKey } from '../../src/core/disk-format/index.js'
-import type { LevelReport, NodeOrigin } from '../../src/ports/index.js'
+import { clusterVersionKey } from '../../src/core/disk-format/index.js'
+import type { ClusterVersionReport, NodeOrigin } from '../../src/ports/index.js'
 import { addressAt } from '../../sim/world/identities.js'
-import { NEXT_LEVEL as KNOWN, World } from '../../sim/world/world.js'
+import { NEXT_CLUSTER_VERSION as KNOWN, World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { isReady, mapOn } from './scaling-world.js'
 
-const levelAt = (world: World, name: string): LevelReport | undefined => world.node(name).driver?.status().level
-const hasPromised = (world: World, name: string): boolean => world.node(name).disk.get(levelKey()) !== undefined
-const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === KNOWN)
+const versionAt = (world: World, name: string): ClusterVersionReport | undefined =>
+  world.node(name).driver?.status().clusterVersion
+const hasPromised = (world: World, name: string): boolean =>
+  world.node(name).disk.get(clusterVersionKey()) !== undefined
+const hasRisen = (world: World): boolean =>
+  world.running().every(({ name }) => versionAt(world, name)?.current === KNOWN)
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
-function join(world: World, name: string, commandLevel: number, through = 'a'): void {
-  world.add(name, { kind: 'joiner' }, [world.node(through).address]).commandLevel = commandLevel
+function join(world: World, name: string, knownClusterVersion: number, through = 'a'): void {
+  world.add(name, { kind: 'joiner' }, [world.node(through).address]).knownClusterVersion = knownClusterVersion
   world.start(name)
 }
 
-/** A cluster whose nodes, one for each letter, all know only level 1. */
+/** A cluster whose nodes, one for each letter, all know only cluster version 1. */
 async function oldCluster(seed: string, names = 'abc', options: Partial<WorldOptions> = {}): Promise<World> {
   const world = new World({ seed, ...options })
-  world.add('a', { kind: 'lone', partitions: 2, replicas: 3 }).commandLevel = 1
+  world.add('a', { kind: 'lone', partitions: 2, replicas: 3 }).knownClusterVersion = 1
   world.start('a')
   for (const name of names) {
     if (name !== 'a') join(world, name, 1)
@@ -36,14 +39,16 @@ async function oldCluster(seed: string, names = 'abc', options: Partial<WorldOpt
   return world
 }
 
-async function restart(world: World, name: string, commandLevel: number): Promise<void> {
+async function restart(world: World, name: string, knownClusterVersion: number): Promise<void> {
   if (world.node(name).isUp) world.crash(name)
-  world.node(name).commandLevel = commandLevel
+  world.node(name).knownClusterVersion = knownClusterVersion
   world.start(name)
   await isReady(world, name)
 }
 
-/** Adds the nodes of a configuration file, and starts those in `started`. Upper-case letters know only level 1. */
+/**
+ * Adds the nodes of a configuration file, and starts those in `started`. Upper-case letters know only 1.
+ */
 function startFile(seed: string, names: string, started: string): World {
   const world = new World({ seed })
   const peers = names
@@ -57,38 +62,39 @@ function startFile(seed: string, names: string, started: string): World {
     replicas: 3,
     configuration: '{}'
   }
-  for (const name of names) world.add(name.toLowerCase(), origin).commandLevel = name === name.toLowerCase() ? KNOWN : 1
+  for (const name of names)
+    world.add(name.toLowerCase(), origin).knownClusterVersion = name === name.toLowerCase() ? KNOWN : 1
   for (const name of started) world.start(name)
   return world
 }
 
-suite('the level of a new cluster', ({ test }) => {
+suite('the cluster version of a new cluster', ({ test }) => {
   test('is the highest known in the first map of a lone node, and of a file whose nodes have not all started', async () => {
     const lone = new World({ seed: 'lone' })
-    lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).commandLevel = KNOWN
+    lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).knownClusterVersion = KNOWN
     lone.start('a')
     for (const world of [lone, startFile('file', 'abcd', 'abc')]) {
       expect.ok(await world.until(() => world.node('a').driver?.status().clusterId !== undefined, 10_000))
       expect.equal(
-        [world.node('a').driver?.status().epoch, levelAt(world, 'a')],
-        [1, { cluster: KNOWN, known: KNOWN, heldBackBy: [], advice: undefined }]
+        [world.node('a').driver?.status().epoch, versionAt(world, 'a')],
+        [1, { current: KNOWN, known: KNOWN, heldBackBy: [], advice: undefined }]
       )
       expect.ok(hasPromised(world, 'a'))
     }
   })
 
-  test('is 1 if a founding member runs the older version, and rises once that one is upgraded', async () => {
+  test('is 1 if a founding member runs the older release, and rises once that one is upgraded', async () => {
     for (const names of ['abC', 'Abc']) {
       const world = startFile(names, names, 'abc')
       const old = names === 'abC' ? 'c' : 'a'
       for (const name of 'abc') await isReady(world, name)
-      expect.equal(levelAt(world, 'b')?.heldBackBy, [{ name: old, reason: 'older' }])
+      expect.equal(versionAt(world, 'b')?.heldBackBy, [{ name: old, reason: 'older' }])
       await restart(world, old, KNOWN)
       expect.ok(await world.until(() => hasRisen(world), 10_000))
     }
   })
 
-  test('keeps out a node of the file that comes late with the older version, and tells it why', async () => {
+  test('keeps out a node of the file that comes late with the older release, and tells it why', async () => {
     const world = startFile('late', 'abcD', 'abc')
     await isReady(world, 'a')
     world.start('d')
@@ -102,14 +108,14 @@ suite('the level of a new cluster', ({ test }) => {
   })
 })
 
-suite('the level in an upgrade', ({ test }) => {
+suite('the cluster version in an upgrade', ({ test }) => {
   test('rises only with the last member, and until then a node can go back', async () => {
     const world = await oldCluster('rolling')
     await restart(world, 'a', KNOWN)
     await restart(world, 'b', KNOWN)
     await world.run(5000)
-    expect.equal(levelAt(world, 'a'), {
-      cluster: 1,
+    expect.equal(versionAt(world, 'a'), {
+      current: 1,
       known: KNOWN,
       heldBackBy: [{ name: 'c', reason: 'older' }],
       advice: 'c runs an older version: upgrade it (docs/how-to/upgrade.md)'
@@ -117,7 +123,7 @@ suite('the level in an upgrade', ({ test }) => {
     await restart(world, 'b', 1)
     await restart(world, 'c', KNOWN)
     await world.run(5000)
-    expect.equal(levelAt(world, 'c')?.heldBackBy, [{ name: 'b', reason: 'older' }])
+    expect.equal(versionAt(world, 'c')?.heldBackBy, [{ name: 'b', reason: 'older' }])
     expect.equal(
       ['a', 'b', 'c'].map((name) => hasPromised(world, name)),
       [false, false, false]
@@ -126,9 +132,9 @@ suite('the level in an upgrade', ({ test }) => {
     expect.ok(await world.until(() => hasRisen(world), 10_000))
 
     world.crash('b')
-    world.node('b').commandLevel = 1
+    world.node('b').knownClusterVersion = 1
     world.start('b')
-    expect.match(world.node('b').fatal ?? '', /uses commands of level 2, and this version knows only level 1/)
+    expect.match(world.node('b').fatal ?? '', /is at cluster version 2, and this release knows only 1/)
   })
 
   test('waits for an absent member, until it is removed', async () => {
@@ -138,7 +144,7 @@ suite('the level in an upgrade', ({ test }) => {
     for (const name of 'abc') await restart(world, name, KNOWN)
     await world.run(20_000)
     expect.equal(
-      [levelAt(world, 'a')?.cluster, levelAt(world, 'a')?.heldBackBy],
+      [versionAt(world, 'a')?.current, versionAt(world, 'a')?.heldBackBy],
       [1, [{ name: 'd', reason: 'absent' }]]
     )
     world.node('a').driver?.changeMember(toNodeName('d'), 'leave', { timeoutMs: 10_000 }, () => {})
@@ -158,7 +164,7 @@ suite('the level in an upgrade', ({ test }) => {
     await restart(world, late, 1)
     await world.run(10_000)
     expect.equal(
-      ['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster),
+      ['a', 'b', 'c'].map((name) => versionAt(world, name)?.current),
       [1, 1, 1]
     )
     expect.is((await world.set(late, 'k', 'v')).kind, 'set')
@@ -174,27 +180,27 @@ suite('the level in an upgrade', ({ test }) => {
     disk.stall(true)
     await world.run(1500)
     expect.equal(
-      ['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster),
+      ['a', 'b', 'c'].map((name) => versionAt(world, name)?.current),
       [1, 1, 1]
     )
     disk.stall(false)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
   })
 
-  test('never has a member with the older version, whenever that one asks to join', async () => {
+  test('never has a member with the older release, whenever that one asks to join', async () => {
     const outcomes = new Set<string>()
     for (const delayMs of [0, 150, 400, 700, 1500]) {
       const world = await oldCluster('join')
       for (const name of 'ab') await restart(world, name, KNOWN)
       await world.run(3000)
       world.crash('c')
-      world.node('c').commandLevel = KNOWN
+      world.node('c').knownClusterVersion = KNOWN
       world.start('c')
       await world.run(delayMs)
       join(world, 'x', 1)
       await world.run(8000)
       const isMember = mapOn(world, 'a').members.some(({ name }) => name === 'x')
-      expect.is(levelAt(world, 'a')?.cluster, isMember ? 1 : KNOWN)
+      expect.is(versionAt(world, 'a')?.current, isMember ? 1 : KNOWN)
       if (!isMember) expect.match(reasonsAt(world, 'x'), /upgrade (x|this node)/)
       outcomes.add(isMember ? 'admitted' : 'refused')
     }
@@ -206,7 +212,7 @@ suite('the level in an upgrade', ({ test }) => {
     const log = (node: string): Logger => ({
       ...silentLogger,
       info: (message) => {
-        if (message.includes('level of the cluster has risen')) risen.push(node)
+        if (message.includes('cluster version has risen')) risen.push(node)
       }
     })
     const names = 'abcdefghij'
@@ -218,11 +224,11 @@ suite('the level in an upgrade', ({ test }) => {
 
   test('is raised only in the map whose members have promised it, and never lowered', async () => {
     const map = mapOn(await oldCluster('command'), 'a')
-    const raised = applyMapCommand(map, { kind: 'raise', level: 2, epoch: map.epoch }).map
-    expect.equal([raised.level, raised.epoch], [2, map.epoch + 1])
+    const raised = applyMapCommand(map, { kind: 'raise', clusterVersion: 2, epoch: map.epoch }).map
+    expect.equal([raised.clusterVersion, raised.epoch], [2, map.epoch + 1])
     const other = applyMapCommand(map, { kind: 'lose', member: toMemberId(3) }).map
-    expect.is(applyMapCommand(other, { kind: 'raise', level: 2, epoch: map.epoch }).map, other)
-    expect.is(applyMapCommand(raised, { kind: 'raise', level: 1, epoch: raised.epoch }).map, raised)
-    expect.is(applyMapCommand(raised, { kind: 'recover', lost: [toMemberId(3)], groups: [] }).map.level, 2)
+    expect.is(applyMapCommand(other, { kind: 'raise', clusterVersion: 2, epoch: map.epoch }).map, other)
+    expect.is(applyMapCommand(raised, { kind: 'raise', clusterVersion: 1, epoch: raised.epoch }).map, raised)
+    expect.is(applyMapCommand(raised, { kind: 'recover', lost: [toMemberId(3)], groups: [] }).map.clusterVersion, 2)
   })
 })

@@ -1,0 +1,118 @@
+import type { Generation, MemberId, PeerId } from '../../base/index.js'
+import { clusterVersionOf } from '../../core/cluster-map/index.js'
+import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/index.js'
+import type { Calls } from '../calls/calls.js'
+import { FROM_MEMBERS } from '../calls/calls.js'
+import type { ClusterVersions } from '../cluster/cluster-versions.js'
+import type { MessageRelay } from '../calls/message-relay.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+
+/** How often the coordinator checks whether the cluster version can rise, and repeats its questions, in ms. */
+const CHECK_EVERY_MS = 500
+/**
+ * The most members that are asked at one time. In a large cluster each question may open a connection, and one silent
+ * member blocks all anyway.
+ */
+const ASKED_MAX = 16
+
+type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-version-reply' }>
+
+/**
+ * Raises the cluster version, if this node is the coordinator, and answers the coordinator otherwise
+ * (`src/core/cluster-map/DESIGN.md`, "Cluster versions"). There are three steps: all members run a release that knows
+ * the next cluster version; all promise on their disks never to run an older one; the map gets the cluster version.
+ * Nothing is sent or kept once the cluster has the cluster version that this release knows.
+ */
+export class ClusterVersionRaiser {
+  readonly #node: ClusterContext
+  readonly #relay: MessageRelay
+  readonly #clusterVersions: ClusterVersions
+  /**
+   * The last answer of each member. A promise holds for good, but what a member knows holds only for the process that
+   * said it.
+   */
+  readonly #answers = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
+  #checkAtMs = Infinity
+
+  constructor(node: ClusterContext, calls: Calls) {
+    this.#node = node
+    this.#relay = calls.relay
+    this.#clusterVersions = node.cluster.clusterVersions
+    calls.on('cluster-version-request', FROM_MEMBERS, ({ promise }, from) => this.#request(from, promise))
+    calls.on('cluster-version-reply', FROM_MEMBERS, (reply, from) => this.#reply(from, reply))
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  /** Answers a member's question, after the promise that it asks for is durable. */
+  #request(from: PeerId, promise: number): void {
+    const { commit } = this.#node
+    const answer = (): void => {
+      this.#relay.send([from], {
+        kind: 'cluster-version-reply',
+        known: this.#clusterVersions.known,
+        promised: this.#clusterVersions.promised
+      })
+    }
+    if (this.#clusterVersions.promise(promise)) commit.afterUrgentFlush(answer)
+    else answer()
+  }
+
+  #reply(from: PeerId, reply: ClusterVersionReply): void {
+    const member = this.#node.cluster.memberOf(from)
+    if (member !== undefined && this.#checkAtMs !== Infinity)
+      this.#answers.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
+  }
+
+  tick(nowMs: number): void {
+    const { cluster, replicas } = this.#node
+    const map = cluster.clusterVersion < this.#clusterVersions.known ? replicas.coordinatorMap : undefined
+    if (map === undefined) {
+      if (this.#checkAtMs !== Infinity) this.#answers.clear()
+      this.#checkAtMs = Infinity
+    } else if (this.#checkAtMs === Infinity || nowMs >= this.#checkAtMs) {
+      this.#checkAtMs = nowMs + CHECK_EVERY_MS
+      this.#check(map, clusterVersionOf(map) + 1)
+    }
+  }
+
+  #check(map: ClusterMap, clusterVersion: number): void {
+    const { cluster, replicas, health } = this.#node
+    for (const peer of this.#answers.keys()) if (cluster.memberOf(peer) === undefined) this.#answers.delete(peer)
+    const lacking = map.members.flatMap(({ id, peer }) =>
+      peer === undefined || id === cluster.selfMember || (this.#answers.get(peer)?.promised ?? 0) >= clusterVersion
+        ? []
+        : { id, peer }
+    )
+    const ask = (members: typeof lacking, promise: number): void => {
+      this.#relay.send(
+        members.slice(0, ASKED_MAX).map(({ peer }) => peer),
+        { kind: 'cluster-version-request', promise }
+      )
+    }
+    // A promise cannot be taken back. So none is asked for while the upgrade may still be given up.
+    const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
+    if (doubtful.length > 0) {
+      if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))
+        ask(doubtful, 0)
+      return
+    }
+    this.#clusterVersions.promise(clusterVersion)
+    if (lacking.length > 0) ask(lacking, clusterVersion)
+    else if (this.#clusterVersions.promised >= clusterVersion && !replicas.isMapChanging)
+      replicas.proposeMap({ kind: 'raise', clusterVersion, epoch: map.epoch })
+  }
+
+  /**
+   * The cluster version that a member's running process knows, from its handshake or its answer. Undefined if it has
+   * given neither, or is not running.
+   */
+  #knownBy(member: MemberId, peer: PeerId): number | undefined {
+    const { health } = this.#node
+    const answer = this.#answers.get(peer)
+    const isCurrent = health.isRunning(member) && answer?.generation === health.generationOf(member)
+    return this.#clusterVersions.knownBy(member) ?? (isCurrent ? answer?.known : undefined)
+  }
+}
