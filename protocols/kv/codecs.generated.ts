@@ -137,7 +137,7 @@ export const holdQueryCodec = message<HoldQuery>('hold query', { kind: 'hold', f
 export const heldQueryCodec = message<HeldQuery>('held query', {
   kind: 'held',
   fields: [
-    { number: 1, name: 'snapshot', codec: uint() },
+    { number: 1, name: 'exportNumber', codec: uint() },
     { number: 2, name: 'isRelease', codec: bool },
     { number: 3, name: 'cursor', codec: bytes({ max: HELD_CURSOR_BYTES_MAX, view: true }) }
   ]
@@ -183,7 +183,7 @@ export const holdResultCodec = converted(
     groups: [{ ...FORMATS.BucketRange, name: 'buckets' }],
     fields: [
       { number: 1, name: 'member', codec: uint() },
-      { number: 2, name: 'snapshot', codec: uint() },
+      { number: 2, name: 'exportNumber', codec: uint() },
       { number: 3, group: 'buckets', name: 'first', codec: uint(FORMATS.Bucket) },
       { number: 4, group: 'buckets', name: 'last', codec: uint(FORMATS.Bucket) },
       { number: 5, name: 'partition', codec: uint() },

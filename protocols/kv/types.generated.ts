@@ -114,11 +114,11 @@ export interface HoldQuery {
   readonly kind: 'hold'
 }
 
-/** Asks the node that holds a snapshot for a page of it. That node needs no replica. */
+/** Asks the node that holds an export for a page of it. That node needs no replica. */
 export interface HeldQuery {
   readonly kind: 'held'
-  readonly snapshot: number
-  /** The snapshot is released, and the result has no keys. */
+  readonly exportNumber: number
+  /** The export is released, and the result has no keys. */
   readonly isRelease: boolean
   /** From the page before. Empty for the first page. */
   readonly cursor: Uint8Array
@@ -150,12 +150,12 @@ export interface HeadResult {
 
 export interface HoldResult {
   readonly kind: 'hold'
-  /** The member id of the node that holds the snapshot. */
+  /** The member id of the node that holds the export. */
   readonly member: number
-  /** The snapshot's number there. */
-  readonly snapshot: number
+  /** The export's number there. */
+  readonly exportNumber: number
   readonly partition: number
-  /** The last log entry that the snapshot contains. */
+  /** The last log entry that the export contains. */
   readonly index: number
   readonly revision: number
   /** The cluster's time at that moment, in ms since 1970. */
@@ -172,7 +172,7 @@ export interface HoldResult {
 export interface EncodedHoldResult {
   readonly kind: 'hold'
   readonly member: number
-  readonly snapshot: number
+  readonly exportNumber: number
   readonly partition: number
   readonly index: number
   readonly revision: number

@@ -5,7 +5,7 @@ import type {
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  DiskSnapshot,
+  ReadView,
   KeyRange,
   RangeEntry,
   RangeRead,
@@ -68,7 +68,7 @@ export class CheckedLog implements OpenDisk {
   readonly #host: LogHost
   /** The batches that were not acknowledged, oldest first. */
   readonly #pending: Batch[] = []
-  readonly #snapshots = new WeakMap<DiskSnapshot, { readonly real: DiskSnapshot; readonly model: ByteMap }>()
+  readonly #readViews = new WeakMap<ReadView, { readonly real: ReadView; readonly model: ByteMap }>()
   /** Each rejects a promise that waits for a file. */
   readonly #waiting = new Set<(error: DiskError) => void>()
   #ended: DiskError | undefined
@@ -136,9 +136,9 @@ export class CheckedLog implements OpenDisk {
     })
   }
 
-  snapshot(): DiskSnapshot {
-    const [real, model] = [this.#read(() => this.#log.snapshot()), this.#host.model.fork()]
-    const snapshot: DiskSnapshot = {
+  readView(): ReadView {
+    const [real, model] = [this.#read(() => this.#log.readView()), this.#host.model.fork()]
+    const readView: ReadView = {
       get: (key) =>
         this.#checked(
           key,
@@ -151,9 +151,9 @@ export class CheckedLog implements OpenDisk {
         if (this.#ended === undefined) real.close()
       }
     }
-    this.#snapshots.set(snapshot, { real, model })
-    this.#host.count('snapshots')
-    return snapshot
+    this.#readViews.set(readView, { real, model })
+    this.#host.count('read views')
+    return readView
   }
 
   async *#chunks(
@@ -161,10 +161,10 @@ export class CheckedLog implements OpenDisk {
     expected: DiskEntry[]
   ): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     for (let next = await this.#next(chunks); next.done !== true; next = await this.#next(chunks)) {
-      this.#compare('a snapshot', next.value, expected.splice(0, next.value.length))
+      this.#compare('a read view', next.value, expected.splice(0, next.value.length))
       yield next.value
     }
-    this.#compare('a snapshot', [], expected)
+    this.#compare('a read view', [], expected)
   }
 
   /**
@@ -185,9 +185,9 @@ export class CheckedLog implements OpenDisk {
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void {
-    const frozen = snapshot && this.#snapshots.get(snapshot)
+    const frozen = readView && this.#readViews.get(readView)
     const model = frozen?.model ?? this.#host.model
     const expected = readRanges(model, NO_FAULTS, reads).map(({ entries }, at) => {
       const read = reads[at] as RangeRead

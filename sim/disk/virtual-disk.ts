@@ -8,7 +8,7 @@ import type {
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  DiskSnapshot,
+  ReadView,
   KeyRange,
   RangeRead,
   RangeResult
@@ -31,7 +31,7 @@ import { StepTimer } from './step-timer.js'
 import type { DeferStep } from './step-timer.js'
 import { Survival } from './survival.js'
 import type { CrashOutcome } from './survival.js'
-import { VirtualSnapshot } from './virtual-snapshot.js'
+import { VirtualReadView } from './virtual-read-view.js'
 
 export interface VirtualDiskOptions extends MediumHooks {
   /**
@@ -112,10 +112,10 @@ export class VirtualDisk implements Disk {
     this.#schedule()
   }
 
-  snapshot(): DiskSnapshot {
+  readView(): ReadView {
     const session = this.#session
-    return new VirtualSnapshot(this.#medium.visible.fork(), this.#reads, () => {
-      if (session !== this.#session) throw new DiskError('closed', 'the process that took this snapshot has ended')
+    return new VirtualReadView(this.#medium.visible.fork(), this.#reads, () => {
+      if (session !== this.#session) throw new DiskError('closed', 'the process that took this read view has ended')
       this.#checkReadable()
     })
   }
@@ -126,14 +126,14 @@ export class VirtualDisk implements Disk {
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void {
     assert(this.#defer !== undefined, 'a disk without `defer` cannot read ranges')
     const session = this.#session
     const outcome =
       this.#medium.lost ??
       this.#reads.failure ??
-      (snapshot as VirtualSnapshot | undefined)?.readRanges(reads) ??
+      (readView as VirtualReadView | undefined)?.readRanges(reads) ??
       readRanges(this.#medium.visible, this.#reads, reads)
     this.#defer(
       () => {
@@ -205,7 +205,7 @@ export class VirtualDisk implements Disk {
 
   /**
    * Ends the process that uses the disk, and leaves the disk ready for the next process. The old process gets no more
-   * callbacks, and its disk snapshots can no longer be read. `Survival` decides which pending writes are lost. Data
+   * callbacks, and its read views can no longer be read. `Survival` decides which pending writes are lost. Data
    * that the disk reported as durable during a `lie` fault are lost too, except with `loses = 'nothing'`.
    * @param random decides which writes survive; not needed for `everything` and `nothing`
    * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them

@@ -149,7 +149,7 @@ export const STORE_PROMISES = {
   watch: 'no change is missed, doubled or out of order in a watch',
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',
   backup:
-    "a snapshot for a backup has exactly the keys of one point of its partition's log, which is after all earlier answers",
+    "an export for a backup has exactly the keys of one point of its partition's log, which is after all earlier answers",
   counter: 'a counter raised N times shows N, whatever was repeated',
   fencing: 'no write with an old fencing token is applied',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */

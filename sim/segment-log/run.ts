@@ -1,6 +1,6 @@
 import { Prng, silentLogger } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskDone, DiskOperation, DiskSnapshot } from '../../src/ports/index.js'
+import type { DiskDone, DiskOperation, ReadView } from '../../src/ports/index.js'
 import { REFERRERS_RANGE, SegmentLog } from '../../src/disk/log/index.js'
 import type { SegmentLogOptions } from '../../src/disk/log/index.js'
 import type { ByteMap } from '../disk/byte-map.js'
@@ -52,7 +52,7 @@ class LogRun {
    * ended the run.
    */
   #state: 'starting' | 'running' | 'failed' | 'over' = 'starting'
-  #snapshots: Array<{ readonly snapshot: DiskSnapshot; readonly expected: ByteMap }> = []
+  #readViews: Array<{ readonly readView: ReadView; readonly expected: ByteMap }> = []
   #readCount = 0
 
   constructor(random: Prng) {
@@ -104,7 +104,7 @@ class LogRun {
 
   #start(): void {
     this.files.readFailure = undefined
-    this.#snapshots = []
+    this.#readViews = []
     this.#readCount = 0
     this.#state = 'over'
     if (this.#model.isDamaged && this.files.isTailDamaged) {
@@ -193,9 +193,9 @@ class LogRun {
       if (model.batches.length < 3) this.#write(this.#workload.batch())
     } else if (drawn < 70) model.checkGet(disk, model.visible(disk), this.#workload.key())
     else if (drawn < 76) this.#readRanges(model.visible(disk))
-    else if (drawn < 82) this.#readSnapshot()
-    else if (drawn < 84) this.#snapshots.push({ snapshot: disk.snapshot(), expected: model.visible(disk) })
-    else if (drawn < 88) this.#snapshots.splice(random.below(3), 1)[0]?.snapshot.close()
+    else if (drawn < 82) this.#readFromView()
+    else if (drawn < 84) this.#readViews.push({ readView: disk.readView(), expected: model.visible(disk) })
+    else if (drawn < 88) this.#readViews.splice(random.below(3), 1)[0]?.readView.close()
     else if (drawn < 99) disk.tick(random.chance(1, 4))
     else {
       const range = this.#workload.range()
@@ -220,25 +220,25 @@ class LogRun {
     )
   }
 
-  #readSnapshot(): void {
-    const open = this.#snapshots[this.#random.below(2)]
+  #readFromView(): void {
+    const open = this.#readViews[this.#random.below(2)]
     if (open === undefined) return
-    this.#model.checkGet(open.snapshot, open.expected, this.#workload.key())
-    this.#readRanges(open.expected, open.snapshot)
+    this.#model.checkGet(open.readView, open.expected, this.#workload.key())
+    this.#readRanges(open.expected, open.readView)
   }
 
-  #readRanges(expected: ByteMap, snapshot?: DiskSnapshot): void {
+  #readRanges(expected: ByteMap, readView?: ReadView): void {
     const reads = this.#workload.reads()
     this.#readCount++
     this.#disk.readRanges(
       reads,
       (found) => {
         this.#readCount--
-        const isClosed = snapshot !== undefined && !this.#snapshots.some((open) => open.snapshot === snapshot)
+        const isClosed = readView !== undefined && !this.#readViews.some((open) => open.readView === readView)
         if (!(isClosed && found instanceof DiskError && found.code === 'closed'))
           this.#model.checkRanges(found, expected, reads)
       },
-      snapshot
+      readView
     )
   }
 

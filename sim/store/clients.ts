@@ -6,8 +6,8 @@ import type {
   CountAnswer,
   ScanAnswer,
   ScanRequest,
-  SnapshotAnswer,
-  SnapshotRequest,
+  ExportAnswer,
+  ExportRequest,
   StoreApi,
   StoreOptions,
   TransactionAnswer
@@ -16,7 +16,7 @@ import type { Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { show } from './text.js'
 
-type Answer = TransactionAnswer | ScanAnswer | ClearAnswer | CountAnswer | SnapshotAnswer
+type Answer = TransactionAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer
 
 /** One request of a client, and its answer. */
 export interface Call<Request = unknown, Answered extends Answer = Answer> {
@@ -129,14 +129,14 @@ export class StoreClients {
     )
   }
 
-  snapshot(
+  export(
     node: VirtualNode,
-    request: SnapshotRequest,
+    request: ExportRequest,
     options: StoreOptions,
-    over: (call: Call<SnapshotRequest, SnapshotAnswer>) => void
+    over: (call: Call<ExportRequest, ExportAnswer>) => void
   ): void {
     this.#send(node, request, options, over, (store, answer) => {
-      store.snapshot(request, options, answer)
+      store.export(request, options, answer)
     })
   }
 

@@ -17,7 +17,7 @@ import { show } from './text.js'
 import { Totals } from './totals.js'
 import type { Stage } from './workloads/actor.js'
 import { runBackups } from './workloads/backups.js'
-import type { ReadSnapshot } from './workloads/backups.js'
+import type { ReadExport } from './workloads/backups.js'
 import { runCounters } from './workloads/counters.js'
 import type { Counter } from './workloads/counters.js'
 import { Finale } from './workloads/finale.js'
@@ -58,7 +58,7 @@ export class StoreRun {
   readonly #disks = new DiskSamples()
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
-  #snapshots: readonly ReadSnapshot[] = []
+  #readExports: readonly ReadExport[] = []
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -113,7 +113,7 @@ export class StoreRun {
     if (this.#has('transactions', 'clears')) runClears(stage)
     if (this.#has('scans')) runScans(stage, this.#scans)
     if (this.#has('backups'))
-      this.#snapshots = runBackups(stage, (text) => {
+      this.#readExports = runBackups(stage, (text) => {
         this.#reportAny('backup', text)
       })
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
@@ -209,7 +209,7 @@ export class StoreRun {
       { model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue },
       stage.clients,
       this.#scans,
-      this.#snapshots
+      this.#readExports
     )
   }
 

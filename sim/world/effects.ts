@@ -5,7 +5,7 @@ import type {
   DiskError,
   DiskOperation,
   FreeSpace,
-  DiskSnapshot,
+  ReadView,
   KeyRange,
   RangeRead,
   RangeResult,
@@ -82,16 +82,16 @@ export class ProcessDisk implements Disk {
     if (this.#budget.take()) this.#disk.clear(range, done)
   }
 
-  snapshot(): DiskSnapshot {
-    return this.#disk.snapshot()
+  readView(): ReadView {
+    return this.#disk.readView()
   }
 
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void {
-    this.#disk.readRanges(reads, done, snapshot)
+    this.#disk.readRanges(reads, done, readView)
   }
 
   freeBytes(pendingBytes?: number): number {

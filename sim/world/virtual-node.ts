@@ -401,8 +401,8 @@ export class VirtualNode implements Machine {
       count: (database, options, answer) => {
         store.count(database, options, this.#answering(running, answer))
       },
-      snapshot: (request, options, answer) => {
-        store.snapshot(request, options, this.#answering(running, answer))
+      export: (request, options, answer) => {
+        store.export(request, options, this.#answering(running, answer))
       },
       watch: (request, reader) =>
         store.watch(request, {

@@ -57,7 +57,7 @@ export type KvErrorDetail =
   /** `who` is the token's name, and `what` is a verb with its object. */
   | { readonly code: 'forbidden'; readonly who: string; readonly what: string }
   | { readonly code: 'token_unknown' }
-  | { readonly code: 'snapshot_gone'; readonly reason: string }
+  | { readonly code: 'export_gone'; readonly reason: string }
   | { readonly code: 'internal'; readonly reason: string }
 
 export type KvErrorCode = KvErrorDetail['code']
@@ -98,7 +98,7 @@ export const outcomeByCode = {
   unauthorized: 'unchanged',
   forbidden: 'unchanged',
   token_unknown: 'unchanged',
-  snapshot_gone: 'unchanged',
+  export_gone: 'unchanged',
   internal: 'unknown'
 } as const satisfies Record<KvErrorCode, Outcome>
 
@@ -195,8 +195,8 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
     case 'token_unknown':
       return 'the cluster has no token of that name; "gokeydb token list" shows them'
-    case 'snapshot_gone':
-      return `the snapshot cannot be read any more: ${detail.reason}`
+    case 'export_gone':
+      return `the export cannot be read any more: ${detail.reason}`
     case 'internal':
       return `an internal error: ${detail.reason}`
   }

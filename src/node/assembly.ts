@@ -19,13 +19,13 @@ import type { SurveySource } from './status/survey.js'
 import { Surveys } from './status/survey.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
-import { HeldSnapshots } from './operations/held-snapshots.js'
+import { HeldExports } from './operations/held-exports.js'
 import { ListingCache } from './operations/listing-cache.js'
 import { Listings } from './operations/listings.js'
 import { NumberedPlaces } from './operations/numbered-places.js'
 import { Queries } from './operations/queries.js'
 import { Reaper } from './operations/reaper.js'
-import { SnapshotCalls } from './operations/snapshot-calls.js'
+import { ExportCalls } from './operations/export-calls.js'
 import { StoreCalls } from './operations/store-calls.js'
 import { FitnessMonitor } from './peers/fitness-monitor.js'
 import { MemberHealth } from './peers/member-health.js'
@@ -83,7 +83,7 @@ export class NodeParts implements StoreContext {
   readonly gateway: Gateway
   readonly watches: WatchService
   readonly places: NumberedPlaces
-  readonly snapshotCalls: SnapshotCalls
+  readonly exportCalls: ExportCalls
   readonly queries: Queries
   readonly listings: Listings
   readonly receivedRequests: ReceivedRequests
@@ -156,8 +156,8 @@ export class NodeParts implements StoreContext {
     this.gateway = new Gateway(this, locations)
     this.watches = new WatchService(this, locations, this.gateway)
     this.places = new NumberedPlaces(this, this.calls, this.gateway)
-    const held = new HeldSnapshots(this)
-    this.snapshotCalls = new SnapshotCalls(this, this.calls, this.gateway, held)
+    const held = new HeldExports(this)
+    this.exportCalls = new ExportCalls(this, this.calls, this.gateway, held)
     this.queries = new Queries(this, listingCache, held)
     this.listings = new Listings(this.cluster)
     this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
@@ -175,7 +175,7 @@ export class NodeParts implements StoreContext {
       this.places.asked,
       held,
       this.listings,
-      this.snapshotCalls.fetching,
+      this.exportCalls.fetching,
       new Reaper(this)
     ])
   }

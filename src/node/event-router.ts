@@ -181,8 +181,8 @@ export class EventRouter implements PartListener {
 /** Gives a call of the store's API to the part that carries it out. */
 export function takeCall(parts: NodeParts, call: StoreCall): void {
   if ('reader' in call) parts.watches.take(call)
-  else if (call.call === 'snapshot')
-    parts.snapshotCalls.take(call.request, call.options, parts.answers.deferred(call.answer, call))
+  else if (call.call === 'export')
+    parts.exportCalls.take(call.request, call.options, parts.answers.deferred(call.answer, call))
   else parts.store.take(call)
 }
 

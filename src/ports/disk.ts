@@ -130,8 +130,8 @@ export class DiskError extends Error {
   }
 }
 
-/** The contents of the store at one moment, unaffected by later writes. A snapshot has to be closed. */
-export interface DiskSnapshot {
+/** The contents of the store at one moment, unaffected by later writes. A read view has to be closed. */
+export interface ReadView {
   /** @throws {DiskError} */
   get(key: Uint8Array): Uint8Array | undefined
   /** Entries of a range in chunks of about `chunkBytes`. @throws {DiskError} while iterating */
@@ -167,16 +167,16 @@ export interface Disk {
    * the disk to other requests
    */
   clear(range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
-  snapshot(): DiskSnapshot
+  readView(): ReadView
   /**
    * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read,
    * never before this call returns. Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
-   * @param snapshot one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
+   * @param readView one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
    */
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void
   /**
    * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for

@@ -1,7 +1,7 @@
 import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
-import type { Disk, DiskOperation, DiskSnapshot, KeyRange, RangeRead } from './disk.js'
+import type { Disk, DiskOperation, ReadView, KeyRange, RangeRead } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
 import type { ChannelName, Transport } from './transport.js'
 
@@ -27,7 +27,7 @@ export type NodeEffect =
       readonly kind: 'read-ranges'
       readonly job: number
       readonly reads: readonly RangeRead[]
-      readonly snapshot?: DiskSnapshot
+      readonly readView?: ReadView
     }
   | { readonly kind: 'send'; readonly peer: PeerId; readonly channel: ChannelName; readonly frame: Bytes }
   | { readonly kind: 'set-addresses'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
@@ -57,7 +57,7 @@ export interface Effects {
 }
 
 /** The methods of the disk that change nothing. A node calls them directly. */
-export type DiskReader = Pick<Disk, 'batchBytesMax' | 'get' | 'peek' | 'snapshot' | 'freeBytes' | 'freeSpace'>
+export type DiskReader = Pick<Disk, 'batchBytesMax' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'>
 /** The methods of the transport that change nothing. A node calls them directly. */
 export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'arrivedValueBytes'>
 
@@ -140,14 +140,14 @@ export class EffectRunner implements Effects {
     )
   }
 
-  #read({ job, reads, snapshot }: NodeEffect & { kind: 'read-ranges' }): void {
+  #read({ job, reads, readView }: NodeEffect & { kind: 'read-ranges' }): void {
     this.#disk.readRanges(
       reads,
       (found) => {
         const outcome = found instanceof DiskError ? { code: found.code, reason: found.message } : found
         this.#deliver({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome } })
       },
-      snapshot
+      readView
     )
   }
 

@@ -132,23 +132,23 @@ export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; r
 
 /**
  * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and
- * the later ones of its partition. The other two may be asked of any node, and repeated. They fail with `snapshot_gone`
+ * the later ones of its partition. The other two may be asked of any node, and repeated. They fail with `export_gone`
  * if the state is no longer kept.
  */
-export type SnapshotRequest =
+export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
   | { readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined }
   | { readonly step: 'release'; readonly id: string }
 
 /** `release` is answered with an empty last page. */
-export type SnapshotAnswer =
+export type ExportAnswer =
   /**
    * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node
    * does not know the time.
    */
   | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
       HoldResult,
-      'kind' | 'member' | 'snapshot'
+      'kind' | 'member' | 'exportNumber'
     >)
   | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
   | Failed
@@ -242,8 +242,8 @@ export interface StoreApi {
   scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
   clear(request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
   count(database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
-  /** A snapshot has every write that was acknowledged before it was asked for. It has the keys of all databases. */
-  snapshot(request: SnapshotRequest, options: StoreOptions, answer: (answer: SnapshotAnswer) => void): void
+  /** An export has every write that was acknowledged before it was asked for. It has the keys of all databases. */
+  export(request: ExportRequest, options: StoreOptions, answer: (answer: ExportAnswer) => void): void
   /** The changes of one partition come in the order of its log, each once. */
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
@@ -275,10 +275,10 @@ export type StoreCall =
       readonly answer: (answer: CountAnswer) => void
     }
   | {
-      readonly call: 'snapshot'
-      readonly request: SnapshotRequest
+      readonly call: 'export'
+      readonly request: ExportRequest
       readonly options: StoreOptions
-      readonly answer: (answer: SnapshotAnswer) => void
+      readonly answer: (answer: ExportAnswer) => void
     }
   | { readonly call: 'watch'; readonly request: WatchRequest; readonly reader: WatchReader }
   | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
@@ -301,8 +301,8 @@ export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
     count: (database, options, answer) => {
       take({ call: 'count', database, options, answer })
     },
-    snapshot: (request, options, answer) => {
-      take({ call: 'snapshot', request, options, answer })
+    export: (request, options, answer) => {
+      take({ call: 'export', request, options, answer })
     },
     watch: (request, given) => {
       let isCancelled = false

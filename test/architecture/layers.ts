@@ -186,7 +186,7 @@ export const IMPURE_NAMES: ReadonlySet<string> = new Set([
 /** Exceptions for single files of pure modules: a snapshot is read and sent as an asynchronous stream. */
 export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   'src/node/snapshots/snapshot-sender.ts': ['async', 'await'],
-  'src/disk/log/snapshot.ts': ['async', 'await', 'Promise']
+  'src/disk/log/read-view.ts': ['async', 'await', 'Promise']
 }
 
 /**

@@ -15,7 +15,7 @@ export class NoteDisk implements Disk {
   }
 
   clear(): void {}
-  snapshot(): never {
+  readView(): never {
     throw new Error('not used')
   }
   readRanges(): never {

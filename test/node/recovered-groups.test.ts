@@ -73,7 +73,7 @@ class Started {
         })
       },
       readRanges() {},
-      snapshot: () => {
+      readView: () => {
         throw new Error('not used')
       },
       freeBytes: () => 1,

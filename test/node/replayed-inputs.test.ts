@@ -34,7 +34,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
       freeSpace: (pendingBytes) => read(() => disk.freeSpace(pendingBytes)),
       // Opened only when the transport reads the frames of a snapshot, which a replay does not do.
-      snapshot: () => disk.snapshot()
+      readView: () => disk.readView()
     },
     transport: {
       self: transport.self,

@@ -58,7 +58,7 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
     api.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 }, options, told(ended))
   },
   backup: (api, options, ended) => {
-    api.store.snapshot({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended))
+    api.store.export({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended))
   },
   count: (api, options, ended) => {
     api.store.count(0, options, told(ended))

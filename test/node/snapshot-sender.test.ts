@@ -8,7 +8,7 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/core/disk-format/index.js'
-import type { DiskEntry, DiskSnapshot } from '../../src/ports/index.js'
+import type { DiskEntry, ReadView } from '../../src/ports/index.js'
 import { snapshotFrames } from '../../src/node/snapshots/snapshot-sender.js'
 import { clusterIdOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -17,7 +17,7 @@ const partition = toPartitionId(3)
 const configuration = { index: toLogIndex(0), voters: [toMemberId(1)], learners: [] }
 
 /** A partition's state in ten chunks. `chunks` counts those that were read. */
-class Disk implements DiskSnapshot {
+class Disk implements ReadView {
   chunks = 0
   isClosed = false
   /** The index of the chunk whose value has a wrong byte; -1: none. */
@@ -60,7 +60,7 @@ async function endOf(frames: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 suite('sending a snapshot', ({ test }) => {
-  test('stops as soon as there is a reason to, and closes the disk snapshot', async () => {
+  test('stops as soon as there is a reason to, and closes the read view', async () => {
     const disk = new Disk()
     const frames = snapshotFrames(
       () => disk,

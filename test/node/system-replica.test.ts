@@ -61,7 +61,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
     },
     clear() {},
     readRanges() {},
-    snapshot: () => {
+    readView: () => {
       throw new Error('not used')
     },
     freeBytes: () => 1,

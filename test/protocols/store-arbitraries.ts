@@ -103,7 +103,7 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
 export const query: fc.Arbitrary<Query> = oneof(
   fc.constant({ kind: 'head' }),
   fc.constant({ kind: 'hold' }),
-  record({ kind: constant('held'), snapshot: revision, cursor: fc.uint8Array(), isRelease: fc.boolean() }),
+  record({ kind: constant('held'), exportNumber: revision, cursor: fc.uint8Array(), isRelease: fc.boolean() }),
   record({ kind: constant('transaction'), transaction }),
   record({
     kind: constant('scan'),
@@ -126,7 +126,7 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
   record({
     kind: constant('hold'),
     member: fc.nat(),
-    snapshot: revision,
+    exportNumber: revision,
     buckets,
     partition: fc.nat(),
     index: revision,

@@ -94,7 +94,7 @@ export function queryPlain(query: Query): Plain {
     case 'hold':
       return { hold: {} }
     case 'held':
-      return { held: { snapshot: query.snapshot, isRelease: query.isRelease, cursor: query.cursor } }
+      return { held: { exportNumber: query.exportNumber, isRelease: query.isRelease, cursor: query.cursor } }
     case 'transaction':
       return { transaction: transactionPlain(query.transaction) }
     case 'scan': {

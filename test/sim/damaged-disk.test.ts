@@ -98,14 +98,14 @@ suite('a damaged virtual disk', ({ test }) => {
     expect.is(value(disk, 'a'), 'nld', 'the damaged value was never durable')
   })
 
-  test('damage does not reach images and snapshots taken before', () => {
+  test('damage does not reach images and read views taken before', () => {
     const disk = populated()
     const image = disk.image()
-    const snapshot = disk.snapshot()
+    const readView = disk.readView()
     disk.rot('log', new Prng(1))
     disk.misdirect('data', new Prng(1))
     for (const key of [...LOG, ...DATA]) {
-      expect.is(Buffer.compare(snapshot.get(key) ?? Buffer.alloc(0), populated().get(key) ?? Buffer.alloc(1)), 0)
+      expect.is(Buffer.compare(readView.get(key) ?? Buffer.alloc(0), populated().get(key) ?? Buffer.alloc(1)), 0)
     }
     disk.restore(image)
     expect.equal(differences(disk, populated()), [])
@@ -132,15 +132,15 @@ suite('a damaged virtual disk', ({ test }) => {
   test('a short read truncates one value for every kind of read, and nothing on the disk', async () => {
     const disk = populated()
     const before = disk.digest()
-    const snapshot = disk.snapshot()
+    const readView = disk.readView()
     expect.match(disk.shorten('data', new Prng('short')) ?? '', /^data/)
     const short = DATA.filter((key) => disk.get(key)?.length !== populated().get(key)?.length)
     expect.is(short.length, 1)
     const key = short[0] as Buffer
     const length = disk.get(key)?.length
     expect.ok(length !== undefined && length < (populated().get(key)?.length ?? 0))
-    expect.is(snapshot.get(key)?.length, length)
-    const read = [...disk.entries(ALL), ...(await collect(snapshot, ALL, 10))].filter(
+    expect.is(readView.get(key)?.length, length)
+    const read = [...disk.entries(ALL), ...(await collect(readView, ALL, 10))].filter(
       (entry) => Buffer.compare(entry.key, key) === 0
     )
     expect.equal(
@@ -177,7 +177,7 @@ suite('a damaged virtual disk', ({ test }) => {
       expect.is(disk.size, 0)
       expect.is(thrown(() => disk.entries(ALL)).code, 'lost')
       expect.is(thrown(() => disk.get(nodeKey())).code, 'lost')
-      expect.is(thrown(() => disk.snapshot().get(nodeKey())).code, 'lost')
+      expect.is(thrown(() => disk.readView().get(nodeKey())).code, 'lost')
       let told: DiskError | undefined
       disk.write([put('a', '1')], (error) => {
         told = error

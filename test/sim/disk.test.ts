@@ -286,10 +286,10 @@ suite('a virtual disk at work', ({ test }) => {
     expect.equal(seen, ['+abc', '-a', '+x', '-b', '+y', '-c', '+z'])
   })
 
-  test('a snapshot remains valid when another one is closed, even twice', () => {
+  test('a read view remains valid when another one is closed, even twice', () => {
     const disk = new VirtualDisk()
     fill(disk, [put('a', '1')])
-    const [closed, open] = [disk.snapshot(), disk.snapshot()]
+    const [closed, open] = [disk.readView(), disk.readView()]
     closed.close()
     closed.close()
     fill(disk, [put('a', '2')])

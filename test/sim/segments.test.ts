@@ -46,7 +46,7 @@ suite('simulated clusters on the real log', ({ test }) => {
       ]
       expect.equal(first.violations, [])
       expect.equal(
-        ['snapshots', 'files recycled', 'heads of values read'].filter(
+        ['read views', 'files recycled', 'heads of values read'].filter(
           (thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0
         ),
         []

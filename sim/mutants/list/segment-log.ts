@@ -184,8 +184,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'return '
   ),
   mutant(
-    'snapshot-loses-its-newest-segment',
-    'The segment that was being written is not kept for a snapshot.',
+    'read-view-loses-its-newest-segment',
+    'The segment that was being written is not kept for a read view.',
     READS,
     'segments',
     'segment <= newestSegment',
@@ -236,7 +236,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A range read never lets go of its segments.',
     SPACE,
     'segment-log',
-    'if (given === undefined) snapshot.close()',
+    'if (given === undefined) readView.close()',
     ''
   ),
   mutant(
@@ -275,7 +275,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'stream-omits-newest-keys',
     'A snapshot for a slave lacks the keys after the last one that the database has.',
     READS,
-    'snapshot',
+    'read-view',
     'yield this.#overlay.layOver([], rest)',
     ''
   ),

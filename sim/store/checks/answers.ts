@@ -1,8 +1,8 @@
 import type { Call, StoreClients } from '../clients.js'
-import type { ReadSnapshot } from '../workloads/backups.js'
+import type { ReadExport } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import { checkSnapshot } from './backups.js'
+import { checkExport } from './backups.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
 import { checkRead } from './reads.js'
@@ -16,7 +16,7 @@ export function checkAnswers(
   given: Omit<Evidence, 'floors'>,
   clients: StoreClients,
   scans: readonly Scan[],
-  snapshots: readonly ReadSnapshot[] = []
+  readExports: readonly ReadExport[] = []
 ): void {
   const evidence: Evidence = { ...given, floors: new Floors() }
   const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
@@ -43,5 +43,5 @@ export function checkAnswers(
   add(clients.clears, checkPrefixCleared)
   for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
   for (const scan of scans) checkScan(evidence, scan)
-  for (const snapshot of snapshots) checkSnapshot(evidence, snapshot)
+  for (const exported of readExports) checkExport(evidence, exported)
 }

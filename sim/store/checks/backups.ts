@@ -1,19 +1,19 @@
-/** Checks the snapshots of backups against the model. */
+/** Checks the exports of backups against the model. */
 import { visible } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
-import type { ReadSnapshot } from '../workloads/backups.js'
+import type { ReadExport } from '../workloads/backups.js'
 import type { Evidence } from './evidence.js'
 
 /**
- * A snapshot has exactly the keys that were visible after the log entry that it names, in order, and is no older than
+ * An export has exactly the keys that were visible after the log entry that it names, in order, and is no older than
  * any earlier answer.
  */
-export function checkSnapshot(
+export function checkExport(
   { model, floors, report, totals }: Evidence,
-  { calledUs, bucket: first, held, keys }: ReadSnapshot
+  { calledUs, bucket: first, held, keys }: ReadExport
 ): void {
   const fail = (text: string): void => {
-    report('backup', calledUs, `the snapshot of partition ${held.partition} at index ${held.index} ${text}`)
+    report('backup', calledUs, `the export of partition ${held.partition} at index ${held.index} ${text}`)
   }
   const position = model.position(held.partition, held.index)
   if (position === undefined) return fail('names no committed entry')
@@ -39,5 +39,5 @@ export function checkSnapshot(
   if (stale !== undefined) fail(`lacks a change of ${show(stale.key)} that a client had seen before`)
   const unlisted = keys.find(({ database }) => !held.databases.includes(database))
   if (unlisted !== undefined) fail(`does not list database ${unlisted.database}`)
-  totals.addAll({ 'backups: snapshots': 1, 'backups: keys': keys.length })
+  totals.addAll({ 'backups: exports': 1, 'backups: keys': keys.length })
 }

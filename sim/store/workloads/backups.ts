@@ -1,27 +1,27 @@
 /**
- * The workload `backups`: clients read snapshots of partitions slowly, each page through another node, while the other
+ * The workload `backups`: clients read exports of partitions slowly, each page through another node, while the other
  * workloads change the keys.
  */
 import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
-import type { SnapshotAnswer, SnapshotRequest } from '../../../src/ports/index.js'
+import type { ExportAnswer, ExportRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 
-/** A snapshot that was read to its end. */
-export interface ReadSnapshot {
+/** An export that was read to its end. */
+export interface ReadExport {
   readonly calledUs: number
   readonly bucket: number
-  readonly held: SnapshotAnswer & { readonly kind: 'held' }
+  readonly held: ExportAnswer & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
 }
 
-function backUp(actor: Actor, snapshots: ReadSnapshot[], broken: (text: string) => void, over: () => void): void {
+function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) => void, over: () => void): void {
   const { stage } = actor
-  const ask = (request: SnapshotRequest, answered: (answer: SnapshotAnswer | undefined) => void): void => {
+  const ask = (request: ExportRequest, answered: (answer: ExportAnswer | undefined) => void): void => {
     actor.withNode((node) => {
-      stage.clients.snapshot(node, request, actor.options(), ({ answer }) => {
+      stage.clients.export(node, request, actor.options(), ({ answer }) => {
         answered(answer)
       })
     })
@@ -34,16 +34,16 @@ function backUp(actor: Actor, snapshots: ReadSnapshot[], broken: (text: string) 
     const read = (cursor: Uint8Array | undefined): void => {
       actor.after(stage.isClosing ? 1000 : actor.pick([100, 50_000, 500_000]), () => {
         ask({ step: 'read', id: held.id, cursor }, (page) => {
-          if (page?.kind === 'failed' && page.detail.code === 'snapshot_gone') {
+          if (page?.kind === 'failed' && page.detail.code === 'export_gone') {
             if (page.detail.reason.includes('keys of bucket'))
-              broken(`a snapshot does not match its counts: ${page.detail.reason}`)
-            stage.totals.add('backups: snapshots lost')
+              broken(`an export does not match its counts: ${page.detail.reason}`)
+            stage.totals.add('backups: exports lost')
             return over()
           }
           if (page?.kind !== 'page') return stage.isClosing ? over() : read(cursor)
           keys.push(...decodeSavedKeys(page.keys))
           if (page.cursor !== undefined) return read(page.cursor)
-          snapshots.push({ calledUs, bucket, held, keys })
+          readExports.push({ calledUs, bucket, held, keys })
           ask({ step: 'release', id: held.id }, over)
         })
       })
@@ -52,14 +52,14 @@ function backUp(actor: Actor, snapshots: ReadSnapshot[], broken: (text: string) 
   })
 }
 
-/** @returns the list to which the snapshots are added */
-export function runBackups(stage: Stage, broken: (text: string) => void): readonly ReadSnapshot[] {
-  const snapshots: ReadSnapshot[] = []
+/** @returns the list to which the exports are added */
+export function runBackups(stage: Stage, broken: (text: string) => void): readonly ReadExport[] {
+  const readExports: ReadExport[] = []
   for (const name of ['backup1', 'backup2']) {
     const actor = new Actor(stage, name)
     actor.loop(1 / 10, (again) => {
-      backUp(actor, snapshots, broken, again)
+      backUp(actor, readExports, broken, again)
     })
   }
-  return snapshots
+  return readExports
 }

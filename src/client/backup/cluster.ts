@@ -22,11 +22,11 @@ const MARK_KEY = Buffer.from(RESTORE_MARK.key)
 export const isMark = ({ database, key }: SavedKey): boolean =>
   database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
-/** A page that does not come within this many ms is not waited for: a new snapshot at another replica is quicker. */
+/** A page that does not come within this many ms is not waited for: a new export at another replica is quicker. */
 const PAGE_TIMEOUT_MS = 15_000
-/** A snapshot that is not released ends by itself, so this is not worth a long wait. */
+/** An export that is not released ends by itself, so this is not worth a long wait. */
 const RELEASE_TIMEOUT_MS = 3000
-/** A node releases a snapshot that is not read within its first 15 s, or for 60 s later on. */
+/** A node releases an export that is not read within its first 15 s, or for 60 s later on. */
 const RENEW_EVERY_MS = 5000
 /** A partition that is ahead of the asked node by fewer ms than this shows only that no two clocks agree. */
 const AHEAD_MS_MIN = 5000
@@ -36,10 +36,10 @@ const ATTEMPTS_MAX = 8
 export type Cluster = Pick<Nodes, 'ask'>
 
 /**
- * A snapshot that a replica holds: the answer to `POST /v1/snapshots`, but with the time of the members' clocks as
+ * An export that a replica holds: the answer to `POST /v1/exports`, but with the time of the members' clocks as
  * `timeMs`.
  */
-export interface Snapshot extends SectionBegin {
+export interface HeldExport extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
@@ -47,9 +47,9 @@ export interface Snapshot extends SectionBegin {
   readonly aheadMs: number
 }
 
-async function hold(cluster: Cluster, first: number, clusterId: string | undefined): Promise<Snapshot> {
+async function hold(cluster: Cluster, first: number, clusterId: string | undefined): Promise<HeldExport> {
   const { body } = await cluster
-    .ask({ method: 'POST', path: `/v1/snapshots?bucket=${first}`, effect: 'read' })
+    .ask({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read' })
     .catch((cause: unknown) => {
       if (!(cause instanceof ClientError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
         throw cause
@@ -58,25 +58,25 @@ async function hold(cluster: Cluster, first: number, clusterId: string | undefin
   const answer = parseObject(body.toString())
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
   // Older nodes do not say `aheadMs`.
-  const snapshot = shaped<Snapshot>({ aheadMs: 0, ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
+  const exported = shaped<HeldExport>({ aheadMs: 0, ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
     'id',
     'clusterId'
   ])
-  if (snapshot?.first !== first || snapshot.last < first)
+  if (exported?.first !== first || exported.last < first)
     throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
-  if (clusterId !== undefined && snapshot.clusterId !== clusterId)
+  if (clusterId !== undefined && exported.clusterId !== clusterId)
     throw new BackupError(
-      `the addresses lead to two clusters, ${clusterId} and ${snapshot.clusterId}; name the nodes of one`
+      `the addresses lead to two clusters, ${clusterId} and ${exported.clusterId}; name the nodes of one`
     )
-  const aheadMs = snapshot.aheadMs < AHEAD_MS_MIN ? 0 : snapshot.aheadMs
-  return { ...snapshot, timeMs: snapshot.timeMs - aheadMs, aheadMs }
+  const aheadMs = exported.aheadMs < AHEAD_MS_MIN ? 0 : exported.aheadMs
+  return { ...exported, timeMs: exported.timeMs - aheadMs, aheadMs }
 }
 
 /**
  * The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the
  * clocks have caught up.
  */
-function byTheClocks(keys: readonly SavedKey[], { timeMs, aheadMs }: Snapshot): readonly SavedKey[] {
+function byTheClocks(keys: readonly SavedKey[], { timeMs, aheadMs }: HeldExport): readonly SavedKey[] {
   if (aheadMs === 0) return keys
   return keys.map((saved) => {
     const leftMs = (saved.expiresAtMs ?? Infinity) - (timeMs + aheadMs)
@@ -84,10 +84,10 @@ function byTheClocks(keys: readonly SavedKey[], { timeMs, aheadMs }: Snapshot): 
   })
 }
 
-async function release(cluster: Cluster, { id }: Snapshot): Promise<void> {
+async function release(cluster: Cluster, { id }: HeldExport): Promise<void> {
   await cluster
     .ask(
-      { method: 'DELETE', path: `/v1/snapshots?id=${encodeURIComponent(id)}`, effect: 'read' },
+      { method: 'DELETE', path: `/v1/exports?id=${encodeURIComponent(id)}`, effect: 'read' },
       { timeoutMs: RELEASE_TIMEOUT_MS }
     )
     .catch((error: unknown) => {
@@ -97,11 +97,11 @@ async function release(cluster: Cluster, { id }: Snapshot): Promise<void> {
 
 async function readPage(
   cluster: Cluster,
-  snapshot: Snapshot,
+  exported: HeldExport,
   cursor?: string,
   signal?: AbortSignal
 ): Promise<{ readonly keys: readonly SavedKey[]; readonly cursor: string }> {
-  const path = `/v1/snapshots?id=${encodeURIComponent(snapshot.id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
+  const path = `/v1/exports?id=${encodeURIComponent(exported.id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
   const { body, headers } = await cluster.ask(
     { method: 'GET', path, effect: 'read' },
     { timeoutMs: PAGE_TIMEOUT_MS, signal }
@@ -109,23 +109,23 @@ async function readPage(
   const next = headers['x-cursor']
   if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
     throw new ClientError('a page was changed on its way, or has lost its headers', {
-      code: 'snapshot_gone',
+      code: 'export_gone',
       outcome: 'unchanged'
     })
   }
-  return { keys: byTheClocks(decodeSavedKeys(body), snapshot), cursor: next }
+  return { keys: byTheClocks(decodeSavedKeys(body), exported), cursor: next }
 }
 
 /**
- * Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then.
+ * Keeps an export while its reader is busy with files or writes, by reading its first page now and then.
  * @returns a function that ends this
  */
-function keepRenewing(cluster: Cluster, snapshot: Snapshot, everyMs: number): () => void {
+function keepRenewing(cluster: Cluster, exported: HeldExport, everyMs: number): () => void {
   const ended = new AbortController()
   const { signal } = ended
-  // If the snapshot is lost, the reader finds that out with its next page.
+  // If the export is lost, the reader finds that out with its next page.
   const timer = setInterval(() => {
-    readPage(cluster, snapshot, undefined, signal).catch(() => {})
+    readPage(cluster, exported, undefined, signal).catch(() => {})
   }, everyMs)
   return () => {
     clearInterval(timer)
@@ -133,10 +133,10 @@ function keepRenewing(cluster: Cluster, snapshot: Snapshot, everyMs: number): ()
   }
 }
 
-async function* keysIn(cluster: Cluster, snapshot: Snapshot): Keys {
-  let page = await readPage(cluster, snapshot)
+async function* keysIn(cluster: Cluster, exported: HeldExport): Keys {
+  let page = await readPage(cluster, exported)
   while (page.cursor !== 'end') {
-    const next = readPage(cluster, snapshot, page.cursor) // the node reads while the caller works
+    const next = readPage(cluster, exported, page.cursor) // the node reads while the caller works
     // The error is thrown where `next` is awaited; if the caller stops before that, it does not matter.
     next.catch(() => {})
     yield page.keys
@@ -159,12 +159,12 @@ export interface Survey {
 export async function survey(cluster: Cluster): Promise<Survey> {
   let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
   for (let first = 0; first < BUCKET_COUNT;) {
-    const snapshot: Snapshot = await hold(cluster, first, clusterId)
-    await release(cluster, snapshot)
-    clusterId = snapshot.clusterId
-    timeMs = Math.min(timeMs, snapshot.timeMs)
-    keyCount += snapshot.keys
-    first = snapshot.last + 1
+    const exported: HeldExport = await hold(cluster, first, clusterId)
+    await release(cluster, exported)
+    clusterId = exported.clusterId
+    timeMs = Math.min(timeMs, exported.timeMs)
+    keyCount += exported.keys
+    first = exported.last + 1
   }
   return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await unfinishedRestoreOf(cluster) }
 }
@@ -187,10 +187,10 @@ export interface Walk {
   readonly first: number
   /** Begins to read the backup's keys. It is called again if a partition is begun again. */
   saved(): Keys
-  /** Has to read both streams to their ends. They have the keys of the snapshot's buckets. */
-  visit(snapshot: Snapshot, keys: { readonly live: Keys; readonly saved: Keys }): Promise<void>
+  /** Has to read both streams to their ends. They have the keys of the export's buckets. */
+  visit(exported: HeldExport, keys: { readonly live: Keys; readonly saved: Keys }): Promise<void>
   /**
-   * Called after `visit`, when the snapshot is released. If it was lost, the same buckets are visited again, perhaps
+   * Called after `visit`, when the export is released. If it was lost, the same buckets are visited again, perhaps
    * divided otherwise.
    */
   leave(outcome: 'read' | 'lost'): Promise<void>
@@ -206,28 +206,28 @@ export async function walk(
   let cursor: KeyCursor | undefined
   for (let first = plan.first, attempt = 1; first < BUCKET_COUNT;) {
     cursor ??= await new KeyCursor(plan.saved()).skipTo(first)
-    const snapshot = await hold(cluster, first, plan.clusterId)
-    const endRenewing = keepRenewing(cluster, snapshot, renewEveryMs)
+    const exported = await hold(cluster, first, plan.clusterId)
+    const endRenewing = keepRenewing(cluster, exported, renewEveryMs)
     let loss: ClientError | undefined
     try {
-      await plan.visit(snapshot, { live: keysIn(cluster, snapshot), saved: cursor.upTo(snapshot.last) })
+      await plan.visit(exported, { live: keysIn(cluster, exported), saved: cursor.upTo(exported.last) })
     } catch (error) {
-      if (!(error instanceof ClientError && error.code === 'snapshot_gone') && !isTemporary(error)) throw error
+      if (!(error instanceof ClientError && error.code === 'export_gone') && !isTemporary(error)) throw error
       loss = error
     } finally {
       endRenewing()
-      await release(cluster, snapshot)
+      await release(cluster, exported)
     }
     await plan.leave(loss === undefined ? 'read' : 'lost')
     if (loss === undefined) {
-      ;[first, attempt] = [snapshot.last + 1, 1]
+      ;[first, attempt] = [exported.last + 1, 1]
       continue
     }
     if (attempt === ATTEMPTS_MAX)
-      throw new BackupError(`${sectionName(snapshot)} was begun ${attempt} times in vain: ${loss.message}`, {
+      throw new BackupError(`${sectionName(exported)} was begun ${attempt} times in vain: ${loss.message}`, {
         cause: loss
       })
-    observer.note(`${sectionName(snapshot)} is read again: ${loss.message}`)
+    observer.note(`${sectionName(exported)} is read again: ${loss.message}`)
     cursor = undefined
     await sleep(pauseMs(++attempt))
   }

@@ -93,7 +93,7 @@ async function deleteOthers(
       clusterId,
       first: 0,
       saved: () => keysOf(chain),
-      visit: async (_snapshot, { live, saved }) => {
+      visit: async (_export, { live, saved }) => {
         const counted = tapped(live, ({ length }) => {
           observer.progress('deleting other keys', (seenCount += length), keyCount, 'keys')
         })

@@ -31,8 +31,8 @@ async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<vo
 
 /**
  * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose
- * snapshot is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
- * keeps a snapshot open.
+ * export is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
+ * keeps an export open.
  */
 export class BackupWriter {
   readonly #file: FileHandle

@@ -98,7 +98,7 @@ export class Writes {
   readonly #mayExist: boolean
   #count = 0
   #sizeBytes = 0
-  /** Never a `ClientError`, which a walk would take for a lost snapshot, and begin again although the time is over. */
+  /** Never a `ClientError`, which a walk would take for a lost export, and begin again although the time is over. */
   #failure: BackupError | undefined
   #wake = (): void => {}
 

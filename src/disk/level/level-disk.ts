@@ -5,7 +5,7 @@ import type {
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  DiskSnapshot,
+  ReadView,
   DiskUse,
   KeyRange,
   RangeRead,
@@ -18,7 +18,7 @@ import { LAST_KEY } from './garbage.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
 import { readRanges } from './level-ranges.js'
-import { LevelSnapshot } from './level-snapshot.js'
+import { LevelReadView } from './level-read-view.js'
 import { LevelTarget } from './level-target.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import { Reclaimer } from './reclaimer.js'
@@ -32,7 +32,7 @@ const UNCACHED = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false 
  * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many
  * batches at once.
  *
- * A batch becomes visible to `get` and `snapshot` at some moment between its fsync and its `done`. So all data that can
+ * A batch becomes visible to `get` and `readView` at some moment between its fsync and its `done`. So all data that can
  * be read are durable, but before `done`, a read may or may not return the new data. Reads block the event loop for one
  * lookup: 5–10 µs from memory, otherwise a disk access. The caller has to check the records' checksums, because LevelDB
  * does not verify its own when it reads.
@@ -136,17 +136,17 @@ export class LevelDisk implements Disk {
     this.#target.reopening.reportTo(away)
   }
 
-  snapshot(): DiskSnapshot {
-    return new LevelSnapshot(this.#database)
+  readView(): ReadView {
+    return new LevelReadView(this.#database)
   }
 
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void {
     const reading =
-      snapshot === undefined ? readRanges(this.#database, reads) : (snapshot as LevelSnapshot).readRanges(reads)
+      readView === undefined ? readRanges(this.#database, reads) : (readView as LevelReadView).readRanges(reads)
     void reading.then(done) // only `done` can throw, which would be a bug, and stops the process
   }
 

@@ -78,11 +78,11 @@ export class NodeDisk extends SegmentLog {
 
   /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
   async *scanChunks(range: KeyRange): AsyncIterable<readonly DiskEntry[]> {
-    const snapshot = this.snapshot(range)
+    const readView = this.readView(range)
     let chunk: DiskEntry[] = []
     let sizeBytes = 0
     try {
-      for await (const stored of snapshot.storedRange(range, SCAN_CHUNK_BYTES)) {
+      for await (const stored of readView.storedRange(range, SCAN_CHUNK_BYTES)) {
         for (const entry of stored) {
           const loaded = this.loadOrReport(entry)
           chunk.push(loaded)
@@ -95,7 +95,7 @@ export class NodeDisk extends SegmentLog {
       }
       yield chunk
     } finally {
-      snapshot.close()
+      readView.close()
     }
   }
 

@@ -10,7 +10,7 @@ import type { SegmentLogOptions } from './options.js'
 import type { RecordBuilder } from './record-builder.js'
 import { isExtent, piecesOf, sizeOf } from './reference.js'
 import type { Extent, Piece } from './reference.js'
-import { storedValue } from './snapshot.js'
+import { storedValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**
@@ -241,7 +241,7 @@ export class Cleaner {
   }
 
   /**
-   * While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers
+   * While a read view keeps the file, moving only takes more space. Under load that is accepted, because most readers
    * end within milliseconds.
    */
   #mayMoveFrom(segment: number): boolean {

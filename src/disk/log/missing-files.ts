@@ -4,7 +4,7 @@ import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-rec
 import { attempt } from './errors.js'
 import { divideAfter } from './range-reads.js'
 import { isExtent, piecesOf } from './reference.js'
-import { storedValue } from './snapshot.js'
+import { storedValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**

@@ -7,7 +7,7 @@ import type {
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  DiskSnapshot,
+  ReadView,
   KeyRange,
   RangeRead,
   SegmentFiles,
@@ -19,7 +19,7 @@ import { findMissingFiles } from './missing-files.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
 import { headOf } from './reference.js'
-import { loadedValue, LogSnapshot, storedValue } from './snapshot.js'
+import { loadedValue, LogReadView, storedValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
 /** Changes go to the database after this many ticks at the latest. */
@@ -80,27 +80,27 @@ export class SegmentLog implements Disk {
   }
 
   /** @param range only these keys will be read; default: all */
-  snapshot(range?: KeyRange): LogSnapshot {
+  readView(range?: KeyRange): LogReadView {
     const { overlay, segments } = this.#writer
-    return new LogSnapshot(this.#parts.database, this.#parts.files, overlay.freeze(range), segments)
+    return new LogReadView(this.#parts.database, this.#parts.files, overlay.freeze(range), segments)
   }
 
-  readRanges(reads: readonly RangeRead[], done: RangesDone, given?: DiskSnapshot): void {
-    const snapshot = (given as LogSnapshot | undefined) ?? attempt(() => this.snapshot(spanOf(reads)))
-    if (snapshot instanceof DiskError) {
+  readRanges(reads: readonly RangeRead[], done: RangesDone, given?: ReadView): void {
+    const readView = (given as LogReadView | undefined) ?? attempt(() => this.readView(spanOf(reads)))
+    if (readView instanceof DiskError) {
       this.#parts.files.readLater([], () => {
-        done(snapshot)
+        done(readView)
       })
       return
     }
-    snapshot.readRanges(reads, (outcome) => {
-      if (given === undefined) snapshot.close()
+    readView.readRanges(reads, (outcome) => {
+      if (given === undefined) readView.close()
       done(outcome)
     })
   }
 
   /**
-   * Loads an entry of `LogSnapshot.storedRange` for a node's start. A damaged value is reported, and comes back empty.
+   * Loads an entry of `LogReadView.storedRange` for a node's start. A damaged value is reported, and comes back empty.
    * No record is valid like that, so only the replica that it belongs to is given up.
    * @throws {DiskError} for other failures than damage
    */

@@ -10,7 +10,7 @@ import type { Position } from './reference.js'
  */
 const OVERSIZE_SHARE = 1 / 4
 
-/** A snapshot or a range read. It may refer to every segment that was in use when it began. */
+/** A read view or a range read. It may refer to every segment that was in use when it began. */
 interface Reader {
   readonly newestSegment: number
 }

@@ -5,7 +5,7 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import type { HeldSnapshots } from './held-snapshots.js'
+import type { HeldExports } from './held-exports.js'
 import type { ListingCache } from './listing-cache.js'
 import { ReplicaScans } from './replica-scans.js'
 
@@ -14,9 +14,9 @@ import { ReplicaScans } from './replica-scans.js'
  */
 export class Queries {
   readonly scans: ReplicaScans
-  readonly #held: HeldSnapshots
+  readonly #held: HeldExports
 
-  constructor(node: ClusterContext, listings: ListingCache, held: HeldSnapshots) {
+  constructor(node: ClusterContext, listings: ListingCache, held: HeldExports) {
     this.#held = held
     this.scans = new ReplicaScans(node, listings)
   }

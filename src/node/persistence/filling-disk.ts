@@ -1,7 +1,7 @@
 import type { GroupCommit } from './group-commit.js'
 
 /**
- * An open snapshot of the disk keeps the space of all that is overwritten or deleted. The returned function says
+ * An open read view of the disk keeps the space of all that is overwritten or deleted. The returned function says
  * whether one that is opened now has to be given up: half of the free space is gone, or the reserve has run out. One
  * that begins without any free space goes on, because little is written then, and it may be the only way to get the
  * data off this disk.

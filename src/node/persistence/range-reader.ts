@@ -5,7 +5,7 @@ import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
 import type {
   Completion,
   DiskReader,
-  DiskSnapshot,
+  ReadView,
   Effects,
   KeyRange,
   RangeRead,
@@ -60,15 +60,15 @@ export interface RangeReaderParts {
   readonly turn: Turn
 }
 
-/** The applied state of some buckets at one moment. Its `snapshot` has to be closed. */
+/** The applied state of some buckets at one moment. Its `readView` has to be closed. */
 export interface FrozenState {
-  readonly snapshot: DiskSnapshot
+  readonly readView: ReadView
   readonly sides: Pick<BucketSides, 'dataKey'>
   readonly overlay: Pick<ValueOverlay, 'unflushed'>
 }
 
 interface Job {
-  readonly snapshot: DiskSnapshot | undefined
+  readonly readView: ReadView | undefined
   readonly plan: () => readonly RangeRead[]
   readonly done: (outcome: RangeOutcome<RangeResult>) => void
 }
@@ -105,7 +105,7 @@ export class RangeReader {
       .filter(({ bucket }) => bucket >= first && bucket <= last)
       .map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
     return {
-      snapshot: disk.snapshot(),
+      readView: disk.readView(),
       sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
       overlay: { unflushed }
     }
@@ -139,7 +139,7 @@ export class RangeReader {
       (outcome) => {
         done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome)
       },
-      frozen?.snapshot
+      frozen?.readView
     )
   }
 
@@ -150,10 +150,10 @@ export class RangeReader {
   readRaw(
     plan: () => readonly RangeRead[],
     done: (outcome: RangeOutcome<RangeResult>) => void,
-    snapshot?: DiskSnapshot
+    readView?: ReadView
   ): void {
     if (this.#turns.waitingCount < WAITING_MAX) {
-      this.#turns.acquire(0, { resume: () => this.#begin({ plan, done, snapshot }) })
+      this.#turns.acquire(0, { resume: () => this.#begin({ plan, done, readView }) })
       return
     }
     const job = ++this.#jobCount
@@ -180,10 +180,10 @@ export class RangeReader {
     this.#turns.wake()
   }
 
-  #begin({ plan, done, snapshot }: Job): void {
+  #begin({ plan, done, readView }: Job): void {
     const job = ++this.#jobCount
     this.#running.set(job, done)
-    this.#parts.effects.ask({ kind: 'read-ranges', job, reads: plan(), ...(snapshot && { snapshot }) })
+    this.#parts.effects.ask({ kind: 'read-ranges', job, reads: plan(), ...(readView && { readView }) })
   }
 }
 

@@ -25,7 +25,7 @@ interface Places {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
 
-/** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */
+/** The exports that this node holds for backups. `HeldExports` implements it. */
 interface Held {
   answer(query: HeldQuery, settle: (result: RequestResult) => void): void
 }

@@ -135,7 +135,7 @@ export class RequestMeter {
       this.#outcome = outcomeOf(answer)
       if ('call' in asked) {
         if (asked.call === 'transact') this.#transaction(asked.transaction)
-        else this.#count(tallies[asked.call === 'snapshot' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
+        else this.#count(tallies[asked.call === 'export' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
       } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)
       else if (asked.kind === 'get') this.#key(tallies.get, 0, asked.key)
       else this.#nearby(asked.request, answer as readonly NearbyValue[])

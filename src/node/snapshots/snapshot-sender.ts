@@ -15,7 +15,7 @@ import type { LoggedConfiguration } from '../../../protocols/replication/index.j
 import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
 import { DiskError, snapshotLimits } from '../../ports/index.js'
-import type { DiskSnapshot } from '../../ports/index.js'
+import type { ReadView } from '../../ports/index.js'
 import { isMember } from '../../core/replication/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { watchFilling } from '../persistence/filling-disk.js'
@@ -38,8 +38,8 @@ const READ_BYTES_TARGET = 128 * 1024
 
 /**
  * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data
- * comes from one database snapshot, so that the records match the applied position in the header. The database snapshot
- * is opened when the first frame is requested. So if a stream never begins, no database snapshot stays open.
+ * comes from one read view, so that the records match the applied position in the header. The read view
+ * is opened when the first frame is requested. So if a stream never begins, no read view stays open.
  * @param configurationAt returns the group's configuration as of a log index
  * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
  * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any
@@ -48,7 +48,7 @@ const READ_BYTES_TARGET = 128 * 1024
  * thrown.
  */
 export async function* snapshotFrames(
-  open: () => DiskSnapshot,
+  open: () => ReadView,
   from: { readonly clusterId: ClusterId; readonly partition: PartitionId; readonly term: Term },
   configurationAt: (index: LogIndex) => LoggedConfiguration,
   problem: () => string | undefined = () => undefined,
@@ -186,7 +186,7 @@ export class SnapshotSender {
       return isDiskFilling() ? "this node's disk is getting full" : undefined
     }
     const frames = snapshotFrames(
-      () => disk.snapshot(),
+      () => disk.readView(),
       { clusterId, partition, term: replica.group.term },
       (index) => replica.group.configurationAt(index),
       problem,

@@ -149,8 +149,8 @@ function guardedStore(
     count: (database, options, answer) => {
       if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, own(options), answer)
     },
-    snapshot: (request, options, answer) => {
-      if (!refuses(principal.adminProblem(), answer)) store.snapshot(request, own(options), answer)
+    export: (request, options, answer) => {
+      if (!refuses(principal.adminProblem(), answer)) store.export(request, own(options), answer)
     },
     watch: (request, reader) => {
       let problem: KvErrorDetail | undefined

@@ -84,7 +84,7 @@ async function checkMoments(path: string, acknowledged: readonly number[]): Prom
   return reader.sections.length
 }
 
-/** The index of the node whose member id is in a snapshot's id. */
+/** The index of the node whose member id is in an export's id. */
 async function holderOf(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
   const { members } = (await json(cluster.urls[0] as string, '/v1/cluster/map')) as {
@@ -122,7 +122,7 @@ export function backUpThroughFaults(): Promise<string> {
       await client.get(0, 'anything') // there is a master again
       await cluster.revive(index)
     }
-    // The backup asks node2, whose replica holds the snapshot. The master is node1.
+    // The backup asks node2, whose replica holds the export. The master is node1.
     const faults: Array<(path: string) => Promise<unknown>> = [
       async () => {
         await killed(await cluster.masterOf(0))

@@ -257,7 +257,7 @@ suite('backups of a node', ({ test, before, after }) => {
     await ends(0, 'intact', ['verify', at('two'), at('renamed')])
   })
 
-  test('begin a partition again if its snapshot is lost or a page is changed, also on stdout and on top of a base', async () => {
+  test('begin a partition again if its export is lost or a page is changed, also on stdout and on top of a base', async () => {
     const [chunks, notes]: [Buffer[], string[]] = [[], []]
     let laterCount = 0
     const retried = await backUpWith(
@@ -276,7 +276,7 @@ suite('backups of a node', ({ test, before, after }) => {
     )
     expect.match(
       notes.join('\n'),
-      /read again: the snapshot cannot be read any more.*\n.*read again: a page was changed/
+      /read again: the export cannot be read any more.*\n.*read again: a page was changed/
     )
     expect.is(
       retried.recordCount,
@@ -533,7 +533,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === (await contents(source)))
   })
 
-  test('keep their snapshot while they are busy with something else', async () => {
+  test('keep their export while they are busy with something else', async () => {
     let pageCount = 0
     await meddled(
       [target.url],
@@ -543,7 +543,7 @@ suite('backups of a node', ({ test, before, after }) => {
       },
       async (cluster, _files, observer) => {
         const visit = async (): Promise<void> => {
-          await eventually('the snapshot is read again and again', async () => pageCount >= 2)
+          await eventually('the export is read again and again', async () => pageCount >= 2)
         }
         await walk(
           cluster,
@@ -601,7 +601,7 @@ suite('backups of a node', ({ test, before, after }) => {
     await ends(1, 'the token all may not', ['restore', at('full'), '--replace'], source, { token })
     for (const method of ['GET', 'DELETE'])
       expect.is(
-        (await fetch(`${source.url}/v1/snapshots?id=a.1.1`, { method, headers: { authorization: `Bearer ${token}` } }))
+        (await fetch(`${source.url}/v1/exports?id=a.1.1`, { method, headers: { authorization: `Bearer ${token}` } }))
           .status,
         403
       )

@@ -8,7 +8,7 @@ type Answer = Awaited<ReturnType<Cluster['ask']>>
 /** Stands between a command and its cluster. `send` passes the request on. */
 export type Meddler = (request: Request, send: () => Promise<Answer>) => Promise<Answer>
 
-export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/snapshots')
+export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/exports')
 export const isLaterPage = (request: Request): boolean => isPage(request) && request.path.includes('cursor=')
 
 /** Runs a backup or a restore whose requests pass through `meddler`. Its notes are added to `notes`. */

@@ -37,7 +37,7 @@ const newPath = (): string => join(temporaryDirectory(), 'backup')
 
 /** A cluster of one partition, which acknowledges writes and forgets them. */
 interface MadeUp {
-  /** Undefined if the snapshot is lost. */
+  /** Undefined if the export is lost. */
   readonly page?: () => { readonly keys: readonly SavedKey[]; readonly cursor?: string } | undefined
   readonly clusterId?: () => string
 }
@@ -56,7 +56,7 @@ async function run(
     if (method !== 'GET')
       return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0 }))
     const next = page()
-    if (next === undefined) return refuse(410, 'snapshot_gone')
+    if (next === undefined) return refuse(410, 'export_gone')
     const body = encodeSavedKeys(next.keys)
     response.writeHead(200, { 'x-cursor': next.cursor ?? 'end', 'x-checksum': crc32(body) }).end(body)
   })
@@ -123,7 +123,7 @@ suite('the safeguards of backups', ({ test }) => {
     expect.match(await run('backup', [newPath()], { clusterId: () => ids.pop() ?? 'second' }), /^1 [^]*two clusters/)
   })
 
-  test('a backup fails if its snapshot is from the middle of a restore that has ended since', async () => {
+  test('a backup fails if its export is from the middle of a restore that has ended since', async () => {
     expect.match(
       await run('backup', [newPath()], {
         page: () => ({ keys: [saved(RESTORE_MARK.key, '', RESTORE_MARK.database)] })
@@ -141,7 +141,7 @@ suite('the safeguards of backups', ({ test }) => {
     expect.match(await run('backup', [path], { page }), /^1 [^]*is damaged/)
   })
 
-  test('a backup keeps nothing of a lost snapshot that was larger than the next one', async () => {
+  test('a backup keeps nothing of a lost export that was larger than the next one', async () => {
     const path = newPath()
     const pages = [{ keys: [saved('key', 'v'.repeat(1000))], cursor: 'more' }, undefined, { keys: [KEY] }]
     await run('backup', [path], { page: () => pages.shift() })

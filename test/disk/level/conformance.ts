@@ -4,7 +4,7 @@ import type {
   Disk,
   DiskEntry,
   DiskOperation,
-  DiskSnapshot,
+  ReadView,
   KeyRange,
   RangeRead,
   RangeResult
@@ -63,9 +63,9 @@ export async function readOn(begun: AsyncIterator<readonly DiskEntry[]>): Promis
   while ((await begun.next()).done !== true);
 }
 
-export async function collect(snapshot: DiskSnapshot, of: KeyRange, chunkBytes: number): Promise<DiskEntry[]> {
+export async function collect(readView: ReadView, of: KeyRange, chunkBytes: number): Promise<DiskEntry[]> {
   const entries: DiskEntry[] = []
-  for await (const chunk of snapshot.range(of, chunkBytes)) entries.push(...chunk)
+  for await (const chunk of readView.range(of, chunkBytes)) entries.push(...chunk)
   return entries
 }
 
@@ -125,9 +125,9 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       await write(disk, put('a', '1'), put('b', '2'))
       expect.is(text(disk.get(Buffer.from('a'))), '1')
       expect.equal(pairs(await under.scan(ALL)), ['a=1', 'b=2'])
-      const snapshot = disk.snapshot()
-      expect.is(text(snapshot.get(Buffer.from('b'))), '2')
-      snapshot.close()
+      const readView = disk.readView()
+      expect.is(text(readView.get(Buffer.from('b'))), '2')
+      readView.close()
     })
 
     test('no callback is called during the call', async () => {
@@ -212,9 +212,9 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
           }
         )
         while (pending) {
-          const snapshot = disk.snapshot()
-          const seen = new Set(keys.map((key) => text(snapshot.get(Buffer.from(key)))))
-          snapshot.close()
+          const readView = disk.readView()
+          const seen = new Set(keys.map((key) => text(readView.get(Buffer.from(key)))))
+          readView.close()
           expect.is(seen.size, 1, `a part of batch ${generation}: ${[...seen].join(', ')}`)
           await new Promise((resolve) => {
             setImmediate(resolve)
@@ -245,9 +245,9 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
     test('a range is returned in chunks of about the requested size', async () => {
       const value = Buffer.alloc(1000, 1)
       await write(disk, ...Array.from({ length: 500 }, (_, index) => put(numbered('k', index), value)))
-      const snapshot = disk.snapshot()
+      const readView = disk.readView()
       const seen: string[] = []
-      for await (const chunk of snapshot.range(range('k', 'l'), 10_000)) {
+      for await (const chunk of readView.range(range('k', 'l'), 10_000)) {
         const sizeBytes = chunk.reduce((sum, entry) => sum + entry.key.length + entry.value.length, 0)
         expect.ok(
           chunk.length > 0 && sizeBytes <= 10_000 + 1007,
@@ -255,7 +255,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
         )
         seen.push(...chunk.map(({ key }) => text(key) ?? ''))
       }
-      snapshot.close()
+      readView.close()
       expect.equal(
         seen,
         Array.from({ length: 500 }, (_, index) => numbered('k', index))
@@ -264,40 +264,40 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
 
     test('reading a range may be stopped early', async () => {
       await write(disk, ...Array.from({ length: 500 }, (_, index) => put(numbered('k', index), Buffer.alloc(100))))
-      const snapshot = disk.snapshot()
-      for await (const chunk of snapshot.range(ALL, 1000)) {
+      const readView = disk.readView()
+      for await (const chunk of readView.range(ALL, 1000)) {
         expect.ok(chunk.length > 0)
         break
       }
-      snapshot.close()
+      readView.close()
       await write(disk, put('after', '1'))
     })
 
-    test('a snapshot does not see later writes and clears', async () => {
+    test('a read view does not see later writes and clears', async () => {
       await write(disk, put('a', '1'), put('b', '1'), put('c', '1'))
-      const snapshot = disk.snapshot()
+      const readView = disk.readView()
       await write(disk, put('a', '2'), remove('b'), put('d', '2'))
       await clear(disk, range('c', 'd'))
-      expect.is(text(snapshot.get(Buffer.from('a'))), '1')
-      expect.is(text(snapshot.get(Buffer.from('b'))), '1')
-      expect.is(snapshot.get(Buffer.from('d')), undefined)
-      expect.equal(pairs(await collect(snapshot, ALL, 1)), ['a=1', 'b=1', 'c=1'])
-      snapshot.close()
+      expect.is(text(readView.get(Buffer.from('a'))), '1')
+      expect.is(text(readView.get(Buffer.from('b'))), '1')
+      expect.is(readView.get(Buffer.from('d')), undefined)
+      expect.equal(pairs(await collect(readView, ALL, 1)), ['a=1', 'b=1', 'c=1'])
+      readView.close()
       expect.equal(pairs(await under.scan(ALL)), ['a=2', 'd=2'])
     })
 
-    test('a closed snapshot returns nothing, and a range that was not read to its end fails', async () => {
+    test('a closed read view returns nothing, and a range that was not read to its end fails', async () => {
       await write(disk, ...Array.from({ length: 50 }, (_, index) => put(numbered('k', index), Buffer.alloc(100))))
-      const snapshot = disk.snapshot()
-      const begun = snapshot.range(ALL, 500)[Symbol.asyncIterator]()
+      const readView = disk.readView()
+      const begun = readView.range(ALL, 500)[Symbol.asyncIterator]()
       const first = await begun.next()
       expect.ok(first.done !== true && first.value.length > 0)
-      snapshot.close()
-      snapshot.close()
-      expect.is(thrown(() => snapshot.get(Buffer.from('a'))).code, 'closed')
+      readView.close()
+      readView.close()
+      expect.is(thrown(() => readView.get(Buffer.from('a'))).code, 'closed')
       for (const failure of [
         await readOn(begun).catch((error: unknown) => error),
-        await collect(snapshot, ALL, 500).catch((error: unknown) => error)
+        await collect(readView, ALL, 500).catch((error: unknown) => error)
       ]) {
         expect.ok(failure instanceof DiskError && failure.code === 'closed', String(failure))
       }
@@ -371,10 +371,10 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
         put('d', large('d'))
       )
       const expected = [`a=${large('a')}`, `b=<${large('b')}>`, 'c=small', `d=${large('d')}`]
-      const snapshot = disk.snapshot()
+      const readView = disk.readView()
       const chunks: string[][] = []
-      for await (const chunk of snapshot.range(ALL, 5000)) chunks.push(pairs(chunk))
-      snapshot.close()
+      for await (const chunk of readView.range(ALL, 5000)) chunks.push(pairs(chunk))
+      readView.close()
       expect.equal(chunks, [expected.slice(0, 1), expected.slice(1, 2), expected.slice(2)])
       expect.equal(pairs(await under.scan(ALL)), expected)
       expect.equal(
@@ -486,18 +486,18 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       expect.equal([...new Set((await reading).map(({ entries }) => pairs(entries).join()))], ['a=1'])
     })
 
-    test('range reads of a snapshot see its moment as often as they are made, and fail as closed once it is', async () => {
+    test('range reads of a read view see its moment as often as they are made, and fail as closed once it is', async () => {
       await write(disk, put('a', '1'))
-      const snapshot = disk.snapshot()
+      const readView = disk.readView()
       const read = (): Promise<readonly RangeResult[] | DiskError> =>
         new Promise((resolve) => {
-          disk.readRanges([part('a', 'z')], resolve, snapshot)
+          disk.readRanges([part('a', 'z')], resolve, readView)
         })
       const told = (found: readonly RangeResult[] | DiskError): string =>
         found instanceof DiskError ? found.code : found.map(({ entries }) => pairs(entries).join()).join()
       await write(disk, put('a', '2'), put('b', '2'))
       expect.equal([told(await read()), told(await read())], ['a=1', 'a=1'])
-      snapshot.close()
+      readView.close()
       expect.is(told(await read()), 'closed')
     })
 

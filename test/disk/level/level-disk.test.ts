@@ -562,21 +562,21 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await disk.close()
     expect.is(told.length, 20)
     expect.is(thrown(() => disk.get(Buffer.from('1'))).code, 'closed')
-    expect.is(thrown(() => disk.snapshot()).code, 'closed')
+    expect.is(thrown(() => disk.readView()).code, 'closed')
     expect.is((await (await opened()).scan(ALL)).length, 20)
   })
 
   test('close ends a range that is being read', async () => {
     const disk = await opened()
     await write(disk, ...Array.from({ length: 500 }, (_, index) => put(`k${index}`, Buffer.alloc(1000))))
-    const snapshot = disk.snapshot()
-    const begun = snapshot.range(ALL, 1000)[Symbol.asyncIterator]()
+    const readView = disk.readView()
+    const begun = readView.range(ALL, 1000)[Symbol.asyncIterator]()
     await begun.next()
     await disk.close()
     const failure = await readOn(begun).catch((error: unknown) => error)
     expect.ok(failure instanceof DiskError && failure.code === 'closed', String(failure))
-    snapshot.close()
-    expect.instance(await collect(snapshot, ALL, 1).catch((error: unknown) => error), DiskError)
+    readView.close()
+    expect.instance(await collect(readView, ALL, 1).catch((error: unknown) => error), DiskError)
   })
 
   test('the free bytes are those of the file system above the reserve, minus those that are being written', async () => {

@@ -184,33 +184,33 @@ suite('VirtualDisk', ({ test }) => {
     expect.is(value(disk, 'a'), '1')
   })
 
-  test('all reads fail while `failReads` is set, including those of snapshots and scans', async () => {
+  test('all reads fail while `failReads` is set, including those of read views and scans', async () => {
     const disk = new VirtualDisk({
       defer: (step) => {
         setImmediate(step)
       }
     })
     await write(disk, put('a', '1'))
-    const snapshot = disk.snapshot()
+    const readView = disk.readView()
     disk.failReads(new DiskError('read_failed', 'planted'))
     expect.is(thrown(() => disk.get(Buffer.from('a'))).message, 'planted')
-    expect.is(thrown(() => snapshot.get(Buffer.from('a'))).message, 'planted')
+    expect.is(thrown(() => readView.get(Buffer.from('a'))).message, 'planted')
     expect.is(thrown(() => disk.entries(ALL)).message, 'planted')
-    expect.instance(await collect(snapshot, ALL, 10).catch((error: unknown) => error), DiskError)
+    expect.instance(await collect(readView, ALL, 10).catch((error: unknown) => error), DiskError)
     disk.failReads(undefined)
     expect.is(value(disk, 'a'), '1')
   })
 
-  test('a snapshot ends with the process that took it', async () => {
+  test('a read view ends with the process that took it', async () => {
     const disk = new VirtualDisk({
       defer: (step) => {
         setImmediate(step)
       }
     })
     await write(disk, put('a', '1'))
-    const snapshot = disk.snapshot()
+    const readView = disk.readView()
     disk.crash()
-    expect.is(thrown(() => snapshot.get(Buffer.from('a'))).code, 'closed')
+    expect.is(thrown(() => readView.get(Buffer.from('a'))).code, 'closed')
   })
 
   test('corruption flips one bit of the stored value and of nothing else', async () => {

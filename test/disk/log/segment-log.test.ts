@@ -11,7 +11,7 @@ import { VirtualLog } from './virtual-log.js'
 
 const underTest = (log: VirtualLog): DiskUnderTest => ({
   disk: log.disk,
-  scan: (of) => collect(log.disk.snapshot(), of, 65_536),
+  scan: (of) => collect(log.disk.readView(), of, 65_536),
   reopen: () => Promise.resolve(underTest(log.restart())),
   failNextWrite: (error) => {
     log.files.nextWriteFailure = error
@@ -95,11 +95,11 @@ suite('the log in segments', ({ test, beforeEach }) => {
     )
   })
 
-  test('an open snapshot keeps the segments of its moment, and no later ones', () => {
+  test('an open read view keeps the segments of its moment, and no later ones', () => {
     set(0)
-    const [snapshot, before] = [log.disk.snapshot(), log.disk.get(keyOf(0))]
+    const [readView, before] = [log.disk.readView(), log.disk.get(keyOf(0))]
     for (let count = 0; count < 500; count++) set(0)
-    expect.is(text(snapshot.get(keyOf(0))), text(before))
+    expect.is(text(readView.get(keyOf(0))), text(before))
     expect.ok(log.files.list().length <= 6, log.files.list().join())
   })
 
@@ -188,12 +188,12 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(log.files.list().length <= 7, log.files.list().join())
   })
 
-  test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
+  test('a nearly full disk is not filled with copies of what a read view keeps', () => {
     fill((number) => number % 3 === 0)
-    const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
+    const [readView, beforeBytes] = [log.disk.readView(), takenBytes()]
     pass(5, true)
     expect.ok(takenBytes() <= beforeBytes + log.options.segmentBytes, `${takenBytes() / beforeBytes}`)
-    snapshot.close()
+    readView.close()
     pass(5, true)
     expect.ok(takenBytes() < 0.75 * beforeBytes)
   })

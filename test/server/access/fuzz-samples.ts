@@ -42,7 +42,7 @@ export const ISSUED: Readonly<Record<string, readonly [HttpSample, RegExp]>> = {
   cursor: [http(200, 'GET /v1/kv?limit=1'), /"cursor":"(.+?)"/],
   anyCursor: [http(200, 'GET /v1/kv?limit=1&db=1&order=any'), /"cursor":"(.+?)"/],
   position: [http(200, 'GET /v1/watch'), /\nid: (.+)/],
-  snapshot: [http(200, 'POST /v1/snapshots'), /"id":"(.+?)"/]
+  export: [http(200, 'POST /v1/exports'), /"id":"(.+?)"/]
 }
 
 /** Comes before each sample, so that it finds the keys that it expects. */
@@ -154,9 +154,9 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
   http(200, 'GET /v1/databases/1?consistency=local&timeout=900'),
   // The cursor says: bucket 1, which has the key `s3232`, with no record passed, from the record key 0.
-  http(200, 'GET /v1/snapshots?id=$snapshot&cursor=AAEAAAAAAAAA&timeout=900'),
-  http(204, 'DELETE /v1/snapshots?id=$snapshot'),
-  http(200, 'POST /v1/snapshots?bucket=512'),
+  http(200, 'GET /v1/exports?id=$export&cursor=AAEAAAAAAAAA&timeout=900'),
+  http(204, 'DELETE /v1/exports?id=$export'),
+  http(200, 'POST /v1/exports?bucket=512'),
   http(200, 'GET /', ['Accept: text/html', 'Sec-Fetch-Site: none', 'Sec-Fetch-Mode: navigate']),
   http(200, 'GET /page.js', ['Accept-Encoding: gzip;q=0.5, br', 'If-None-Match: W/"old"']),
   ...['/', '/page.css', '/status', '/metrics', '/openapi.json', '/livez', '/readyz?verbose&caught-up'].map((target) =>

@@ -194,9 +194,9 @@ suite('/openapi.json', ({ test, before, after }) => {
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
         // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
         // other answers. Nor has it a fault lab; `test/client/lab/process/local.test.ts` holds the answers of one
-        // against the document. A snapshot's id comes from an earlier answer; `test/client/backup` reads real ones.
+        // against the document. An export's id comes from an earlier answer; `test/client/backup` reads real ones.
         if (
-          !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/snapshots') &&
+          !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/exports') &&
           !path.startsWith('/v1/lab/')
         )
           expect.ok(

@@ -258,7 +258,7 @@ suite('error statuses', ({ test }) => {
       unauthorized: 401,
       forbidden: 403,
       token_unknown: 404,
-      snapshot_gone: 410,
+      export_gone: 410,
       origin_refused: 403,
       host_unknown: 421,
       key_missing: 404,

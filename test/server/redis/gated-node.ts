@@ -154,8 +154,8 @@ export class GatedNode implements RedisNode {
         this.#driver.store.count(database, options, told)
       })
     },
-    snapshot: (request, options, answer) => {
-      this.#driver.store.snapshot(request, options, answer)
+    export: (request, options, answer) => {
+      this.#driver.store.export(request, options, answer)
     },
     watch: (request, reader) => this.#driver.store.watch(request, reader)
   }

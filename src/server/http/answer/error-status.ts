@@ -13,7 +13,7 @@ export const statusByCode = {
   method_not_allowed: 405,
   change_refused: 409,
   operation_invalid: 409,
-  snapshot_gone: 410,
+  export_gone: 410,
   condition_failed: 412,
   key_too_large: 413,
   value_too_large: 413,

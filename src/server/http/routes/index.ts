@@ -10,7 +10,7 @@ import { batchRoutes } from '../store/batch-route.js'
 import { databaseRoutes } from '../store/database-routes.js'
 import { keyRoutes } from '../store/key-routes.js'
 import { scanRoutes } from '../store/scan-route.js'
-import { snapshotRoutes } from '../store/snapshot-routes.js'
+import { exportRoutes } from '../store/export-routes.js'
 import { watchRoutes } from '../store/watch-route.js'
 import { tokenRoutes } from './tokens.js'
 import { memberRoutes } from './members.js'
@@ -30,7 +30,7 @@ export const routes: readonly Route[] = [
   ...databaseRoutes,
   ...batchRoutes,
   ...watchRoutes,
-  ...snapshotRoutes,
+  ...exportRoutes,
   ...statusRoutes,
   ...overviewRoutes,
   ...activityRoutes,

@@ -1,6 +1,6 @@
-/** `/v1/snapshots`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
+/** `/v1/exports`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
 import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
-import type { SnapshotAnswer, SnapshotRequest } from '../../../ports/index.js'
+import type { ExportAnswer, ExportRequest } from '../../../ports/index.js'
 import { errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders } from '../answer/reply.js'
@@ -9,18 +9,18 @@ import { MANY_KEYS } from '../connection/request-order.js'
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
 
 const id = s.requiredText(
-  'the id that POST /v1/snapshots has given',
-  'From `POST /v1/snapshots`, through any node.',
+  'the id that POST /v1/exports has given',
+  'From `POST /v1/exports`, through any node.',
   'another-cluster.1.1'
 )
-const gone = errorAnswer('The snapshot is no longer there. Take a new one, and begin at its first page.')
+const gone = errorAnswer('The export is no longer there. Take a new one, and begin at its first page.')
 
-export const snapshotRoutes = [
+export const exportRoutes = [
   route({
-    id: 'readSnapshot',
-    endpoint: 'GET /v1/snapshots',
+    id: 'readExport',
+    endpoint: 'GET /v1/exports',
     need: 'admin',
-    summary: 'Read a page of a snapshot',
+    summary: 'Read a page of an export',
     fields: { timeout, id, cursor: s.optional(s.text('`X-Cursor` of the page before.')) },
     answers: {
       200: {
@@ -42,18 +42,18 @@ export const snapshotRoutes = [
     }
   }),
   route({
-    id: 'holdSnapshot',
-    endpoint: 'POST /v1/snapshots',
+    id: 'holdExport',
+    endpoint: 'POST /v1/exports',
     need: 'admin',
     summary: 'Keep a partition as it is now, for a backup',
     description:
-      'The snapshot has every write that was acknowledged before. It is released after 60 s without a read, or 15 s if it is never read.',
+      'The export has every write that was acknowledged before. It is released after 60 s without a read, or 15 s if it is never read.',
     fields: {
       timeout,
       bucket: s.optional(
         s.described(
           s.wholeBetween(0, BUCKET_COUNT - 1),
-          'The snapshot has this bucket (default 0), and the later ones of its partition.',
+          'The export has this bucket (default 0), and the later ones of its partition.',
           0
         ),
         0
@@ -61,13 +61,13 @@ export const snapshotRoutes = [
     },
     answers: {
       200: jsonAnswer(
-        'The snapshot is held.',
+        'The export is held.',
         s.object({
           id: s.text(),
           clusterId: s.text(),
           partition: s.whole('The id of the partition.'),
           buckets: s.object({ first: s.whole(), last: s.whole() }),
-          index: s.whole('The last log entry that the snapshot contains.'),
+          index: s.whole('The last log entry that the export contains.'),
           revision: s.whole(),
           timeMs: s.whole('The time of the partition, in ms since 1970.'),
           aheadMs: s.whole('By how much that is ahead of the clocks, after they were set back.'),
@@ -77,15 +77,15 @@ export const snapshotRoutes = [
       )
     },
     handle(exchange, { bucket, timeout: timeoutMs }) {
-      if (bucket === 0) exchange.act = 'take a snapshot for a backup or a restore'
+      if (bucket === 0) exchange.act = 'take an export for a backup or a restore'
       ask(exchange, { step: 'hold', bucket: toBucket(bucket) }, timeoutMs)
     }
   }),
   route({
-    id: 'releaseSnapshot',
-    endpoint: 'DELETE /v1/snapshots',
+    id: 'releaseExport',
+    endpoint: 'DELETE /v1/exports',
     need: 'admin',
-    summary: 'Release a snapshot',
+    summary: 'Release an export',
     fields: { timeout, id },
     answers: { 204: { description: 'It is released.' }, 410: gone },
     handle(exchange, { id, timeout: timeoutMs }) {
@@ -94,12 +94,12 @@ export const snapshotRoutes = [
   })
 ]
 
-function ask(exchange: Exchange, request: SnapshotRequest, timeoutMs: number): void {
+function ask(exchange: Exchange, request: ExportRequest, timeoutMs: number): void {
   exchange.runInOrder(MANY_KEYS, () => {
-    exchange.api.store.snapshot(
+    exchange.api.store.export(
       request,
       { timeoutMs },
-      exchange.awaitAnswer((answer: SnapshotAnswer) => {
+      exchange.awaitAnswer((answer: ExportAnswer) => {
         if (answer.kind === 'failed') return exchange.fail(answer.detail)
         if (request.step === 'release') return exchange.succeedEmpty([])
         if (answer.kind === 'page') {

@@ -1,5 +1,5 @@
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskEntry, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
+import type { DiskEntry, ReadView, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
 import type { ReadFaults } from './read-faults.js'
@@ -8,15 +8,15 @@ import type { ReadFaults } from './read-faults.js'
  * A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it
  * ends.
  */
-export class VirtualSnapshot implements DiskSnapshot {
+export class VirtualReadView implements ReadView {
   readonly #map: ByteMap
   readonly #faults: ReadFaults
   readonly #checkDisk: () => void
   #open = true
 
   /**
-   * @param map a copy-on-write copy of the disk's contents, used only by this snapshot
-   * @param checkDisk throws if the disk cannot be read, or the process that took the snapshot has ended
+   * @param map a copy-on-write copy of the disk's contents, used only by this read view
+   * @param checkDisk throws if the disk cannot be read, or the process that took the read view has ended
    */
   constructor(map: ByteMap, faults: ReadFaults, checkDisk: () => void) {
     this.#map = map
@@ -47,7 +47,7 @@ export class VirtualSnapshot implements DiskSnapshot {
 
   /** For `Disk.readRanges`. */
   readRanges(reads: readonly RangeRead[]): readonly RangeResult[] | DiskError {
-    return this.#open ? readRanges(this.#map, this.#faults, reads) : new DiskError('closed', 'the snapshot is closed')
+    return this.#open ? readRanges(this.#map, this.#faults, reads) : new DiskError('closed', 'the read view is closed')
   }
 
   close(): void {
@@ -56,7 +56,7 @@ export class VirtualSnapshot implements DiskSnapshot {
   }
 
   #check(): void {
-    if (!this.#open) throw new DiskError('closed', 'the snapshot is closed')
+    if (!this.#open) throw new DiskError('closed', 'the read view is closed')
     this.#checkDisk()
   }
 }

@@ -1,5 +1,5 @@
 import { DiskError } from '../../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, DiskSnapshot, KeyRange, RangeRead, SegmentFiles } from '../../ports/index.js'
+import type { Disk, DiskDone, DiskEntry, ReadView, KeyRange, RangeRead, SegmentFiles } from '../../ports/index.js'
 import { attempt } from './errors.js'
 import { Loader } from './loader.js'
 import type { FrozenOverlay } from './overlay.js'
@@ -32,12 +32,12 @@ export function loadedValue(
 }
 
 /** The database and the overlay of one moment, with the segments that they refer to. */
-export class LogSnapshot implements DiskSnapshot {
+export class LogReadView implements ReadView {
   readonly #database: Disk
   readonly #files: SegmentFiles
   readonly #overlay: FrozenOverlay
-  readonly #snapshot: DiskSnapshot
-  /** Undefined once the snapshot is closed. */
+  readonly #readView: ReadView
+  /** Undefined once the read view is closed. */
   #releaseSegments: (() => void) | undefined
 
   /** @throws {DiskError} */
@@ -45,17 +45,17 @@ export class LogSnapshot implements DiskSnapshot {
     this.#database = database
     this.#files = files
     this.#overlay = overlay
-    this.#snapshot = database.snapshot()
+    this.#readView = database.readView()
     this.#releaseSegments = segments.hold()
   }
 
   get #closed(): DiskError | undefined {
-    return this.#releaseSegments === undefined ? new DiskError('closed', 'the snapshot is closed') : undefined
+    return this.#releaseSegments === undefined ? new DiskError('closed', 'the read view is closed') : undefined
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     if (this.#closed !== undefined) throw this.#closed
-    return loadedValue(this.#files, key, storedValue(this.#overlay, this.#snapshot, key))
+    return loadedValue(this.#files, key, storedValue(this.#overlay, this.#readView, key))
   }
 
   async *range(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
@@ -80,7 +80,7 @@ export class LogSnapshot implements DiskSnapshot {
   async *storedRange(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     if (this.#closed !== undefined) throw this.#closed
     let rest = range
-    for await (const entries of this.#snapshot.range(range, chunkBytes)) {
+    for await (const entries of this.#readView.range(range, chunkBytes)) {
       const [covered, after] = divideAfter(rest, (entries.at(-1) as DiskEntry).key)
       rest = after
       yield this.#overlay.layOver(entries, covered)
@@ -94,7 +94,7 @@ export class LogSnapshot implements DiskSnapshot {
       reads,
       this.#overlay,
       (next, answer) => {
-        this.#database.readRanges(next, answer, this.#snapshot)
+        this.#database.readRanges(next, answer, this.#readView)
       },
       (stored) => {
         const loader = new Loader(this.#files)
@@ -117,7 +117,7 @@ export class LogSnapshot implements DiskSnapshot {
   }
 
   /**
-   * Once the snapshot is closed, its segments may be recycled. What is read there then must not be taken for damage.
+   * Once the read view is closed, its segments may be recycled. What is read there then must not be taken for damage.
    */
   #load(loader: Loader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)
@@ -128,7 +128,7 @@ export class LogSnapshot implements DiskSnapshot {
   }
 
   close(): void {
-    this.#snapshot.close()
+    this.#readView.close()
     this.#releaseSegments?.()
     this.#releaseSegments = undefined
   }

@@ -1,12 +1,12 @@
 /**
- * How long a node holds the snapshot of a backup. What a snapshot contains is checked by the simulator
+ * How long a node holds the export of a backup. What an export contains is checked by the simulator
  * (`store-backups.yaml`).
  */
 import { describeKvError, toBucket } from '../../src/base/index.js'
 import { dataKey } from '../../src/core/disk-format/index.js'
-import { HELD_IDLE_MS_MAX } from '../../src/node/operations/held-snapshots.js'
+import { HELD_IDLE_MS_MAX } from '../../src/node/operations/held-exports.js'
 import { bucketOf } from '../../src/core/placement/index.js'
-import type { SnapshotAnswer, SnapshotRequest } from '../../src/ports/index.js'
+import type { ExportAnswer, ExportRequest } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -14,12 +14,12 @@ import { grown } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
 const KEY = Buffer.from('key')
-const ask = (world: World, at: string, request: SnapshotRequest): Promise<SnapshotAnswer> =>
+const ask = (world: World, at: string, request: ExportRequest): Promise<ExportAnswer> =>
   called(world, at, (store, answer) => {
-    store.snapshot(request, { timeoutMs: 5000 }, answer)
+    store.export(request, { timeoutMs: 5000 }, answer)
   })
 
-/** The snapshot's id, or why there is none. */
+/** The export's id, or why there is none. */
 async function hold(world: World, at = 'b'): Promise<string> {
   const answer = await ask(world, at, { step: 'hold', bucket: toBucket(0) })
   return answer.kind === 'held' ? answer.id : JSON.stringify(answer)
@@ -41,7 +41,7 @@ async function worldWithKey(): Promise<World> {
   return world
 }
 
-suite('the snapshot of a backup', ({ test }) => {
+suite('the export of a backup', ({ test }) => {
   test('lasts while it is read, and no longer; a node holds only a few', async () => {
     const world = await worldWithKey()
     const ids: string[] = []
@@ -65,8 +65,8 @@ suite('the snapshot of a backup', ({ test }) => {
     const world = await worldWithKey()
     const id = await hold(world)
     expect.match(await read(world, `x${id}`), 'another cluster')
-    expect.match(await read(world, 'nonsense'), 'id: is not that of a snapshot')
-    expect.match(await read(world, id, Buffer.alloc(8, 0xff)), 'the cursor is not one of this snapshot')
+    expect.match(await read(world, 'nonsense'), 'id: is not that of an export')
+    expect.match(await read(world, id, Buffer.alloc(8, 0xff)), 'the cursor is not one of this export')
     expect.match(await read(world, id, Buffer.alloc(2000)), 'cursor: is not that of a page')
     world.node('b').disk.availableBytes /= 4
     await world.run(2000)

@@ -1,47 +1,47 @@
 /**
- * The asked node's side of a backup: has a replica hold a snapshot, and fetches its pages from the node that holds it.
+ * The asked node's side of a backup: has a replica hold an export, and fetches its pages from the node that holds it.
  * Keeps nothing between calls.
  */
 import { toBucket } from '../../base/index.js'
 import { HELD_CURSOR_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery } from '../../../protocols/kv/index.js'
-import type { SnapshotAnswer, SnapshotRequest, StoreOptions } from '../../ports/index.js'
+import type { ExportAnswer, ExportRequest, StoreOptions } from '../../ports/index.js'
 import type { Calls } from '../calls/calls.js'
 import { PeerRequests, sendQuery } from '../calls/peer-requests.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
 import { failure, mapProblem } from './bucket-requests.js'
-import type { HeldSnapshots } from './held-snapshots.js'
+import type { HeldExports } from './held-exports.js'
 
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
 /**
- * A snapshot's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can
+ * An export's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can
  * find it, and no other.
  */
-const SNAPSHOT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
+const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 
-type Tell = (answer: SnapshotAnswer) => void
+type Tell = (answer: ExportAnswer) => void
 
-const gone = (reason: string): SnapshotAnswer => failure({ code: 'snapshot_gone', reason })
+const gone = (reason: string): ExportAnswer => failure({ code: 'export_gone', reason })
 
-/** Carries out `StoreApi.snapshot`. */
-export class SnapshotCalls {
+/** Carries out `StoreApi.export`. */
+export class ExportCalls {
   readonly #node: ClusterContext
   readonly #gateway: Gateway
-  readonly #held: HeldSnapshots
+  readonly #held: HeldExports
   /** None is sent twice, since a second page would queue behind the first. The client asks again. */
   readonly fetching: PeerRequests
 
-  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, held: HeldSnapshots) {
+  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, held: HeldExports) {
     this.#node = node
     this.#gateway = gateway
     this.#held = held
     this.fetching = new PeerRequests(calls, gateway, Infinity)
   }
 
-  take(request: SnapshotRequest, { timeoutMs, requester }: StoreOptions, told: Tell): void {
+  take(request: ExportRequest, { timeoutMs, requester }: StoreOptions, told: Tell): void {
     const tell: Tell = (answer) => {
       const lapse = requester?.lapse?.()
       told(lapse === undefined ? answer : failure(lapse))
@@ -56,25 +56,25 @@ export class SnapshotCalls {
       { timeoutMs, requester },
       (answer) => {
         if (answer.kind === 'failed') return tell(answer)
-        const { kind: _, member, snapshot, ...rest } = answer.result
+        const { kind: _, member, exportNumber, ...rest } = answer.result
         const clusterId = cluster.clusterId ?? ''
         const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
-        tell({ kind: 'held', id: `${clusterId}.${member}.${snapshot}`, clusterId, aheadMs, ...rest })
+        tell({ kind: 'held', id: `${clusterId}.${member}.${exportNumber}`, clusterId, aheadMs, ...rest })
       },
       turn.nowMs
     )
   }
 
-  #fetch(request: Exclude<SnapshotRequest, { readonly step: 'hold' }>, timeoutMs: number, tell: Tell): void {
+  #fetch(request: Exclude<ExportRequest, { readonly step: 'hold' }>, timeoutMs: number, tell: Tell): void {
     const {
       cluster: { map, clusterId, selfMember },
       peerManager,
       turn
     } = this.#node
-    const [, ofCluster, member, snapshot] = SNAPSHOT_ID.exec(request.id) ?? []
+    const [, ofCluster, member, exportNumber] = EXPORT_ID.exec(request.id) ?? []
     const cursor = (request.step === 'read' ? request.cursor : undefined) ?? new Uint8Array(0)
-    if (!Number.isSafeInteger(Number(snapshot)))
-      return tell(failure({ code: 'bad_request', field: 'id', reason: 'is not that of a snapshot' }))
+    if (!Number.isSafeInteger(Number(exportNumber)))
+      return tell(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
     if (cursor.length > HELD_CURSOR_BYTES_MAX)
       return tell(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
     if (map === undefined || ofCluster !== clusterId) return tell(gone('it belongs to another cluster'))
@@ -89,7 +89,12 @@ export class SnapshotCalls {
           retryAfterSeconds: 1
         })
       )
-    const query: HeldQuery = { kind: 'held', snapshot: Number(snapshot), cursor, isRelease: request.step === 'release' }
+    const query: HeldQuery = {
+      kind: 'held',
+      exportNumber: Number(exportNumber),
+      cursor,
+      isRelease: request.step === 'release'
+    }
     const peer = holder.id === selfMember ? undefined : holder.peer
     this.fetching.open(
       {
@@ -100,7 +105,7 @@ export class SnapshotCalls {
           else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
         },
         giveUp: () =>
-          tell(failure({ code: 'read_timeout', reason: 'the node that holds the snapshot has not answered' })),
+          tell(failure({ code: 'read_timeout', reason: 'the node that holds the export has not answered' })),
         settle: (result) => tell(answerOf(result))
       },
       turn.nowMs
@@ -108,13 +113,13 @@ export class SnapshotCalls {
   }
 }
 
-function answerOf(result: RequestResult): SnapshotAnswer {
+function answerOf(result: RequestResult): ExportAnswer {
   if (result.kind === 'failed')
     return result.code === 'overloaded'
       ? failure({ code: 'overloaded', reason: result.reason, retryAfterSeconds: 1 })
       : gone(result.reason)
   if (result.kind !== 'query' || result.result.kind !== 'held')
-    return failure({ code: 'internal', reason: `a node answered the read of a snapshot with "${result.kind}"` })
+    return failure({ code: 'internal', reason: `a node answered the read of an export with "${result.kind}"` })
   const { keys, checksum, cursor } = result.result
   return { kind: 'page', keys, checksum, cursor }
 }

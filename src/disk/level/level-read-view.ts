@@ -1,5 +1,5 @@
 import type { Snapshot } from 'classic-level'
-import type { DiskEntry, DiskError, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../ports/index.js'
+import type { DiskEntry, DiskError, ReadView, KeyRange, RangeRead, RangeResult } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
@@ -9,7 +9,7 @@ import { readRanges } from './level-ranges.js'
  * A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress
  * fail when it is closed.
  */
-export class LevelSnapshot implements DiskSnapshot {
+export class LevelReadView implements ReadView {
   readonly #database: Database
   readonly #snapshot: Snapshot
   /** All options of a read, so that `level` does not have to add defaults every time. */

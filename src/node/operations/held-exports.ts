@@ -18,7 +18,7 @@ import type { RequestQueue } from '../replicas/request-queue.js'
 /** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs one at a time. */
 const HELD_COUNT_MAX = 16
 /**
- * A snapshot keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
+ * An export keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
  * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its answer was lost.
  */
 export const HELD_IDLE_MS_MAX = 60_000
@@ -29,7 +29,7 @@ const UNREAD_MS_MAX = 15_000
  */
 const PAGE_COUNT_MAX = 2000
 const PAGE_BYTES_MAX = 512 * 1024
-/** Each start of a node has numbers of its own, so that no old number names a new snapshot. */
+/** Each start of a node has numbers of its own, so that no old number names a new export. */
 const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
 const CURSOR_HEAD_BYTES = 8
@@ -38,11 +38,11 @@ const NOTHING = new Uint8Array(0)
 interface Held {
   readonly state: FrozenState
   readonly buckets: BucketRange
-  /** A copy: the logged time, the generations and the numbers of keys at the snapshot's moment. */
+  /** A copy: the logged time, the generations and the numbers of keys at the export's moment. */
   readonly counts: Counts
   readonly isDiskFilling: () => boolean
   /**
-   * Has the replica get a new state, if it still has the damaged one. The next snapshot then comes from another
+   * Has the replica get a new state, if it still has the damaged one. The next export then comes from another
    * replica.
    */
   readonly onDamage: (reason: string) => void
@@ -68,10 +68,10 @@ function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResu
 }
 
 /**
- * The snapshots that this node holds for backups. One stays valid whatever becomes of its replica, until it is released
+ * The exports that this node holds for backups. One stays valid whatever becomes of its replica, until it is released
  * or the process ends.
  */
-export class HeldSnapshots {
+export class HeldExports {
   readonly #node: ClusterContext
   readonly #held = new Map<number, Held>()
   #lastNumber: number
@@ -92,7 +92,7 @@ export class HeldSnapshots {
     } = this.#node
     if (selfMember === undefined) return work.settle(failed('misrouted', 'this node is not a member'))
     if (this.#held.size >= HELD_COUNT_MAX)
-      return work.settle(failed('overloaded', `${HELD_COUNT_MAX} snapshots are held for backups already`))
+      return work.settle(failed('overloaded', `${HELD_COUNT_MAX} exports are held for backups already`))
     const {
       machine,
       machine: { sliceVersion },
@@ -100,12 +100,12 @@ export class HeldSnapshots {
     } = queue
     const counts = new Counts(machine.slice)
     const buckets = { first: work.bucket, last: counts.last }
-    const snapshot = ++this.#lastNumber
+    const exportNumber = ++this.#lastNumber
     const onDamage = (reason: string): void => {
       if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion)
         replica.readFailed(reason)
     }
-    this.#held.set(snapshot, {
+    this.#held.set(exportNumber, {
       state: ranges.freeze(buckets),
       buckets,
       counts,
@@ -121,20 +121,20 @@ export class HeldSnapshots {
     }
     work.settle({
       kind: 'query',
-      result: { kind: 'hold', member: selfMember, snapshot, buckets, ...point, ...contentsOf(counts, buckets) },
+      result: { kind: 'hold', member: selfMember, exportNumber, buckets, ...point, ...contentsOf(counts, buckets) },
       ageMsMax: 0
     })
   }
 
   /**
-   * Calls `settle` once, now or later. A failure other than `overloaded` means that the snapshot cannot be read any
+   * Calls `settle` once, now or later. A failure other than `overloaded` means that the export cannot be read any
    * more.
    */
-  answer({ snapshot, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
+  answer({ exportNumber, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
     const { ranges, turn } = this.#node
-    const held = this.#held.get(snapshot)
+    const held = this.#held.get(exportNumber)
     const end = (result: RequestResult): void => {
-      this.#release(snapshot)
+      this.#release(exportNumber)
       settle(result)
     }
     if (isRelease) return end(pageOf([], undefined))
@@ -142,14 +142,14 @@ export class HeldSnapshots {
       return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
     if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
     const place = placeOf(cursor, held.buckets)
-    if (place === undefined) return settle(gone('the cursor is not one of this snapshot'))
+    if (place === undefined) return settle(gone('the cursor is not one of this export'))
     held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
     const reads = readsFrom(held, place)
     if (reads.length === 0) return settle(pageOf([], undefined))
     ranges.read(
-      () => (this.#held.has(snapshot) ? reads : []),
+      () => (this.#held.has(exportNumber) ? reads : []),
       (outcome) => {
-        if (!this.#held.has(snapshot)) return settle(gone('it was released'))
+        if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
         if (outcome.kind === 'read') return settle(collect(held, place, reads, outcome.results))
         if (outcome.isDamage) held.onDamage(outcome.reason)
         end(gone(outcome.reason))
@@ -158,9 +158,9 @@ export class HeldSnapshots {
     )
   }
 
-  #release(snapshot: number): void {
-    this.#held.get(snapshot)?.state.snapshot.close()
-    this.#held.delete(snapshot)
+  #release(exportNumber: number): void {
+    this.#held.get(exportNumber)?.state.readView.close()
+    this.#held.delete(exportNumber)
   }
 
   get nextDeadlineMs(): number {
@@ -171,7 +171,7 @@ export class HeldSnapshots {
 
   tick(nowMs: number): void {
     if (this.#held.size > 0)
-      for (const [snapshot, { releaseAtMs }] of this.#held) if (nowMs >= releaseAtMs) this.#release(snapshot)
+      for (const [exportNumber, { releaseAtMs }] of this.#held) if (nowMs >= releaseAtMs) this.#release(exportNumber)
   }
 }
 
@@ -222,7 +222,7 @@ function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
 }
 
 /**
- * Makes a page of the keys that were visible at the snapshot's moment. Each bucket must have as many records as were
+ * Makes a page of the keys that were visible at the export's moment. Each bucket must have as many records as were
  * counted, or some are lost.
  */
 function collect(
