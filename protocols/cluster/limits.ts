@@ -49,7 +49,7 @@ export const PLACEMENTS_PER_REPORT_MAX = MAP_PARTITION_COUNT_MAX + 1
 
 /**
  * Recipients of one forwarded message. The messages with the most recipients are placement reports, in which a master
- * (Raft leader) says which members hold its partition's replicas. A master sends a report to at most this many members.
+ * says which members hold its partition's replicas. A master sends a report to at most this many members.
  */
 export const FORWARD_MEMBER_COUNT_MAX = 32
 

@@ -169,7 +169,7 @@ export class SegmentDisk extends VirtualDisk {
   /**
    * `nothing` kills the process, `everything` cuts the power, and the others do either. In each case, the append in
    * progress may survive or tear. The power stays on while a batch that the hooks have reported is only cached, because
-   * they cannot take it back (`../segment-log` has that case).
+   * they cannot take it back (`sim/segment-log` has that case).
    * @returns the outcome for the database
    */
   override crash(loses: CrashLoss = 'everything'): CrashOutcome {

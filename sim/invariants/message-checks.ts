@@ -77,7 +77,7 @@ export class MessageChecks {
     )
   }
 
-  /** Checks the commit index that a master (Raft leader) has sent or reported. */
+  /** Checks the commit index that a master has sent or reported. */
   claim(history: PartitionHistory, leadership: Leadership, node: NodeModel, commitIndex: number): void {
     if (commitIndex <= leadership.claimedCommit) return
     const { log, term } = leadership

@@ -40,7 +40,7 @@ export class NodeModel {
   batch = 0
   readonly replicas = new Map<number, ReplicaModel>()
   readonly data = new BucketTable()
-  /** Identifies the node's current process. A mastership (Raft leadership) ends when the process that won it ends. */
+  /** Identifies the node's current process. A mastership ends when the process that won it ends. */
   process = 0
   /**
    * Logs that this node no longer has, because its disk was lost or the replica was removed, by partition. Their

@@ -10,7 +10,7 @@ import { firstDifference, TermRuns } from './term-runs.js'
 /** Maximum number of terms whose masters are remembered. */
 const LEADERSHIPS_MAX = 4096
 
-/** One term of a master (Raft leader), with as much of that master's log as the checker has seen. */
+/** One term of a master, with as much of that master's log as the checker has seen. */
 export interface Leadership {
   readonly term: number
   readonly node: string

@@ -44,7 +44,7 @@ export interface ProcessSpan {
   readonly toUs: number
 }
 
-/** A replica's role for some time. Outside these spans, a replica of a running node is a slave (a Raft follower). */
+/** A replica's role for some time. Outside these spans, a replica of a running node is a slave. */
 export interface RoleSpan {
   readonly kind: 'master' | 'candidate' | 'installing'
   readonly node: number

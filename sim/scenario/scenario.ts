@@ -20,7 +20,7 @@ export interface Scenario {
   /** A power of two. */
   readonly partitions: number
   /**
-   * The nodes of each replica group, with the preferred master (Raft leader) first. Partition i belongs to group
+   * The nodes of each replica group, with the preferred master first. Partition i belongs to group
    * `i % groups.length`. If undefined, all nodes form one group.
    */
   readonly groups: readonly (readonly string[])[] | undefined

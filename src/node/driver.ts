@@ -243,7 +243,7 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   /**
-   * Begins a graceful stop: where this node is the master (Raft leader), it transfers leadership to a follower that has
+   * Begins a graceful stop: where this node is the master, it transfers leadership to a follower that has
    * caught up.
    */
   handOver(): void {

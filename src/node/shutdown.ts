@@ -1,6 +1,6 @@
 /** Milliseconds between two calls of `Shutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
-/** Maximum time in ms that a stopping node spends handing over its masterships (Raft leaderships). */
+/** Maximum time in ms that a stopping node spends handing over its masterships. */
 const HAND_OVER_MS_MAX = 2000
 /**
  * Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node

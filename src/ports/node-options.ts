@@ -10,7 +10,7 @@ export interface NamedPeer {
 }
 
 /**
- * A replica group in the configuration file: the preferred master (Raft leader) and its slaves. Partition i is placed
+ * A replica group in the configuration file: the preferred master and its slaves. Partition i is placed
  * on group `i % groups.length`.
  */
 export interface ReplicaGroup {

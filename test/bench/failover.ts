@@ -7,7 +7,7 @@ import { quantile } from './statistics.js'
 const NAMES = ['node1', 'node2', 'node3']
 
 /**
- * What happens to the master (Raft leader). With `kill -9` its connections close. With `SIGSTOP` it is suspended, and
+ * What happens to the master. With `kill -9` its connections close. With `SIGSTOP` it is suspended, and
  * no other node is notified.
  */
 export type Fault = 'kill -9' | 'SIGSTOP'

@@ -16,7 +16,7 @@ export interface GoKeyDb extends System {
 
 export interface Layout {
   /**
-   * The number of nodes. Each holds all partitions, and the first is the preferred master (Raft leader) of every
+   * The number of nodes. Each holds all partitions, and the first is the preferred master of every
    * partition.
    */
   readonly nodes: number

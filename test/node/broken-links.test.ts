@@ -25,7 +25,7 @@ suite('broken links between members', ({ test }) => {
       const saidMs = nowMs
       for (links.tick(nowMs); links.unreachableFrom(A).length > 0; links.tick(nowMs)) nowMs += 1000
       heldMs.push(nowMs - saidMs)
-      nowMs += 5 * MINUTE_MS // a master (Raft leader) reports a member only after it has been silent for this long
+      nowMs += 5 * MINUTE_MS // a master reports a member only after it has been silent for this long
       links.tick(nowMs)
     }
     expect.equal(

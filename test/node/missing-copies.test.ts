@@ -23,7 +23,7 @@ const MAP_WITHOUT_LEARNER = {
 }
 
 /**
- * 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master (Raft leader), or undefined
+ * 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master, or undefined
  * if there is none yet.
  */
 function missing(

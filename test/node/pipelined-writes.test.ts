@@ -9,7 +9,7 @@ const THREE = ['a', 'b', 'c']
 const KEY = Buffer.from('k')
 const WRITE_COUNT = 50
 /**
- * Some messages are dropped, so a slave (follower) has to resend some of the writes to the master (leader) after one
+ * Some messages are dropped, so a slave has to resend some of the writes to the master after one
  * second.
  */
 const network = { ...calmLink, dropOneIn: 20 }

@@ -35,7 +35,7 @@ const scale = (partitionCount: number): MapCommand => ({
 const sealedAt = { index: toLogIndex(7), term: toTerm(2) }
 
 /**
- * The command that a partition's master (leader) proposes next, if the partition holds the buckets (hash slots) `first`
+ * The command that a partition's master proposes next, if the partition holds the buckets (hash slots) `first`
  * to `last`.
  */
 const next = (

@@ -122,7 +122,7 @@ suite('a replica that the map does not place here', ({ test }) => {
 
 suite('a master whose slave has no usable copy', ({ test }) => {
   /**
-   * The replica on member 1, which is either the master (Raft leader) or damaged. Member 2 is a learner that needs a
+   * The replica on member 1, which is either the master or damaged. Member 2 is a learner that needs a
    * snapshot but gets none.
    */
   const replicaOf = (isMaster: boolean): Replica =>

@@ -22,7 +22,7 @@ interface Sketch {
   readonly copies?: number
 }
 
-/** The next change that member 1, the master (Raft leader), makes to move its group towards the desired replicas. */
+/** The next change that member 1, the master, makes to move its group towards the desired replicas. */
 function step({
   voters,
   learners = [],

@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 /**
- * A real coordinator (which decides where replicas should be), and simulated masters (Raft leaders) of large
+ * A real coordinator (which decides where replicas should be), and simulated masters of large
  * partitions. A master carries out each decision at once, unless it requires a new copy on a member that is absent or
  * has a full disk.
  */

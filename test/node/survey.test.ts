@@ -17,7 +17,7 @@ import { filled, isReady } from './scaling-world.js'
 const ANSWER_MS_MAX = SURVEY_MS_MAX + 20
 
 /**
- * The actual master (Raft leader) of each partition, in partition order, taken from the roles that the running nodes'
+ * The actual master of each partition, in partition order, taken from the roles that the running nodes'
  * replicas report.
  */
 function mastersOf(world: World): Array<string | undefined> {

@@ -15,7 +15,7 @@ suite('a membership layer that lies', ({ test }) => {
           lyingScenario(`M25 ${seed}`, { durationUs: 5_000_000 }),
           { seed: `M25 ${seed}` }
         )
-        // checked: at most one master (leader) per term, quorums consist of the cluster map's voters, no acknowledged
+        // checked: at most one master per term, quorums consist of the cluster map's voters, no acknowledged
         // write is lost, linearizability
         expect.equal(violations, [], `seed M25 ${seed}`)
         expect.ok((faults.get('rumour') ?? 0) > 40, `seed M25 ${seed} lied ${faults.get('rumour')} times`)

@@ -425,7 +425,7 @@ export class Script {
     this.send(voter, candidate, vote(term))
   }
 
-  /** Lets the master (the Raft leader) replicate one entry to `followers`, durably, and commit it. */
+  /** Lets the master replicate one entry to `followers`, durably, and commit it. */
   replicate(
     master: string,
     followers: readonly string[],

@@ -1,7 +1,7 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in the election of masters (Raft leaders). They are planted to test whether the simulator finds them. */
+/** Bugs in the election of masters. They are planted to test whether the simulator finds them. */
 export const electionMutants: readonly Mutant[] = [
   {
     id: 'duplicate-vote-counted',

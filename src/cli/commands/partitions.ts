@@ -42,7 +42,7 @@ export async function partitionsText(
 }
 
 /**
- * Renders one line per partition, followed by notes if any partition's master (Raft leader) is unconfirmed, missing or
+ * Renders one line per partition, followed by notes if any partition's master is unconfirmed, missing or
  * unknown.
  * @param address the address of the asked node, as it is written on the command line
  */

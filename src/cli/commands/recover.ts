@@ -7,7 +7,7 @@ import { Terminal } from '../output/terminal.js'
 import { defineCommand } from '../parsing/command.js'
 
 /**
- * How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps
+ * How often the command checks whether every partition has a master again, and how long it keeps
  * checking, both in ms.
  */
 const POLL_INTERVAL_MS = 500

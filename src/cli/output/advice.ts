@@ -116,7 +116,7 @@ function unreachedAdvice(members: readonly AdvisedMember[]): readonly string[] {
   })
 }
 
-/** What to do about a member that is not running. Only used while all partitions have a master (Raft leader). */
+/** What to do about a member that is not running. Only used while all partitions have a master. */
 function missingAdvice(
   { name, peer, replicas }: AdvisedMember,
   members: readonly AdvisedMember[],
@@ -144,7 +144,7 @@ export const OTHER_NAME_ADVICE =
   'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
- * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members
+ * Advice for when partitions have no master: start a missing member, or else declare all missing members
  * lost with `gokeydb recover`. The usual way, declaring them lost one at a time, needs a quorum.
  * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from
  * its copies

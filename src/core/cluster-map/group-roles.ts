@@ -25,7 +25,7 @@ export const SAFE_VOTER_COUNT = 3
 
 /**
  * Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred
- * master (leader).
+ * master.
  */
 export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
   a.length === b.length && a.every((member, position) => member === b[position])

@@ -50,8 +50,7 @@ export const KEY_PREFIX = {
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
   /**
-   * Up to where the database has the contents of the log's files (`../segment-log`). Versions without such files refuse
-   * the disk because of this key.
+   * Up to where the database has the contents of the log's files (`src/disk/log`).
    */
   checkpoint: 0x0a,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */

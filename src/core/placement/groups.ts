@@ -1,7 +1,7 @@
 import { assert, isPartitionCount } from '../../base/index.js'
 
 /**
- * A master and its slaves (Raft leader and followers), as listed under `cluster.master_slaves` in the configuration
+ * A master and its slaves, as listed under `cluster.master_slaves` in the configuration
  * file.
  */
 export interface PlacementGroup<Member> {

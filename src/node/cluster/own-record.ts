@@ -6,7 +6,7 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 
 /**
  * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells
- * a master (Raft leader) that this node will not help to elect another master until the promise expires.
+ * a master that this node will not help to elect another master until the promise expires.
  */
 export class OwnNodeRecord {
   readonly #commit: GroupCommit

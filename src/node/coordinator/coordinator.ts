@@ -28,7 +28,7 @@ import { Setbacks } from './setbacks.js'
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
 /**
- * Milliseconds between two checks while there is nothing to do and no partition's master (Raft leader) sends reports.
+ * Milliseconds between two checks while there is nothing to do and no partition's master sends reports.
  * These checks find members that have been gone for too long.
  */
 const CHECK_AT_REST_EVERY_MS = 2000

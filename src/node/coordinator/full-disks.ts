@@ -3,7 +3,7 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 
 /**
- * How long a report of a nearly full disk is valid, in ms. The master (Raft leader) of a group repeats its report every
+ * How long a report of a nearly full disk is valid, in ms. The master of a group repeats its report every
  * 30 s, so the report only expires if the group has no master.
  */
 const REPORT_VALID_MS = 90_000

@@ -4,7 +4,7 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import type { MasterReports } from './master-reports.js'
 
 /**
- * Tracks members that have not died or left, but might fail to store what the masters (Raft leaders) send them: their
+ * Tracks members that have not died or left, but might fail to store what the masters send them: their
  * disks are nearly full, or a master does not hear from them. A plan (a change of the number of partitions) has to know
  * these members before it begins a merge, because they can prolong an outage: a partition that is being merged serves
  * no requests after a log entry called the seal, and the merge has to wait until the partition's replicas have stored

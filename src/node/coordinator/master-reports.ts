@@ -21,7 +21,7 @@ export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member
   (voters.includes(member) || learners.includes(member)) && incomplete?.includes(member) !== true
 
 /**
- * The last report from the master (leader) of each partition's Raft group: which members have its replicas, and what
+ * The last report from the master of each partition's Raft group: which members have its replicas, and what
  * data the replicas hold.
  */
 export class MasterReports {

@@ -10,7 +10,7 @@ export interface MissingCopiesView {
    * for them.
    */
   readonly toRepair: ReadonlySet<PartitionId>
-  /** The last report from a partition's master (Raft leader), or undefined if none has arrived yet. */
+  /** The last report from a partition's master, or undefined if none has arrived yet. */
   reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
   /** Whether a member is present or expected back. */
   isAwaited(member: MemberId): boolean

@@ -6,7 +6,7 @@ import type { Coordinator } from './coordinator.js'
 import type { ReportedPlacement } from './master-reports.js'
 
 /**
- * In clusters of up to this many members, each partition's master (Raft leader) sends its placement reports to every
+ * In clusters of up to this many members, each partition's master sends its placement reports to every
  * member.
  */
 const REPORT_TO_ALL_MAX = 32

@@ -9,7 +9,7 @@ import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js
 export interface PlannedPartition {
   readonly firstBucket: number
   readonly bucketCount: number
-  /** The members that hold its replicas. The first is the preferred master (Raft leader). */
+  /** The members that hold its replicas. The first is the preferred master. */
   readonly replicas: readonly MemberId[]
   /** Approximate bytes of keys and values. */
   readonly sizeBytes: number

@@ -26,7 +26,7 @@ import { SettingsService } from './settings-service.js'
  */
 export class Rebalancer {
   /**
-   * Passes requests of this node's clients on to the coordinator: the master (Raft leader) of the system partition,
+   * Passes requests of this node's clients on to the coordinator: the master of the system partition,
    * which holds the cluster map.
    */
   readonly client: CoordinatorClient

@@ -44,7 +44,7 @@ const SPLITS_IN_TURN = 8
 const SHORT_STEP_EVERY_MS = 10
 /**
  * Milliseconds between two checks while any replica on this node is active. These checks notice when this node has
- * become the master (Raft leader) of another partition. A change of the cluster map causes a check at once.
+ * become the master of another partition. A change of the cluster map causes a check at once.
  */
 const CHECK_EVERY_MS = 1000
 /** Milliseconds between two checks while all replicas are idle. Regular reports still have to be sent. */

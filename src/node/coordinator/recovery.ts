@@ -20,7 +20,7 @@ const ASK_EVERY_MS = 300
 const ANSWER_MS = 5000
 /**
  * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a
- * master (Raft leader). The failure detector needs this time to tell lost members from running ones.
+ * master. The failure detector needs this time to tell lost members from running ones.
  */
 const SETTLE_MS = 5000
 /**

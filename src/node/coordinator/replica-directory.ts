@@ -8,7 +8,7 @@ import type { PlacementReports } from './placement-reports.js'
 
 /**
  * Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's
- * master (Raft leader).
+ * master.
  */
 export class ReplicaDirectory implements ReplicaLocations {
   readonly #self: PeerId

@@ -4,7 +4,7 @@ import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js
 import type { Configuration } from '../../../protocols/replication/index.js'
 import type { SpareCopies } from './spare-copies.js'
 
-/** What a master (the Raft leader of a partition) knows about another member of its group. */
+/** What a master knows about another member of its group. */
 export interface StepFollower {
   readonly member: MemberId
   /** The member has the entries that were committed a moment ago. */

@@ -19,7 +19,7 @@ interface Setback<Subject> {
 }
 
 /**
- * Tracks problems that masters (Raft leaders) report, such as a broken link between two nodes. Such a problem can end
+ * Tracks problems that masters report, such as a broken link between two nodes. Such a problem can end
  * without anyone noticing.
  */
 export class Setbacks<Subject> {

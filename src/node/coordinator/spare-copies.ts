@@ -8,7 +8,7 @@ import { groupAt } from './plan-steps.js'
 
 /**
  * A partition's desired placement lists the members that should hold its copies (replicas). If it lists too few, the
- * partition's master (Raft leader) keeps existing copies on other members as spares. This interface says how many
+ * partition's master keeps existing copies on other members as spares. This interface says how many
  * copies are needed, and which members can keep a spare.
  */
 export interface SpareCopies {

@@ -7,7 +7,7 @@ import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
 /**
- * After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and
+ * After this many ms without a master, a partition's failure tolerance counts as 0. Elections and
  * hand-overs take less time.
  */
 const ELECTION_MS_MAX = 5000

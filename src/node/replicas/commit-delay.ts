@@ -18,7 +18,7 @@ const WRITES_MIN = 3
 const EXPECTED_SHARE = 0.9
 /**
  * Writes wait for a disk flush in progress to end, but only until this many ms after the flush began. A higher value
- * gives fewer and larger log entries on slow disks. With a lower value, writes reach the slaves (Raft followers)
+ * gives fewer and larger log entries on slow disks. With a lower value, writes reach the slaves
  * earlier when the master's disk hangs.
  */
 const FLUSH_WAIT_MS_MAX = 100

@@ -11,8 +11,8 @@ const SMALL_BYTES = 16 * 1024
 const SHORT_BYTES_PER_SECOND = 1000 * 1024
 
 /**
- * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master (Raft leader)
- * holds: its logs can exceed their budget while slaves (followers) catch up, and all other nodes can forward writes to
+ * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master
+ * holds: its logs can exceed their budget while slaves catch up, and all other nodes can forward writes to
  * it. With fewer writes, the slaves catch up sooner, and the logs shrink again.
  */
 export class LargeWrites {

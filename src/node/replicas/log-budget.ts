@@ -5,7 +5,7 @@ type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logMemoryBytes' | 'logByte
 
 /**
  * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for
- * slaves (Raft followers) that lag but still answer the master (Raft leader). Clients' writes are slowed down in the
+ * slaves that lag but still answer the master. Clients' writes are slowed down in the
  * meantime.
  */
 export const OVERDRAFT_SHARE = 0.5

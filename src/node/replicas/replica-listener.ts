@@ -5,7 +5,7 @@ export interface ReplicaListener {
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
   readRefused(id: number): void
   /**
-   * This replica is no longer the master (Raft leader). Any of its proposed writes that are not yet applied may or may
+   * This replica is no longer the master. Any of its proposed writes that are not yet applied may or may
    * not take effect.
    */
   mastershipLost(): void

@@ -63,7 +63,7 @@ export interface ReplicaSetOptions {
 /** What a new `Replica` has to know about its group, besides the records on disk. */
 interface GroupStart {
   /**
-   * The preferred master (Raft leader). Leadership is handed back to this voter once the voter has kept up with the log
+   * The preferred master. Leadership is handed back to this voter once the voter has kept up with the log
    * for long enough.
    */
   readonly preferred: MemberId | undefined

@@ -14,8 +14,8 @@ import { WriteProposer } from './write-proposer.js'
 const NO_STATE = 'this replica is being installed or has stopped'
 
 /**
- * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master (the Raft
- * leader), if that is another node.
+ * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master, if that
+ * is another node.
  */
 const READ_WAIT_MS_MAX = 1000
 /**

@@ -30,7 +30,7 @@ import type { RequestQueue } from './request-queue.js'
 
 /**
  * A group that was created by a split begins as if it had applied a log entry with index 1 and term 1. Its first master
- * (Raft leader) leads term 2.
+ * leads term 2.
  */
 const FIRST_POSITION: AppliedPosition = { index: toLogIndex(1), term: toTerm(1) }
 const FIRST_TERM = toTerm(2)

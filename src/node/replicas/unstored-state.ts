@@ -2,7 +2,7 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import type { AppliedPosition } from './machine.js'
 
 /**
- * A slave (follower) may have no free space for a snapshot. The master offers one again once its state shrinks below
+ * A slave may have no free space for a snapshot. The master offers one again once its state shrinks below
  * this fraction of its peak size.
  */
 const SHRUNK_SHARE = 3 / 4

@@ -65,8 +65,7 @@ export class WriteProposer {
   }
 
   /**
-   * Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master (the
-   * Raft leader).
+   * Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master.
    */
   submit(nowMs: number): void {
     if (this.#writes.length === 0) return

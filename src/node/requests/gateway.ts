@@ -41,7 +41,7 @@ const RETRY_DELAY_MS = 20
  */
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
- * A replica that is not the master (Raft leader) can redirect a request to another node, which is then tried
+ * A replica that is not the master can redirect a request to another node, which is then tried
  * immediately. But two replicas might keep redirecting to each other. So a request pauses for `RETRY_DELAY_MS` after
  * every Nth redirect, where N is this constant.
  */

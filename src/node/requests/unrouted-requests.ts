@@ -3,7 +3,7 @@ import type { PartitionId } from '../../base/index.js'
 /**
  * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that
  * checking never takes more than a few percent of the CPU time. If fewer than this many are waiting, all of them are
- * checked in every turn of the main loop. A higher value finds a new master (Raft leader) sooner; a lower one uses less
+ * checked in every turn of the main loop. A higher value finds a new master sooner; a lower one uses less
  * CPU.
  */
 const CHECKS_PER_MS = 64

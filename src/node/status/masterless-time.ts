@@ -10,7 +10,7 @@ import type { NodeView } from './reports.js'
 const CHECK_EVERY_MS = 1000
 
 /**
- * Measures for how long this node has had no partition whose master (Raft leader) it can reach. The check runs
+ * Measures for how long this node has had no partition whose master it can reach. The check runs
  * periodically, because the result must not depend on how often clients ask for it.
  */
 export class MasterlessTime {

@@ -20,7 +20,7 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * - It has a cluster map and is a member.
  * - This process is accepted as the original node, rather than a clone that was started from a copy of the node's disk.
  * - Its storage works, and it is not stopping.
- * - At least one partition has a master (Raft leader). If others have none, the report says so, but the node is ready.
+ * - At least one partition has a master. If others have none, the report says so, but the node is ready.
  * - If the node is new: no partition lacks copies.
  */
 export function readinessReport(view: NodeView): ReadinessReport {

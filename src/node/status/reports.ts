@@ -36,7 +36,7 @@ export interface NodeView {
   readonly startedMs: number
   readonly nowMs: number
   /**
-   * Measures how long this node has known of no master (Raft leader) for any partition, in ms. Implemented by
+   * Measures how long this node has known of no master for any partition, in ms. Implemented by
    * `MasterlessTime`.
    */
   readonly masterlessTime: { measure(view: NodeView): number }

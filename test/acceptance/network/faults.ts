@@ -9,7 +9,7 @@ import { pause } from '../../waiting.js'
 export interface Scene {
   readonly lab: Lab
   readonly cluster: Cluster
-  /** The machine whose node is the master (Raft leader) of the most partitions. */
+  /** The machine whose node is the master of the most partitions. */
   readonly master: number
   /** The machine whose node is the coordinator, which decides where replicas should be. */
   readonly coordinator: number

@@ -5,7 +5,7 @@ import { directoryMib, residentMib, usageOf, usedSince } from '../usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 /**
- * How often to check for masters (Raft leaders), in ms. More frequent checks would take CPU time that the nodes need
+ * How often to check for masters, in ms. More frequent checks would take CPU time that the nodes need
  * for elections.
  */
 const ASK_EVERY_MS = 50
