@@ -62,7 +62,10 @@ export class Workload {
     return bytes
   }
 
-  /** What a version without segments may have left: values of any size, each with a format byte after its checksum. */
+  /**
+   * Records that lie in the database before the log begins: values of any size, each with a format byte after its
+   * checksum.
+   */
   oldRecords(): DiskOperation[] {
     return Array.from({ length: this.#random.below(40) }, () => ({
       kind: 'put',

@@ -305,7 +305,7 @@ export interface RequestReport {
    * The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened.
    */
   readonly value: string
-  /** `unknown` stands for a change that was made by a version that did not record requests. */
+  /** `unknown` stands for a change for which the map records no request. */
   readonly source: 'founding' | 'file' | 'command' | 'unknown'
   /** The node whose file was edited, or through which the command was given. */
   readonly node: string | undefined

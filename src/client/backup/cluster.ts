@@ -57,8 +57,7 @@ async function hold(cluster: Cluster, first: number, clusterId: string | undefin
     })
   const answer = parseObject(body.toString())
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
-  // Older nodes do not say `aheadMs`.
-  const exported = shaped<HeldExport>({ aheadMs: 0, ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
+  const exported = shaped<HeldExport>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
     'id',
     'clusterId'
   ])

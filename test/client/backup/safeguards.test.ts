@@ -54,7 +54,7 @@ async function run(
     }
     if (url.startsWith('/v1/kv')) return refuse(404, 'key_missing')
     if (method !== 'GET')
-      return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0 }))
+      return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0, aheadMs: 0 }))
     const next = page()
     if (next === undefined) return refuse(410, 'export_gone')
     const body = encodeSavedKeys(next.keys)
