@@ -53,7 +53,7 @@ async function hold(cluster: Cluster, first: number, clusterId: string | undefin
     .catch((cause: unknown) => {
       if (!(cause instanceof ClientError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
         throw cause
-      throw new BackupError(`${cause.message}; if nodes run a version without backups, upgrade them first`, { cause })
+      throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
     })
   const answer = parseObject(body.toString())
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
