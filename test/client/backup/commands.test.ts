@@ -274,10 +274,7 @@ suite('backups of a node', ({ test, before, after }) => {
       [at('full')],
       notes
     )
-    expect.match(
-      notes.join('\n'),
-      /read again: the export cannot be read any more.*\n.*read again: a page was changed/
-    )
+    expect.match(notes.join('\n'), /read again: the export cannot be read any more.*\n.*read again: a page was changed/)
     expect.is(
       retried.recordCount,
       (
