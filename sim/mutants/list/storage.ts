@@ -145,7 +145,7 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/core/disk-format/checksum.ts',
     find: 'if (stored !== actual) {',
     replace: 'if (stored !== actual && record.length === CHECKSUM_BYTES) {',
-    scenario: 'bit-rot-data-master',
+    scenario: 'only-value-rots',
     seedsMax: 50
   },
   {
