@@ -35,6 +35,13 @@ export const mapMutants: readonly Mutant[] = [
     file: 'src/core/cluster-map/map-commands.ts',
     find: 'if (member.peer !== undefined) return refuse(',
     replace: 'if (member.peer !== undefined && member.id < 0) return refuse(',
+    more: [
+      {
+        file: 'src/node/cluster/admission.ts',
+        find: 'holder?.peer !== undefined && holder.peer !== peer',
+        replace: 'holder?.peer !== undefined && holder.peer !== peer && holder.id < 0'
+      }
+    ],
     scenario: 'wiped-disk',
     seedsMax: 20
   },
