@@ -177,6 +177,7 @@ export const scalingMutants: readonly Mutant[] = [
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'this.#clear(partition, boot.slice?.range)',
     replace: 'this.#clear(partition, undefined)',
+    scenario: 'deletion-interrupted',
     scenarioKind: 'scaling',
     seedsMax: 100
   },
