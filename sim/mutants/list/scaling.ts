@@ -88,7 +88,7 @@ export const scalingMutants: readonly Mutant[] = [
     file: 'src/node/coordinator/reconciler.ts',
     find: 'matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax',
     replace: 'matchIndex < 0 && !hasState && nowMs - answeredMs > this.#silenceMsMax',
-    scenario: 'merge-waits-for-states',
+    scenario: 'states-lost-at-the-seal',
     scenarioKind: 'scaling',
     seedsMax: 100
   },
