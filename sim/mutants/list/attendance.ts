@@ -143,7 +143,7 @@ export const attendanceMutants: readonly Mutant[] = [
     file: 'src/node/incoming-frames.ts',
     find: "if (message.kind === 'vote-request') this",
     replace: "if (message.kind === 'vote-request' && nowMs < 0) this",
-    scenario: 'born-while-away',
+    scenario: 'vote-after-a-missed-split',
     liveness: true,
     scenarioKind: 'losses',
     seedsMax: 20
