@@ -10,6 +10,10 @@ import type { Clients } from './clients.js'
  */
 const QUIET_AGE_MS_MAX = 5000
 /**
+ * With slow heartbeats the limit is this many of their intervals, because the age of a quiescent group grows with them.
+ */
+const QUIET_AGE_HEARTBEATS_MAX = 10
+/**
  * How long the cluster idles before the first reads, in virtual ms. Otherwise a low age might merely be the result of
  * an earlier request.
  */
@@ -37,17 +41,24 @@ export async function vagueAge(
   world: World,
   clients: Clients,
   names: readonly string[],
-  limitMs: number
+  limitMs: number,
+  heartbeatMs: number
 ): Promise<string | undefined> {
+  const ageMsMax = Math.max(QUIET_AGE_MS_MAX, QUIET_AGE_HEARTBEATS_MAX * heartbeatMs)
   await world.run(QUIET_MS)
   for (const untilMs = world.nowMs + limitMs; ; await world.run(ASK_AGAIN_MS)) {
-    const problem = await vagueAgeNow(world, clients, names)
+    const problem = await vagueAgeNow(world, clients, names, ageMsMax)
     if (problem === undefined || world.nowMs >= untilMs) return problem
   }
 }
 
 /** Reads a key of each partition through every node, and sends all these requests at the same time. */
-async function vagueAgeNow(world: World, clients: Clients, names: readonly string[]): Promise<string | undefined> {
+async function vagueAgeNow(
+  world: World,
+  clients: Clients,
+  names: readonly string[],
+  ageMsMax: number
+): Promise<string | undefined> {
   const problems: string[] = []
   let waiting = 0
   for (const name of names) {
@@ -61,7 +72,7 @@ async function vagueAgeNow(world: World, clients: Clients, names: readonly strin
         { kind: 'get', key, value: undefined, through: name, timeoutUs: ANSWER_MS * 1000, consistency: 'local' },
         (answer) => {
           waiting--
-          const vagueness = answer === undefined ? undefined : vaguenessOf(answer)
+          const vagueness = answer === undefined ? undefined : vaguenessOf(answer, ageMsMax)
           if (vagueness !== undefined)
             problems.push(`${name} answers a local read of partition ${partition} with ${vagueness}`)
         }
@@ -76,8 +87,8 @@ async function vagueAgeNow(world: World, clients: Clients, names: readonly strin
  * Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a
  * useful age.
  */
-function vaguenessOf(answer: KvAnswer): string | undefined {
+function vaguenessOf(answer: KvAnswer, ageMsMax: number): string | undefined {
   if (answer.kind === 'failed') return JSON.stringify(answer.detail)
-  if (!('ageMsMax' in answer) || answer.ageMsMax < QUIET_AGE_MS_MAX) return undefined
+  if (!('ageMsMax' in answer) || answer.ageMsMax < ageMsMax) return undefined
   return answer.ageMsMax === Number.MAX_SAFE_INTEGER ? 'an unknown age' : `an age of up to ${answer.ageMsMax / 1000} s`
 }

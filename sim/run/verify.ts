@@ -110,7 +110,10 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     const untrue = (): string | undefined => statusProblem(context, compared)
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
       context.violate('status', `after healing, ${untrue()}`)
-    const vague = clocksAreWild(scenario) ? undefined : await vagueAge(world, clients, compared, CATCH_UP_MS)
+    const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
+    const vague = clocksAreWild(scenario)
+      ? undefined
+      : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
     for (const name of compared) {
       const unstoredBytes = (): number => world.node(name).driver?.status().storage.unstoredBytes ?? 0
