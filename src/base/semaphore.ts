@@ -28,7 +28,7 @@ export class Semaphore {
     return this.#waiting.length
   }
 
-  /** Whether the rule allows this much more now, whoever waits. */
+  /** Whether the rule allows this much more now. Ignores the queue of waiters. */
   fits(weight: number): boolean {
     return this.#fits(this.#held, weight)
   }
@@ -38,7 +38,7 @@ export class Semaphore {
     this.#held += weight
   }
 
-  /** Takes a weight if it fits and nobody waits. @returns whether it has */
+  /** Takes a weight if it fits and the queue of waiters is empty. @returns whether it was taken */
   tryAcquire(weight: number): boolean {
     const isFree = this.#waiting.length === 0 && this.fits(weight)
     if (isFree) this.take(weight)

@@ -16,7 +16,7 @@ interface Declaration<Name extends QuestionName> extends Access, Schedule {
 /** One question to several members. */
 export interface Poll<Name extends QuestionName> {
   readonly deadlineMs: number
-  /** Those who answer are removed. The poll ends when nobody is left. */
+  /** The members that have not replied yet. The poll ends when this is empty. */
   readonly awaited: Set<MemberId>
   /** Checked at every tick: whether to stop waiting for a member. */
   readonly isGivenUp?: (member: MemberId) => boolean

@@ -163,7 +163,7 @@ function createToken(exchange: Exchange, asked: Input<typeof newToken>, timeoutM
         else
           exchange.fail({
             ...failure,
-            reason: `${failure.reason}; if the token appears in the list, nobody has its secret, so revoke it`
+            reason: `${failure.reason}; if the token appears in the list, its secret was never returned, so revoke it`
           })
       })
     )
