@@ -42,6 +42,8 @@ const LIBP2P = [
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
 const POLYFILL = 'src/runtime/polyfill.ts'
 
+const PORTABLE_FILES = ['src/base/backoff.ts', 'src/base/closest.ts', 'src/base/errors.ts', 'protocols/kv/limits.ts']
+
 const core: ModuleRules = { modules: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: ModuleRules = { modules: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
 const MODULES = [
@@ -62,6 +64,7 @@ const MODULES = [
   'server/http',
   'server/redis',
   'config',
+  'client/database',
   'client/http',
   'client/lab',
   'client/backup',
@@ -118,6 +121,8 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'],
     pure: false
   },
+  // the library's interface also runs in browsers, so it takes only files that import nothing
+  'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   'client/http': { modules: ['base'], packages: ['node:', 'eventsource-parser'], pure: false },
   'client/level': { modules: ['client/http'], packages: ['abstract-level'], pure: false },

@@ -1,0 +1,153 @@
+/** Checks what callers pass, who may not use TypeScript. Each function throws an error that names the argument. */
+import {
+  DATABASE_MAX,
+  INTEGER_MAX,
+  INTEGER_MIN,
+  KEY_SIZE_BYTES_MAX,
+  TIME_MS_MAX,
+  VALUE_SIZE_BYTES_MAX
+} from '../../../protocols/kv/limits.js'
+import { didYouMean } from '../../base/closest.js'
+import { TIMEOUT_MS_MAX } from './backend.js'
+import type { Expiry, RequestOptions } from './backend.js'
+import { bytesOf, isLongerThan, quoted } from './bytes.js'
+import type { Bytes } from './bytes.js'
+import { refusal } from './errors.js'
+import type { GoKeyDbError } from './errors.js'
+
+/** Unlike `instanceof`, this also knows objects of another realm, such as those of a test runner's sandbox. */
+const tagOf = (given: unknown): string => Object.prototype.toString.call(given).slice(8, -1)
+
+function describe(given: unknown): string {
+  if (typeof given === 'string') return quoted(given)
+  if (typeof given === 'number' || typeof given === 'boolean' || typeof given === 'bigint') return String(given)
+  if (given === undefined || given === null) return String(given)
+  return `${/^[AEIO]/.test(tagOf(given)) ? 'an' : 'a'} ${tagOf(given)}`
+}
+
+export const invalidArgument = (name: string, problem: string, cause?: unknown): GoKeyDbError =>
+  refusal('invalid_argument', `${name} ${problem}`, cause)
+
+export const mustBe = (name: string, expected: string, given: unknown, advice = ''): GoKeyDbError =>
+  invalidArgument(name, `must be ${expected}, not ${describe(given)}${advice}`)
+
+export const isBytes = (given: unknown): given is Uint8Array =>
+  ArrayBuffer.isView(given) && tagOf(given) === 'Uint8Array'
+
+/** Bytes are copied, because they are sent later, and the caller may change them meanwhile. */
+export function checkBytes(name: string, given: unknown, sizeBytesMax: number): Bytes {
+  if (typeof given !== 'string' && !isBytes(given)) throw mustBe(name, 'a string or a Uint8Array', given)
+  if (isLongerThan(given, sizeBytesMax))
+    throw invalidArgument(name, `has ${bytesOf(given).length} bytes; at most ${sizeBytesMax} are allowed`)
+  if (typeof given !== 'string') return new Uint8Array(given)
+  if (!given.isWellFormed()) throw invalidArgument(name, 'has half of a surrogate pair, which UTF-8 cannot hold')
+  return given
+}
+
+export const checkPrefix = (name: string, given: unknown): Bytes => checkBytes(name, given, KEY_SIZE_BYTES_MAX)
+export const checkValue = (name: string, given: unknown): Bytes => checkBytes(name, given, VALUE_SIZE_BYTES_MAX)
+
+export function checkKey(name: string, given: unknown, sizeBytesMax = KEY_SIZE_BYTES_MAX): Bytes {
+  const key = checkBytes(name, given, sizeBytesMax)
+  if (key.length === 0) throw invalidArgument(name, 'must not be empty')
+  return key
+}
+
+export function checkWhole(name: string, given: unknown, min: number, max = Number.MAX_SAFE_INTEGER): number {
+  if (typeof given === 'number' && Number.isInteger(given) && given >= min && given <= max) return given
+  const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`
+  throw mustBe(name, `a whole number ${range}`, given)
+}
+
+/** A fraction of a ms is rounded up. */
+export function checkMs(name: string, given: unknown, min: number, max: number): number {
+  if (typeof given === 'number' && Math.ceil(given) >= min && given <= max) return Math.ceil(given)
+  throw mustBe(name, `a number of milliseconds from ${min} to ${max}`, given)
+}
+
+export const checkDatabase = (given: unknown): number => checkWhole('database', given, 0, DATABASE_MAX)
+
+export function checkAmount(given: unknown): bigint {
+  if (typeof given === 'number' && Number.isSafeInteger(given)) return BigInt(given)
+  if (typeof given === 'bigint' && given >= INTEGER_MIN && given <= INTEGER_MAX) return given
+  throw mustBe('by', 'a whole number, or a bigint of 64 bits', given)
+}
+
+export function checkFlag(name: string, given: unknown = false): boolean {
+  if (typeof given !== 'boolean') throw mustBe(name, 'true or false', given)
+  return given
+}
+
+export function checkChoice<const Choice extends string>(
+  name: string,
+  given: unknown,
+  choices: readonly Choice[]
+): Choice | undefined {
+  const choice = choices.find((each) => each === given)
+  if (choice === undefined && given !== undefined) throw mustBe(name, choices.map(quoted).join(' or '), given)
+  return choice
+}
+
+export function checkFunction(name: string, given: unknown): void {
+  if (typeof given !== 'function') throw mustBe(name, 'a function', given)
+}
+
+/** A string is iterable too, but is never meant as a list of letters. */
+export function checkList<Item>(name: string, given: Iterable<Item>): Item[] {
+  const list: unknown = given
+  if (typeof list !== 'object' || list === null || !(Symbol.iterator in list) || isBytes(list))
+    throw mustBe(name, 'an array or another iterable', list)
+  return [...given]
+}
+
+const NO_OPTIONS = {}
+
+/** A misspelled option is refused: `{ tll: 1000 }` would store a key for ever. */
+export function checkOptions<Options extends object>(
+  given: Options | undefined,
+  names: ReadonlyArray<keyof Options & string>,
+  name = 'options'
+): Partial<Options> {
+  if (given === undefined) return NO_OPTIONS
+  if (tagOf(given) !== 'Object') throw mustBe(name, 'an object', given)
+  for (const each in given) {
+    if (!names.includes(each))
+      throw invalidArgument(`${name}.${each}`, `is unknown${didYouMean(each, names) || `; use ${names.join(', ')}`}`)
+  }
+  return given
+}
+
+export function checkSignal(given: unknown): AbortSignal | undefined {
+  if (given !== undefined && tagOf(given) !== 'AbortSignal') throw mustBe('options.signal', 'an AbortSignal', given)
+  return given as AbortSignal | undefined
+}
+
+export const checkTimeout = (given: unknown): number | undefined =>
+  given === undefined ? undefined : checkMs('options.timeout', given, 1, TIMEOUT_MS_MAX)
+
+export const requestOptionsOf = (given: {
+  readonly signal?: unknown
+  readonly timeout?: unknown
+  readonly consistency?: unknown
+}): RequestOptions => ({
+  signal: checkSignal(given.signal),
+  timeoutMs: checkTimeout(given.timeout),
+  consistency: checkChoice('options.consistency', given.consistency, ['linearizable', 'local'])
+})
+
+export const ttlOf = (name: string, given: unknown): Expiry => ({
+  kind: 'after',
+  ms: checkMs(name, given, 1, TIME_MS_MAX)
+})
+
+export function expiryOf({
+  ttl,
+  expiresAt
+}: {
+  readonly ttl?: unknown
+  readonly expiresAt?: unknown
+}): Expiry | undefined {
+  if (expiresAt === undefined) return ttl === undefined ? undefined : ttlOf('options.ttl', ttl)
+  if (ttl !== undefined) throw invalidArgument('options.ttl', 'and options.expiresAt exclude each other')
+  return { kind: 'at', ms: checkMs('options.expiresAt', expiresAt, 0, TIME_MS_MAX) }
+}

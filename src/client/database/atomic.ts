@@ -1,0 +1,188 @@
+import {
+  checkAmount,
+  checkKey,
+  checkOptions,
+  checkWhole,
+  expiryOf,
+  invalidArgument,
+  requestOptionsOf,
+  ttlOf
+} from './arguments.js'
+import { isWrite } from './backend.js'
+import type { Check, Operation, OperationResult } from './backend.js'
+import type { Bytes } from './bytes.js'
+import { messageOf } from './errors.js'
+import type {
+  CommitResult,
+  Condition,
+  Entry,
+  ExpiryOptions,
+  FenceOptions,
+  KeyInput,
+  ReadOptions,
+  SetExpiryOptions
+} from './types.js'
+import { answerLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
+import type { View } from './view.js'
+
+/**
+ * A transaction that is being put together; `db.atomic()` makes one. If all its checks hold, its operations are applied
+ * at once and in order, and otherwise none is. It may have 128 checks, 128 operations, and 4 MiB of keys and values.
+ * Its keys must lie together: in one database above 0, or under one `{tag}`. A wrong argument makes `commit` reject.
+ */
+export class Atomic<Value = string, Input = Value, Key = string, Results extends unknown[] = []> {
+  readonly #view: View<Value, Key>
+  readonly #checks: Check[] = []
+  readonly #operations: Operation[] = []
+  readonly #decoders: Array<(result: OperationResult) => unknown> = []
+  #mistake: { readonly error: unknown } | undefined
+
+  /** @internal */
+  constructor(view: View<Value, Key>) {
+    this.#view = view
+  }
+
+  /** Adds conditions. They see the keys as they are before the operations. */
+  check(...conditions: ReadonlyArray<Condition<Input>>): this {
+    return this.#build(() => {
+      for (const condition of conditions) this.#checks.push(this.#checkOf(condition))
+    })
+  }
+
+  /** Reads a key. The result is its entry, or undefined. */
+  get(key: KeyInput): Atomic<Value, Input, Key, [...Results, Entry<Value, Key> | undefined]> {
+    return this.#add(
+      key,
+      (checked) => ({ op: 'get', key: checked }),
+      ({ revision, ...found }, checked) => revision && entryOf(this.#view, { ...found, key: checked, revision })
+    )
+  }
+
+  /** Sets a key. The result is undefined. */
+  set(key: KeyInput, value: Input, options?: SetExpiryOptions): Atomic<Value, Input, Key, [...Results, undefined]> {
+    return this.#add(key, (checked) => ({
+      op: 'set',
+      key: checked,
+      value: this.#view.encoding.encode('value', value),
+      expiry: setExpiryOf(checkOptions(options, ['ttl', 'expiresAt']))
+    }))
+  }
+
+  /** Deletes a key. The result is whether it existed. */
+  delete(key: KeyInput): Atomic<Value, Input, Key, [...Results, boolean]> {
+    return this.#add(
+      key,
+      (checked) => ({ op: 'delete', key: checked }),
+      ({ deleted }) => deleted
+    )
+  }
+
+  /** Adds to a counter, as `db.incr` does. The result is the sum. */
+  incr<Amount extends number | bigint = number>(
+    key: KeyInput,
+    by: Amount = 1 as Amount,
+    options?: ExpiryOptions
+  ): Atomic<Value, Input, Key, [...Results, Amount extends bigint ? bigint : number]> {
+    return this.#add(
+      key,
+      (checked) => ({
+        op: 'add',
+        key: checked,
+        by: checkAmount(by),
+        expiry: expiryOf(checkOptions(options, ['ttl', 'expiresAt']))
+      }),
+      (result) => sumOf(result, by)
+    )
+  }
+
+  /** Lets a key expire after `ttl` ms. The result is whether it exists. */
+  expire(key: KeyInput, ttl: number): Atomic<Value, Input, Key, [...Results, boolean]> {
+    return this.#add(key, (checked) => ({ op: 'expire', key: checked, expiry: ttlOf('ttl', ttl) }), wasFound)
+  }
+
+  /** Removes a key's expiry. The result is whether it exists. */
+  persist(key: KeyInput): Atomic<Value, Input, Key, [...Results, boolean]> {
+    return this.#add(key, (checked) => ({ op: 'persist', key: checked }), wasFound)
+  }
+
+  /**
+   * Runs the transaction. A check that fails is a result, not an error.
+   * @throws {GoKeyDbError} `keys_apart` if the keys do not lie together; `operation_invalid` if `incr` meets a text
+   */
+  commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
+    const { handle, database, encoding } = this.#view
+    return handle.call(async () => {
+      if (this.#mistake !== undefined) throw this.#mistake.error
+      const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
+      const fences = fenceChecks(database, given.fence)
+      const transaction = { database, checks: [...fences, ...this.#checks], operations: [...this.#operations] }
+      if (transaction.checks.length + transaction.operations.length === 0)
+        return { ok: true, revision: 0, results: [] as unknown[] as Results }
+      if (encoding.verify !== undefined) {
+        for (const each of transaction.operations) if (each.op === 'set') await encoding.verify('value', each.value)
+      }
+      const answer = await handle.transact(transaction, requestOptionsOf(given))
+      const { revision } = answer
+      if (answer.kind === 'conflict') {
+        const fence = fences[answer.check]
+        if (fence !== undefined) throw fenceError(fence.key)
+        return { ok: false, check: answer.check - fences.length, revision }
+      }
+      // Sets have no results that could be lost.
+      const stored = answer.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
+      const results: unknown[] = []
+      for (const [index, result] of stored.entries()) {
+        if (result === undefined) throw answerLost()
+        try {
+          results.push(await this.#decoders[index]?.(result))
+        } catch (error) {
+          throw isWrite(transaction) && transaction.operations[index]?.op === 'get'
+            ? answerLost(messageOf(error), error)
+            : error
+        }
+      }
+      return { ok: true, revision, results: results as Results }
+    })
+  }
+
+  #checkOf(condition: Condition<Input>): Check {
+    const name = `conditions[${this.#checks.length}]`
+    const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
+      condition,
+      ['key', 'revision', 'absent', 'present', 'value', 'expiresAt'],
+      name
+    )
+    const key = checkKey(`${name}.key`, given['key'])
+    if (given['revision'] !== undefined) return { key, revision: checkWhole(`${name}.revision`, given['revision'], 0) }
+    if (given['absent'] === true) return { key, absent: true }
+    if (given['present'] === true) return { key, present: true }
+    if (given['value'] !== undefined) return { key, value: this.#view.encoding.encode(`${name}.value`, given['value']) }
+    throw invalidArgument(name, 'needs a revision, a value, absent: true or present: true')
+  }
+
+  #add<Next>(
+    key: KeyInput,
+    operationOf: (key: Bytes) => Operation,
+    decode: (result: OperationResult, key: Bytes) => unknown = () => undefined
+  ): Next {
+    return this.#build(() => {
+      const checked = checkKey('key', key)
+      this.#operations.push(operationOf(checked))
+      this.#decoders.push((result) => decode(result, checked))
+    }) as unknown as Next
+  }
+
+  #build(step: () => void): this {
+    try {
+      step()
+    } catch (error) {
+      this.#mistake ??= { error }
+    }
+    return this
+  }
+}
+
+export const wasFound = ({ revision }: OperationResult): boolean => revision !== undefined
+
+export const setExpiryOf = (given: SetExpiryOptions): ReturnType<typeof expiryOf> | 'keep' =>
+  given.ttl === 'keep' && given.expiresAt === undefined ? 'keep' : expiryOf(given)

@@ -1,0 +1,170 @@
+/**
+ * What a `Database` needs of a store. `src/client/http` implements it for `connect`, and `src/embedded` for `open`.
+ * All that crosses it is plain data, whose arguments have been checked.
+ */
+import type { Bytes } from './bytes.js'
+
+/** The default of a call's timeout: three attempts with the nodes' own default deadline. */
+export const TIMEOUT_MS_DEFAULT = 15_000
+/** Half of the ten minutes for which the cluster remembers a write. A later retry could be applied a second time. */
+export const TIMEOUT_MS_MAX = 300_000
+
+export interface RequestOptions {
+  /** For how long the request is tried, in ms, up to `TIMEOUT_MS_MAX`. Default: that of the backend. */
+  readonly timeoutMs?: number | undefined
+  /** After it has aborted, the request is not sent again, and may reject with any error. */
+  readonly signal?: AbortSignal | undefined
+  /** Only for reads. */
+  readonly consistency?: 'linearizable' | 'local' | undefined
+}
+
+/** A revision of 0 means that the key is absent. */
+export type Check = { readonly key: Bytes } & (
+  | { readonly absent: true }
+  | { readonly present: true }
+  | { readonly revision: number }
+  | { readonly value: Bytes }
+)
+
+/** In whole ms: from now, or since 1970. */
+export type Expiry = { readonly kind: 'after' | 'at'; readonly ms: number }
+
+/** As in `protocols/kv/operations.ts`. */
+export type Operation =
+  | { readonly op: 'get' | 'delete' | 'persist'; readonly key: Bytes }
+  | { readonly op: 'set'; readonly key: Bytes; readonly value: Bytes; readonly expiry?: Expiry | 'keep' | undefined }
+  | { readonly op: 'add'; readonly key: Bytes; readonly by: bigint; readonly expiry?: Expiry | undefined }
+  | { readonly op: 'expire'; readonly key: Bytes; readonly expiry: Expiry }
+
+export interface Transaction {
+  readonly database: number
+  readonly checks: readonly Check[]
+  readonly operations: readonly Operation[]
+}
+
+export const isWrite = ({ operations }: Transaction): boolean => operations.some(({ op }) => op !== 'get')
+
+/** The result of one operation. It is empty if a `get`, `expire` or `persist` has found no key. */
+export interface OperationResult {
+  /** Of `get`; and of `add`, the sum in decimal. */
+  readonly value?: Bytes | undefined
+  /** Of `get`, `set`, `expire` and `persist`. */
+  readonly revision?: number | undefined
+  readonly expiresAtMs?: number | undefined
+  /** Of `delete`. */
+  readonly deleted?: boolean | undefined
+}
+
+export type TransactionAnswer =
+  /** `results` is undefined if the transaction was repeated, and the cluster has not kept its first answer. */
+  | { readonly kind: 'committed'; readonly revision: number; readonly results: readonly OperationResult[] | undefined }
+  /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
+  | { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
+
+/** One end of a range of keys. */
+export interface Bound {
+  readonly key: Bytes
+  readonly isIncluded: boolean
+}
+
+/** One page of a scan, as in `src/ports/store-api.ts`. */
+export interface ScanRequest {
+  readonly database: number
+  readonly prefix?: Bytes | undefined
+  /** The end with the smaller keys, also with `reverse`. */
+  readonly lower?: Bound | undefined
+  readonly upper?: Bound | undefined
+  readonly reverse: boolean
+  readonly order: 'bytes' | 'any'
+  readonly withValues: boolean
+  /** 1 to 10,000. */
+  readonly limit: number
+  readonly cursor?: string | undefined
+}
+
+export interface StoredEntry {
+  readonly key: Bytes
+  readonly revision: number
+  /** Undefined in a scan without values. */
+  readonly value?: Bytes | undefined
+  readonly expiresAtMs?: number | undefined
+}
+
+/** A page may be empty. Only a missing cursor marks the end. */
+export interface Page {
+  readonly entries: readonly StoredEntry[]
+  readonly cursor: string | undefined
+}
+
+export interface WatchRequest {
+  readonly database: number
+  readonly keys: readonly Bytes[]
+  /** An empty prefix stands for the whole database. */
+  readonly prefixes: readonly Bytes[]
+  /** The position of an earlier event, or `start` for the present state first. Default: from now on. */
+  readonly since?: string | undefined
+  readonly withPrevious: boolean
+  /** A reader that falls behind gets only the newest change of each key. */
+  readonly latestOnly: boolean
+}
+
+/** As `KeyChange` in `src/ports/store-api.ts`. */
+export interface StoredChange extends StoredEntry {
+  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
+  readonly previous?: Bytes | undefined
+  readonly isPreviousOmitted?: true | undefined
+  readonly buckets?: { readonly first: number; readonly last: number } | undefined
+}
+
+/** As `WatchEvent` in `src/ports/store-api.ts`. A watch without `since` begins with a mark. */
+export type StoreEvent =
+  | { readonly kind: 'changes'; readonly changes: readonly StoredChange[]; readonly position: string | undefined }
+  | { readonly kind: 'mark' | 'current'; readonly position: string }
+  | { readonly kind: 'reset' }
+
+/** A node of the cluster, as the node that answers sees it. */
+export interface Member {
+  readonly name: string
+  /** Its libp2p peer id. */
+  readonly peer: string
+  /** `suspect`: it has missed a probe. `left`: it has said that it stops. */
+  readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
+  /** Whether it is handing over its data, to leave the cluster for good. */
+  readonly leaving: boolean
+  /** Where other nodes reach it. */
+  readonly multiaddrs: readonly string[]
+  /** Where clients reach it. Undefined if it has no port for them. */
+  readonly url: string | undefined
+}
+
+/** Where an embedded node can be reached. */
+export interface Addresses {
+  readonly multiaddrs: readonly string[]
+  readonly url: string | undefined
+  readonly redisUrl: string | undefined
+}
+
+/**
+ * Each method tries until its timeout, through whatever is left of the cluster, and then rejects with a `GoKeyDbError`.
+ * Any number of calls may be pending: a backend queues what its nodes cannot take at once.
+ */
+export interface Backend {
+  /** Undefined unless the node runs in this process. */
+  readonly addresses?: Addresses | undefined
+  /** Applied at most once. An impossible operation, such as adding to a text, is an error. */
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer>
+  scan(request: ScanRequest, options: RequestOptions): Promise<Page>
+  /** An empty prefix stands for the whole database. @returns how many keys were deleted */
+  clear(database: number, prefix: Bytes, options: RequestOptions): Promise<number>
+  /** The number of keys of a database. */
+  count(database: number, options: RequestOptions): Promise<number>
+  /**
+   * One connection to one node, which ends, or throws a temporary error, if that node cannot go on. `followChanges`
+   * then asks again. Until its first event it is tried like any read. It holds a bounded number of unread events, and
+   * gives up everything when the signal aborts.
+   */
+  watch(request: WatchRequest, signal: AbortSignal): AsyncIterable<StoreEvent>
+  members(options: RequestOptions): Promise<readonly Member[]>
+  /** Called once, when no request is pending. */
+  close(): Promise<void>
+}

@@ -1,0 +1,36 @@
+/** Keys and values on their way to a node and back. A string stands for its UTF-8, so text is never copied. */
+export type Bytes = Uint8Array | string
+
+const encoder = new TextEncoder()
+// By default a decoder drops a byte order mark, and replaces what is not UTF-8.
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+export const bytesOf = (bytes: Bytes): Uint8Array => (typeof bytes === 'string' ? encoder.encode(bytes) : bytes)
+
+/** Undefined if the bytes are not UTF-8. */
+export function textOf(bytes: Bytes): string | undefined {
+  try {
+    return typeof bytes === 'string' ? bytes : decoder.decode(bytes)
+  } catch {
+    return undefined
+  }
+}
+
+export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
+  bytes.length > sizeBytesMax || (3 * bytes.length > sizeBytesMax && bytesOf(bytes).length > sizeBytesMax)
+
+/** A string that equal keys share, and no others: no text has half of a surrogate pair. */
+export const identityOf = (key: Bytes): string => textOf(key) ?? `\ud800${bytesOf(key).join()}`
+
+/** A key for a message. */
+export function quoted(key: Bytes): string {
+  const text = typeof key === 'string' ? key : new TextDecoder().decode(key)
+  return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)
+}
+
+/** The order of keys in the store. For strings it is not always that of `<`. */
+export function compareBytes(one: Bytes, other: Bytes): number {
+  const [a, b] = [bytesOf(one), bytesOf(other)]
+  const at = a.findIndex((byte, index) => byte !== b[index])
+  return at === -1 ? a.length - b.length : (a[at] as number) - (b[at] ?? -1)
+}

@@ -1,0 +1,108 @@
+/** A watch that goes on through failures, and has each change once. */
+import type { Backend, StoredChange, StoreEvent, WatchRequest } from './backend.js'
+import { identityOf } from './bytes.js'
+import { GoKeyDbError, isTemporary } from './errors.js'
+import { pauseMs, sleep } from './time.js'
+
+/** `interrupted` comes once for each time that the watch has to look for another node. */
+export type FollowedEvent = StoreEvent | { readonly kind: 'interrupted'; readonly reason: string }
+
+/**
+ * How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after
+ * an interruption.
+ */
+const REMEMBERED_COUNT_MAX = 200_000
+
+/**
+ * The events of a watch, until the signal aborts. Once it has begun, it asks again for as long as it takes.
+ * @throws {GoKeyDbError} if the watch is refused, or cannot begin in time
+ */
+export async function* followChanges(
+  backend: Pick<Backend, 'watch'>,
+  request: WatchRequest,
+  signal: AbortSignal
+): AsyncGenerator<FollowedEvent, void> {
+  const isOver = (): boolean => signal.aborted
+  const progress = new WatchProgress(request.since)
+  let hasBegun = false
+  for (let failures = 0; !isOver(); failures++) {
+    let reason = 'the node has ended the watch'
+    let hasReceived = false
+    try {
+      for await (const received of backend.watch({ ...request, since: progress.resume() }, signal)) {
+        hasBegun = hasReceived = true
+        failures = 0
+        yield progress.take(received)
+      }
+    } catch (error) {
+      if (isOver()) return
+      // A signature ends after a minute, and the next request has a new one. A token that has ended is refused there.
+      if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
+      if (!isTemporary(error) || !hasBegun) throw error
+      reason = error.message
+    }
+    if (failures === 0 && !isOver()) yield { kind: 'interrupted', reason }
+    await sleep(pauseMs(failures + 1), signal)
+  }
+}
+
+/**
+ * Knows where a watch goes on, and drops the changes that then come again because they had no position of their own.
+ */
+export class WatchProgress {
+  #position: string | undefined
+  /** Between `reset` and `current`. */
+  #isInState = false
+  /** The changes that this connection has brought since `#position`. */
+  #recent: string[] = []
+  /** How often each change will come again. A transaction may change a key twice. */
+  readonly #repeats = new Map<string, number>()
+
+  constructor(since: string | undefined) {
+    this.#position = since
+  }
+
+  /** Call this for each new connection. @returns its `since` */
+  resume(): string | undefined {
+    for (const name of this.#recent) {
+      if (this.#repeats.size < REMEMBERED_COUNT_MAX) this.#repeats.set(name, (this.#repeats.get(name) ?? 0) + 1)
+    }
+    this.#recent = []
+    return this.#position
+  }
+
+  /** @returns the event without the changes that have come before, which may be all of them */
+  take(event: StoreEvent): StoreEvent {
+    if (event.kind === 'reset') {
+      this.#reach('start') // half of a state is of no use: after an interruption it must begin again
+      this.#repeats.clear()
+      this.#isInState = true
+      return event
+    }
+    const { position } = event
+    const changes = event.kind === 'changes' ? event.changes.filter((each) => this.#isNew(each, position)) : undefined
+    // A watch that ends may repeat the position of its last mark. The changes since that mark will then come again, and
+    // must stay remembered.
+    if (position !== undefined && position !== this.#position) this.#reach(position)
+    if (changes === undefined) return event
+    return changes.length === 0 && position !== undefined
+      ? { kind: 'mark', position }
+      : { kind: 'changes', changes, position }
+  }
+
+  #reach(position: string): void {
+    this.#position = position
+    this.#isInState = false
+    this.#recent = []
+  }
+
+  #isNew({ revision, kind, key, buckets }: StoredChange, position: string | undefined): boolean {
+    if (this.#isInState || (position !== undefined && this.#repeats.size === 0)) return true
+    const name = `${revision} ${kind} ${kind === 'cleared' ? JSON.stringify(buckets) : identityOf(key)}`
+    if (this.#recent.length < REMEMBERED_COUNT_MAX) this.#recent.push(name)
+    const count = this.#repeats.get(name) ?? 0
+    if (count > 1) this.#repeats.set(name, count - 1)
+    else this.#repeats.delete(name)
+    return count === 0
+  }
+}

@@ -1,0 +1,544 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import { doubling, jittered } from '../../base/backoff.js'
+import {
+  checkAmount,
+  checkChoice,
+  checkDatabase,
+  checkFlag,
+  checkFunction,
+  checkKey,
+  checkList,
+  checkOptions,
+  checkPrefix,
+  checkWhole,
+  expiryOf,
+  invalidArgument,
+  mustBe,
+  requestOptionsOf,
+  ttlOf
+} from './arguments.js'
+import { Atomic, setExpiryOf, wasFound } from './atomic.js'
+import { TIMEOUT_MS_DEFAULT } from './backend.js'
+import type { Backend, Bound, Member, Operation, OperationResult, RequestOptions, StoredEntry } from './backend.js'
+import { bytesOf, compareBytes, identityOf, quoted } from './bytes.js'
+import type { Bytes } from './bytes.js'
+import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
+import type { Schema } from './encodings.js'
+import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
+import { Handle } from './handle.js'
+import { acquire, lostError } from './lock.js'
+import type { Lock, LockOptions } from './lock.js'
+import { abortable, following, nowMs, sleep } from './time.js'
+import type {
+  CallOptions,
+  Entry,
+  ExpiryOptions,
+  FenceOptions,
+  KeyInput,
+  ListOptions,
+  ReadOptions,
+  SetExpiryOptions,
+  WatchOptions,
+  WriteOptions
+} from './types.js'
+import { answerLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
+import type { View } from './view.js'
+import { Watch } from './watch.js'
+
+const CALL = ['signal', 'timeout'] as const
+const READ = [...CALL, 'consistency'] as const
+const WRITE = [...CALL, 'fence', 'ifAbsent', 'ifRevision'] as const
+const EXPIRY = ['ttl', 'expiresAt'] as const
+const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
+const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order'] as const
+
+/** Of many keys, so many are on their way at once. */
+const ROUND_KEY_COUNT = 1000
+/** The pauses of `update` after conflicts, in ms. They stay short, or those who have waited longest would starve. */
+const conflictPauses = doubling(2, 64)
+/** How often `watchMembers` asks, in ms. Gossip is no faster. */
+const MEMBERS_POLL_MS = 500
+
+/**
+ * A key-value store, as `open` and `connect` return it. Every call rejects with a `GoKeyDbError` if it fails. Writes
+ * are repeated through failures until their timeout, and applied at most once. Calls that you do not await one after
+ * the other may take effect in any order.
+ *
+ * @typeParam Value what reads return
+ * @typeParam Input what writes take
+ * @typeParam Key the form in which keys are returned
+ */
+export class Database<Value = string, Input = Value, Key = string> implements AsyncDisposable {
+  readonly #view: View<Value, Key>
+
+  /** @internal */
+  constructor(view: View<Value, Key>) {
+    this.#view = view
+  }
+
+  /** What other nodes can give as `join`. Empty unless this is an embedded node that listens for them. */
+  get multiaddrs(): readonly string[] {
+    return this.#view.handle.backend.addresses?.multiaddrs ?? []
+  }
+
+  /** `http://HOST:PORT` or `https://HOST:PORT` of an embedded node that was given a `port`. */
+  get url(): string | undefined {
+    return this.#view.handle.backend.addresses?.url
+  }
+
+  /** The same for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`. */
+  get redisUrl(): string | undefined {
+    return this.#view.handle.backend.addresses?.redisUrl
+  }
+
+  /**
+   * A view of another database, 0 to 65,535. Database 0, the default, is spread over all partitions. Each other one
+   * lies in one partition, so that a transaction can have any of its keys. Views cost nothing, and are closed together.
+   * @throws {GoKeyDbError} at once, if there is no such database
+   */
+  database(number: number): Database<Value, Input, Key> {
+    return new Database({ ...this.#view, database: checkDatabase(number) })
+  }
+
+  /** A view whose values are bytes. */
+  bytes(): Database<Uint8Array, Uint8Array | string, Key> {
+    return new Database({ ...this.#view, encoding: BYTES })
+  }
+
+  /** A view that returns keys as bytes, for keys that are not UTF-8. Every view takes such keys. */
+  byteKeys(): Database<Value, Input, Uint8Array> {
+    return new Database({ ...this.#view, decodeKey: bytesOf })
+  }
+
+  /** A view whose values are stored as JSON. Nothing checks that they are of this type. */
+  json<Json = unknown>(): Database<Json, Json, Key>
+  /**
+   * A view whose values are stored as JSON, and checked by a schema. A write that does not fit rejects with
+   * `invalid_argument`, and a read with `invalid_value`. The `cause` has the schema's issues.
+   */
+  json<JsonInput, Json>(schema: Schema<JsonInput, Json>): Database<Json, JsonInput, Key>
+  json<JsonInput, Json>(schema?: Schema<JsonInput, Json>): Database<Json, JsonInput, Key> {
+    return new Database({ ...this.#view, encoding: jsonEncoding(schema) })
+  }
+
+  /** The value of a key, or undefined if there is none. */
+  get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
+    return this.#call(async () => this.#valueOf(await this.#read(checkKey('key', key), readOptionsOf(options))))
+  }
+
+  /** A key with its value, revision and expiry, or undefined if there is none. */
+  getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | undefined> {
+    return this.#call(async () => {
+      const found = await this.#read(checkKey('key', key), readOptionsOf(options))
+      return found && entryOf(this.#view, found)
+    })
+  }
+
+  /** The values of any keys, in their order. Each is read by itself; `atomic()` reads keys at one moment. */
+  getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
+    return this.#call(() => {
+      const checked = readOptionsOf(options)
+      return inRounds(keysOf(keys), false, async (key) => this.#valueOf(await this.#read(key, checked)))
+    })
+  }
+
+  /** Whether a key exists. */
+  has(key: KeyInput, options?: ReadOptions): Promise<boolean> {
+    const { handle, database } = this.#view
+    return this.#call(async () => {
+      const checks = [{ key: checkKey('key', key), present: true }] as const
+      return (await handle.transact({ database, checks, operations: [] }, readOptionsOf(options))).kind === 'committed'
+    })
+  }
+
+  /**
+   * Sets a key to a value of up to 1 MiB. Once this resolves, the write is on the disks of a majority of its replicas.
+   * @throws {GoKeyDbError} `condition_failed` if `ifAbsent` or `ifRevision` does not hold
+   */
+  set(key: KeyInput, value: Input, options?: WriteOptions & SetExpiryOptions): Promise<{ readonly revision: number }> {
+    const { encoding } = this.#view
+    return this.#call(async () => {
+      const given = checkOptions(options, EXPIRING_WRITE)
+      const operation = {
+        op: 'set',
+        key: checkKey('key', key),
+        value: encoding.encode('value', value),
+        expiry: setExpiryOf(given)
+      } as const
+      if (encoding.verify !== undefined) await encoding.verify('value', operation.value)
+      return { revision: (await this.#write(operation, given)).revision }
+    })
+  }
+
+  /**
+   * Sets any number of keys, given as pairs or as a Map. Each is written by itself, so after a failure some may be set;
+   * `atomic()` sets all or none. A wrong argument is found before anything is written.
+   */
+  setMany(entries: Iterable<readonly [KeyInput, Input]>, options?: CallOptions & SetExpiryOptions): Promise<void> {
+    const { encoding } = this.#view
+    return this.#call(async () => {
+      const given = checkOptions(options, [...CALL, ...EXPIRY])
+      const expiry = setExpiryOf(given)
+      const pairs = checkList('entries', entries).map((pair, index) => {
+        const name = `entries[${index}]`
+        if (!Array.isArray(pair)) throw mustBe(name, 'a pair of key and value', pair)
+        return {
+          name: `${name}[1]`,
+          key: checkKey(`${name}[0]`, pair[0]),
+          value: encoding.encode(`${name}[1]`, pair[1])
+        }
+      })
+      if (encoding.verify !== undefined) for (const { name, value } of pairs) await encoding.verify(name, value)
+      const lastOfEach = new Map(pairs.map((pair) => [identityOf(pair.key), pair]))
+      await inRounds([...lastOfEach.values()], true, ({ key, value }) =>
+        this.#write({ op: 'set', key, value, expiry }, given)
+      )
+    })
+  }
+
+  /** Deletes a key. @returns whether it existed */
+  delete(key: KeyInput, options?: WriteOptions): Promise<boolean> {
+    return this.#call(async () => {
+      const result = await this.#resultOf({ op: 'delete', key: checkKey('key', key) }, checkOptions(options, WRITE))
+      return result.deleted === true
+    })
+  }
+
+  /** Deletes any number of keys, each by itself. @returns how many of them existed */
+  deleteMany(keys: Iterable<KeyInput>, options?: CallOptions): Promise<number> {
+    return this.#call(async () => {
+      const given = checkOptions(options, CALL)
+      const results = await inRounds(keysOf(keys), true, (key) => this.#resultOf({ op: 'delete', key }, given))
+      return results.filter(({ deleted }) => deleted).length
+    })
+  }
+
+  /**
+   * Adds to a counter: a signed 64-bit integer, stored in decimal. A missing key counts as 0, and only a missing key
+   * gets the expiry. `by` is 1 by default, and may be negative.
+   * @returns the sum, as a bigint if `by` is one
+   * @throws {GoKeyDbError} `operation_invalid` if the value is no such integer, or the sum would not be
+   */
+  incr<Amount extends number | bigint = number>(
+    key: KeyInput,
+    by: Amount = 1 as Amount,
+    options?: WriteOptions & ExpiryOptions
+  ): Promise<Amount extends bigint ? bigint : number> {
+    return this.#call(async () => {
+      const given = checkOptions(options, EXPIRING_WRITE)
+      const operation = { op: 'add', key: checkKey('key', key), by: checkAmount(by), expiry: expiryOf(given) } as const
+      return sumOf(await this.#resultOf(operation, given), by) as Amount extends bigint ? bigint : number
+    })
+  }
+
+  /** Lets a key expire after `ttl` ms. It keeps its revision. @returns whether it exists */
+  expire(key: KeyInput, ttl: number, options?: WriteOptions): Promise<boolean> {
+    return this.#call(async () => {
+      const operation = { op: 'expire', key: checkKey('key', key), expiry: ttlOf('ttl', ttl) } as const
+      return wasFound(await this.#resultOf(operation, checkOptions(options, WRITE)))
+    })
+  }
+
+  /** Removes a key's expiry. It keeps its revision. @returns whether it exists */
+  persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
+    return this.#call(async () =>
+      wasFound(await this.#resultOf({ op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE)))
+    )
+  }
+
+  /**
+   * Replaces a value by what `change` makes of it, by compare-and-set. If another client writes the key meanwhile,
+   * `change` is called again. It gets undefined for a missing key, and returns undefined to delete the key. What it
+   * throws, `update` throws. By default the key keeps its expiry.
+   * @returns what was written
+   * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout
+   */
+  update<Next extends Input | undefined>(
+    key: KeyInput,
+    change: (value: Value | undefined) => Next | Promise<Next>,
+    options?: FenceOptions & SetExpiryOptions
+  ): Promise<Next> {
+    const { handle, database } = this.#view
+    return this.#call(async () => {
+      const checked = checkKey('key', key)
+      checkFunction('change', change)
+      const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
+      const { signal } = requestOptionsOf(given)
+      // Updates of this process take turns, instead of making each other fail.
+      const name = `${database} ${identityOf(checked)}`
+      const before = handle.updates.get(name) ?? Promise.resolve()
+      const updated = abortable(before, signal, (aborted) => abortError(aborted, 'unchanged')).then(() =>
+        this.#update(checked, change, given)
+      )
+      const done: Promise<unknown> = Promise.allSettled([before, updated]).then(
+        () => handle.updates.get(name) === done && handle.updates.delete(name)
+      )
+      handle.updates.set(name, done)
+      return updated
+    })
+  }
+
+  /** Begins a transaction: `await db.atomic().check(entry).set('a', '1').delete('b').commit()`. */
+  atomic(): Atomic<Value, Input, Key> {
+    return new Atomic(this.#view)
+  }
+
+  /**
+   * The entries of a range, in the order of their keys. They are read page by page, not at one moment. A key that
+   * exists throughout comes exactly once, also while nodes fail.
+   */
+  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
+    for await (const page of this.#pages(options, true))
+      for (const stored of page) yield await entryOf(this.#view, stored)
+  }
+
+  /** Like `list`, but only the keys. */
+  async *keys(options?: ListOptions): AsyncGenerator<Key, void> {
+    for await (const page of this.#pages(options, false)) for (const { key } of page) yield this.#view.decodeKey(key)
+  }
+
+  /** The number of keys in this database. Keys that have just expired count until they are removed from the disks. */
+  count(options?: CallOptions): Promise<number> {
+    const { handle, database } = this.#view
+    return this.#call(() => {
+      const checked = requestOptionsOf(checkOptions(options, CALL))
+      return handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
+    })
+  }
+
+  /**
+   * Deletes all keys of this database, or those with a prefix. That is not atomic, and is not repeated after a failure.
+   * @returns how many keys that were
+   */
+  clear(options?: CallOptions & { readonly prefix?: KeyInput }): Promise<number> {
+    const { handle, database } = this.#view
+    return this.#call(() => {
+      const given = checkOptions(options, [...CALL, 'prefix'])
+      // A prefix that is undefined or empty by mistake must not delete everything.
+      const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
+      const checked = requestOptionsOf(given)
+      return handle.request(checked, 'unknown', () => handle.backend.clear(database, prefix, checked))
+    })
+  }
+
+  /** Follows the changes of keys: `for await (const { type, key, value } of db.watch({ prefix: 'user:' }))`. */
+  watch(options?: WatchOptions): Watch<Value, Key> {
+    return new Watch(this.#view, options)
+  }
+
+  /**
+   * Runs `work` while no other client has the lock with this key. Waiters are served in order. The lock is renewed
+   * while `work` runs, and released afterwards; `lock.signal` tells `work` when it must stop.
+   * @returns what `work` returns. What it throws, this throws
+   * @throws {GoKeyDbError} `lock_lost` if the lock was lost before `work` was done; `lock_busy` after `wait`
+   */
+  async lock<Result>(
+    key: KeyInput,
+    work: (lock: Lock) => Result | Promise<Result>,
+    options?: LockOptions
+  ): Promise<Result> {
+    checkFunction('work', work)
+    const lock = await this.acquire(key, options)
+    // Without an answer, the lock was still held by this process' own clock.
+    const release = (): Promise<boolean> => lock.release().catch(() => true)
+    let result: Result
+    try {
+      result = await work(lock)
+    } catch (error) {
+      await release()
+      throw error
+    }
+    if (await release()) return result
+    const reason: unknown = lock.signal.reason
+    throw reason instanceof GoKeyDbError && reason.code === 'lock_lost'
+      ? reason
+      : lostError(lock.key, 'it was no longer held when the work was done')
+  }
+
+  /** Like `lock`, for a lock that you release yourself: `await using lock = await db.acquire('report')`. */
+  acquire(key: KeyInput, options?: LockOptions): Promise<Lock> {
+    return acquire(this.#view.handle, this.#view.database, key, options)
+  }
+
+  /** The nodes of the cluster, by name. */
+  members(options?: CallOptions): Promise<readonly Member[]> {
+    const { handle } = this.#view
+    return this.#call(async () => {
+      const checked = requestOptionsOf(checkOptions(options, CALL))
+      const members = await handle.request(checked, 'unchanged', () => handle.backend.members(checked))
+      return members.toSorted((one, other) => compareBytes(one.name, other.name))
+    })
+  }
+
+  /** The nodes of the cluster: now, and within a second of each change. It ends as a watch does. */
+  async *watchMembers(options?: Pick<CallOptions, 'signal'>): AsyncGenerator<readonly Member[], void> {
+    const { signal } = requestOptionsOf(checkOptions(options, ['signal']))
+    const ended = following(signal, this.#view.handle.closing)
+    try {
+      for (let known: string | undefined; !ended.signal.aborted; await sleep(MEMBERS_POLL_MS, ended.signal)) {
+        const members = await this.members({ signal: ended.signal }).catch((error: unknown) => {
+          if (!ended.signal.aborted && (known === undefined || !isTemporary(error))) throw error
+        })
+        if (members === undefined || JSON.stringify(members) === known) continue
+        known = JSON.stringify(members)
+        yield members
+      }
+    } finally {
+      ended.abort()
+    }
+  }
+
+  /**
+   * Ends all watches and the waits for locks, tells the holders of locks to stop, and waits for pending calls. An
+   * embedded node then hands over its masterships and stops. Later calls, through any view, reject with `closed`.
+   */
+  close(): Promise<void> {
+    return this.#view.handle.close()
+  }
+
+  /** Closes the database. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #call<Result>(body: () => Promise<Result>): Promise<Result> {
+    return this.#view.handle.call(body)
+  }
+
+  async #read(key: Bytes, options: RequestOptions): Promise<StoredEntry | undefined> {
+    const { handle, database } = this.#view
+    const answer = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
+    const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
+    if (result === undefined) throw refusal('unexpected_answer', 'the answer to a read has no result')
+    const { value, revision, expiresAtMs } = result
+    return revision === undefined ? undefined : { key, value, revision, expiresAtMs }
+  }
+
+  #valueOf(found: StoredEntry | undefined): Value | Promise<Value> | undefined {
+    return found && this.#view.encoding.decode(found.value ?? '', found.key)
+  }
+
+  async #write(
+    operation: Operation,
+    given: WriteOptions
+  ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
+    const { handle, database } = this.#view
+    const { key } = operation
+    const checks = fenceChecks(database, given.fence)
+    const [fence] = checks
+    if (checkFlag('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
+    if (given.ifRevision !== undefined)
+      checks.push({ key, revision: checkWhole('options.ifRevision', given.ifRevision, 0) })
+    const answer = await handle.transact({ database, checks, operations: [operation] }, requestOptionsOf(given))
+    if (answer.kind === 'committed') return answer
+    if (fence !== undefined && answer.check === 0) throw fenceError(fence.key)
+    const state = answer.revision === 0 ? 'does not exist' : `is at revision ${answer.revision}`
+    throw refusal('condition_failed', `the condition does not hold: ${quoted(key)} ${state}; nothing was changed`)
+  }
+
+  async #resultOf(operation: Operation, given: WriteOptions): Promise<OperationResult> {
+    const result = (await this.#write(operation, given)).results?.[0]
+    if (result === undefined) throw answerLost()
+    return result
+  }
+
+  async #update<Next>(
+    key: Bytes,
+    change: (value: Value | undefined) => Next | Promise<Next>,
+    given: FenceOptions & SetExpiryOptions
+  ): Promise<Next> {
+    const { encoding } = this.#view
+    const options = requestOptionsOf(given)
+    const expiry = setExpiryOf(given) ?? 'keep'
+    const endMs = nowMs() + (options.timeoutMs ?? TIMEOUT_MS_DEFAULT)
+    for (let conflicts = 1; ; conflicts++) {
+      const found = await this.#read(key, options)
+      const next = await change(await this.#valueOf(found))
+      const value = next === undefined ? undefined : encoding.encode('the result of change', next)
+      if (value !== undefined) await encoding.verify?.('the result of change', value)
+      try {
+        await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {
+          ...given,
+          ifRevision: found?.revision ?? 0
+        })
+        return next
+      } catch (error) {
+        if (!(error instanceof GoKeyDbError) || error.code !== 'condition_failed') throw error
+        if (nowMs() > endMs)
+          throw refusal(
+            'contended',
+            `others wrote ${quoted(key)} during each of ${conflicts} attempts; nothing was changed. Use incr or a lock for a key that is this busy`,
+            error
+          )
+      }
+      await sleep(jittered(conflictPauses(conflicts), Math.random()), options.signal)
+    }
+  }
+
+  #pages(options: ListOptions | undefined, withValues: boolean): AsyncGenerator<readonly StoredEntry[], void> {
+    const { handle, database } = this.#view
+    const given = checkOptions(options, LIST)
+    const [lower, upper] = [boundOf(given, 'gte', 'gt'), boundOf(given, 'lte', 'lt')]
+    const limit =
+      given.limit === undefined || given.limit === Infinity ? Infinity : checkWhole('options.limit', given.limit, 0)
+    return handle.pages(
+      {
+        database,
+        prefix: given.prefix === undefined ? undefined : checkPrefix('options.prefix', given.prefix),
+        lower,
+        upper,
+        reverse: checkFlag('options.reverse', given.reverse),
+        order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
+        withValues,
+        // A node refuses a range whose ends are swapped.
+        limit: lower !== undefined && upper !== undefined && compareBytes(lower.key, upper.key) > 0 ? 0 : limit
+      },
+      requestOptionsOf(given)
+    )
+  }
+}
+
+/** Database 0 of a store, with text for keys and values. */
+export const databaseOf = (backend: Backend): Database =>
+  new Database({ handle: new Handle(backend), database: 0, encoding: TEXT, decodeKey: decodeTextKey })
+
+const readOptionsOf = (options: ReadOptions | undefined): RequestOptions =>
+  requestOptionsOf(checkOptions(options, READ))
+
+const keysOf = (keys: Iterable<KeyInput>): Bytes[] =>
+  checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
+
+function boundOf(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
+  if (given[included] !== undefined && given[excluded] !== undefined)
+    throw invalidArgument(`options.${included}`, `and options.${excluded} exclude each other`)
+  const name = given[included] === undefined ? excluded : included
+  return given[name] === undefined
+    ? undefined
+    : { key: checkPrefix(`options.${name}`, given[name]), isIncluded: name === included }
+}
+
+/** Makes one call for each item. It fails only when all that it has begun are over, so that its outcome is true. */
+async function inRounds<Item, Result>(
+  items: readonly Item[],
+  isWriting: boolean,
+  call: (item: Item) => Promise<Result>
+): Promise<Result[]> {
+  const results: Result[] = []
+  for (let at = 0; at < items.length; at += ROUND_KEY_COUNT) {
+    const errors: unknown[] = []
+    for (const settled of await Promise.allSettled(items.slice(at, at + ROUND_KEY_COUNT).map(call))) {
+      if (settled.status === 'fulfilled') results.push(settled.value)
+      else errors.push(settled.reason)
+    }
+    if (errors.length === 0) continue
+    const [error] = errors
+    const isUnchanged =
+      results.length === 0 && errors.every((each) => each instanceof GoKeyDbError && each.outcome === 'unchanged')
+    if (!isWriting || isUnchanged || !(error instanceof GoKeyDbError)) throw error
+    throw new GoKeyDbError(
+      `${results.length} of ${items.length} keys are known to be written. Another failed: ${messageOf(error)}`,
+      { code: error.code, outcome: 'unknown', cause: error }
+    )
+  }
+  return results
+}

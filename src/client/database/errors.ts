@@ -1,0 +1,76 @@
+import type { KvErrorCode } from '../../base/errors.js'
+
+/**
+ * Why a call has failed: a code of a node's answer, or one of the client's own. `docs/reference/errors.md` says what
+ * to do about each.
+ */
+export type ErrorCode =
+  | KvErrorCode
+  | 'invalid_argument'
+  | 'invalid_value'
+  | 'aborted'
+  | 'closed'
+  | 'open_failed'
+  | 'crashed'
+  | 'unreachable'
+  | 'tls_failed'
+  | 'unexpected_answer'
+  | 'answer_lost'
+  | 'contended'
+  | 'lock_busy'
+  | 'lock_lost'
+
+/**
+ * What a failed call has done, over all its attempts. `unchanged`: nothing, now or later. `unknown`: the write may
+ * take effect, at most once. `committed`: it has taken effect, and only its result is missing.
+ */
+export type Outcome = 'unchanged' | 'unknown' | 'committed'
+
+/** The error with which every call rejects. */
+export class GoKeyDbError extends Error {
+  override readonly name = 'GoKeyDbError'
+  readonly code: ErrorCode
+  readonly outcome: Outcome
+
+  constructor(
+    message: string,
+    { code, outcome, cause }: { readonly code: ErrorCode; readonly outcome: Outcome; readonly cause?: unknown }
+  ) {
+    super(message, cause === undefined ? undefined : { cause })
+    this.code = code
+    this.outcome = outcome
+  }
+}
+
+/** Codes after which the same request may succeed a little later, or at another node. */
+const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set([
+  'unreachable',
+  'tls_failed',
+  'client_limited',
+  'overloaded',
+  'no_quorum',
+  'not_ready',
+  'stopping',
+  'storage_failed',
+  'write_unknown',
+  'read_timeout',
+  'reader_too_slow'
+] as const)
+
+export const isTemporary = (error: unknown): error is GoKeyDbError =>
+  error instanceof GoKeyDbError && TEMPORARY_CODES.has(error.code)
+
+/** An error of a call that has changed nothing. */
+export const refusal = (code: ErrorCode, message: string, cause?: unknown): GoKeyDbError =>
+  new GoKeyDbError(message, { code, outcome: 'unchanged', cause })
+
+export const abortError = (signal: AbortSignal, outcome: Outcome): GoKeyDbError =>
+  new GoKeyDbError(`the call was aborted${outcome === 'unknown' ? '; the write may or may not take effect' : ''}`, {
+    code: 'aborted',
+    outcome,
+    cause: signal.reason
+  })
+
+export const closedError = (): GoKeyDbError => refusal('closed', 'the database is closed')
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : 'an unknown error')

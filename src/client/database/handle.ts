@@ -1,0 +1,76 @@
+import { isWrite } from './backend.js'
+import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionAnswer } from './backend.js'
+import { abortError, closedError } from './errors.js'
+import type { Outcome } from './errors.js'
+import { abortable } from './time.js'
+
+/** The most keys that a listing asks for at once. */
+const PAGE_KEY_COUNT = 1000
+
+/** An open backend, which all views of a `Database` share. It knows what `close` has to wait for. */
+export class Handle {
+  readonly backend: Backend
+  /** The newest `update` of each key, by database and key. */
+  readonly updates = new Map<string, Promise<unknown>>()
+  readonly #closing = new AbortController()
+  #pendingCount = 0
+  #onIdle: (() => void) | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(backend: Backend) {
+    this.backend = backend
+  }
+
+  /** Aborts when `close` is called. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  /** Runs a call, unless the database is closed. Once it has begun, it can make all its requests. */
+  call<Result>(body: () => Promise<Result>): Promise<Result> {
+    return this.closing.aborted ? Promise.reject(closedError()) : this.hold(body)
+  }
+
+  /** Makes `close` wait for something. */
+  async hold<Result>(body: () => Promise<Result>): Promise<Result> {
+    this.#pendingCount++
+    try {
+      return await body()
+    } finally {
+      if (--this.#pendingCount === 0) this.#onIdle?.()
+    }
+  }
+
+  /** Makes a request, which ends at once if its signal aborts. @param outcome what is known of it then */
+  request<Result>({ signal }: RequestOptions, outcome: Outcome, send: () => Promise<Result>): Promise<Result> {
+    if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
+    return abortable(send(), signal, (aborted) => abortError(aborted, outcome))
+  }
+
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer> {
+    const outcome = isWrite(transaction) ? 'unknown' : 'unchanged'
+    return this.request(options, outcome, () => this.backend.transact(transaction, options))
+  }
+
+  /** The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page. */
+  async *pages(request: ScanRequest, options: RequestOptions): AsyncGenerator<readonly StoredEntry[], void> {
+    const limit = Math.min(request.limit, PAGE_KEY_COUNT)
+    let cursor: string | undefined
+    for (let left = request.limit; left > 0;) {
+      const next = { ...request, limit, cursor }
+      const page = await this.call(() => this.request(options, 'unchanged', () => this.backend.scan(next, options)))
+      yield page.entries.slice(0, left)
+      left = page.cursor === undefined ? 0 : left - page.entries.length
+      cursor = page.cursor
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= new Promise<void>((resolve) => {
+      this.#onIdle = resolve
+      if (this.#pendingCount === 0) resolve()
+    }).then(() => this.backend.close())
+    this.#closing.abort(closedError())
+    return this.#closed
+  }
+}

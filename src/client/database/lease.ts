@@ -1,0 +1,147 @@
+/** A key that a client holds by renewing its expiry: a lock, or a place among those who wait for one. */
+import { TIMEOUT_MS_DEFAULT } from './backend.js'
+import type { Backend, Check, Operation, RequestOptions, TransactionAnswer } from './backend.js'
+import type { Bytes } from './bytes.js'
+import { GoKeyDbError, messageOf } from './errors.js'
+import { after, nowMs, pauseMs, sleep } from './time.js'
+
+export interface LeaseRequest {
+  readonly backend: Pick<Backend, 'transact'>
+  readonly database: number
+  readonly key: Bytes
+  readonly value: string
+  /** The key expires this many ms after its last renewal. */
+  readonly ttlMs: number
+}
+
+/** A lease is renewed when this share of its ttl has passed. */
+export const RENEW_SHARE = 1 / 3
+/**
+ * One that could not be renewed is given up when this share of its ttl is left, so that its holder has time to stop.
+ */
+export const STOP_SHARE = 1 / 5
+
+const transact = (
+  { backend, database }: LeaseRequest,
+  check: Check,
+  operation: Operation,
+  options: RequestOptions
+): Promise<TransactionAnswer> => backend.transact({ database, checks: [check], operations: [operation] }, options)
+
+function renew(request: LeaseRequest, revision: number, options: RequestOptions): Promise<TransactionAnswer> {
+  const { key, ttlMs } = request
+  return transact(request, { key, revision }, { op: 'expire', key, expiry: { kind: 'after', ms: ttlMs } }, options)
+}
+
+/**
+ * Sets the key if it is absent. This is never aborted: it might still take the key, which would then not be released.
+ * @returns the lease, or else the revision of the key that is in the way, which is 0 if that is gone already
+ * @throws {GoKeyDbError} if the outcome is unknown, the key may be taken, and expires after its ttl
+ */
+export async function takeLease(request: LeaseRequest): Promise<Lease | number> {
+  const { key, value, ttlMs } = request
+  let sentMs = nowMs()
+  let answer = await transact(
+    request,
+    { key, absent: true },
+    { op: 'set', key, value, expiry: { kind: 'after', ms: ttlMs } },
+    {}
+  )
+  if (answer.kind === 'conflict') return answer.revision
+  const { revision } = answer
+  if (nowMs() - sentMs > ttlMs * RENEW_SHARE) {
+    // The answer is so late that the key may have expired.
+    sentMs = nowMs()
+    answer = await renew(request, revision, {})
+  }
+  return answer.kind === 'conflict' ? answer.revision : new Lease(request, revision, sentMs)
+}
+
+/** It renews itself until it is released, dropped or lost. */
+export class Lease {
+  readonly revision: number
+  readonly #request: LeaseRequest
+  readonly #lost = new AbortController()
+  readonly #ended = new AbortController()
+  #cancelDeadline = (): void => {}
+  #lastFailure = 'no answer has come, or this process was paused'
+
+  /** @param sentMs when the request that set the ttl was first sent. The cluster counts the ttl from a later moment */
+  constructor(request: LeaseRequest, revision: number, sentMs: number) {
+    this.#request = request
+    this.revision = revision
+    this.#keep(sentMs).catch((error: unknown) => {
+      this.#lose(messageOf(error))
+    })
+  }
+
+  /** Aborts, with a sentence as its reason, as soon as the holder must stop. It never does after a release. */
+  get lost(): AbortSignal {
+    return this.#lost.signal
+  }
+
+  /**
+   * Deletes the key, unless it is another's by now.
+   * @returns whether it was held until now
+   * @throws {GoKeyDbError} if the cluster does not answer within the ttl, after which the key expires anyway
+   */
+  async release(): Promise<boolean> {
+    this.drop()
+    const { key, ttlMs } = this.#request
+    const answer = await transact(
+      this.#request,
+      { key, revision: this.revision },
+      { op: 'delete', key },
+      { timeoutMs: Math.min(ttlMs, TIMEOUT_MS_DEFAULT) }
+    )
+    return answer.kind === 'committed'
+  }
+
+  /** Stops renewing, and lets the key expire. */
+  drop(): void {
+    this.#cancelDeadline()
+    this.#ended.abort()
+  }
+
+  async #keep(firstSentMs: number): Promise<void> {
+    const { ttlMs } = this.#request
+    const { signal } = this.#ended
+    for (let sentMs = firstSentMs; !signal.aborted;) {
+      this.#cancelDeadline()
+      this.#cancelDeadline = after(sentMs + ttlMs * (1 - STOP_SHARE) - nowMs(), () => {
+        this.#lose(`it could not be renewed in time: ${this.#lastFailure}`)
+      })
+      await sleep(sentMs + ttlMs * RENEW_SHARE - nowMs(), signal)
+      sentMs = await this.#renew()
+    }
+  }
+
+  /** Tries until the lease ends. @returns when the request that succeeded was sent */
+  async #renew(): Promise<number> {
+    const { signal } = this.#ended
+    const timeoutMs = Math.ceil(Math.min(this.#request.ttlMs * RENEW_SHARE, TIMEOUT_MS_DEFAULT))
+    for (let failures = 1; !signal.aborted; failures++) {
+      const sentMs = nowMs()
+      try {
+        const { kind, revision } = await renew(this.#request, this.revision, { signal, timeoutMs })
+        if (kind === 'conflict')
+          this.#lose(
+            revision === 0
+              ? 'its key has expired or was deleted'
+              : `its key now has revision ${revision}, not ${this.revision}`
+          )
+        return sentMs
+      } catch (error) {
+        if (!(error instanceof GoKeyDbError)) throw error
+        this.#lastFailure = error.message
+        await sleep(pauseMs(failures), signal)
+      }
+    }
+    return NaN
+  }
+
+  #lose(reason: string): void {
+    if (!this.#ended.signal.aborted) this.#lost.abort(reason)
+    this.drop()
+  }
+}

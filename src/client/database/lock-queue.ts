@@ -1,0 +1,141 @@
+/** Waiting for a lock, in order (`DESIGN.md`, "Locks"). The order is a courtesy: only the lock's own key is safe. */
+import type { Backend, StoredEntry } from './backend.js'
+import { bytesOf } from './bytes.js'
+import type { Bytes } from './bytes.js'
+import { followChanges } from './changes.js'
+import { Lease, RENEW_SHARE, takeLease } from './lease.js'
+import type { LeaseRequest } from './lease.js'
+import { after, following, sleep } from './time.js'
+
+/** What the key of a waiter has after that of its lock: `:waiting{HASH}:` and an id. */
+export const WAITER_SUFFIX_BYTES = 40
+/** A waiter reads again after this many ms without news, because the node that it watches may be frozen. */
+const READ_AGAIN_MS_MAX = 5000
+
+export interface LockRequest extends LeaseRequest {
+  readonly backend: Pick<Backend, 'transact' | 'scan' | 'watch'>
+  /** How long to wait, in ms. May be 0 or Infinity. */
+  readonly waitMs: number
+  readonly onWaiting?: (() => void) | undefined
+  readonly signal: AbortSignal
+}
+
+/**
+ * @returns undefined if the time is over, or the signal has aborted
+ * @throws {GoKeyDbError} if the cluster does not answer
+ */
+export async function takeInTurn(request: LockRequest): Promise<Lease | undefined> {
+  const prefix = queuePrefixOf(request.key)
+  if ((await waitersOf(request, prefix, 1)).length === 0 && !request.signal.aborted) {
+    const taken = await takeLease(request)
+    if (taken instanceof Lease) return taken
+  }
+  if (request.waitMs === 0) return undefined
+  const waiting = following(request.signal)
+  const cancel = after(request.waitMs, () => {
+    waiting.abort()
+  })
+  try {
+    // A waiter that was paused for longer than its ttl has lost its place, and takes the last one.
+    for (let onWaiting = request.onWaiting; !waiting.signal.aborted; onWaiting = undefined) {
+      const place = await takeLease({ ...request, key: joined(prefix, randomId()) })
+      if (!(place instanceof Lease)) continue
+      const turn = following(waiting.signal, place.lost)
+      try {
+        onWaiting?.()
+        const lease = await awaitTurn({ ...request, signal: turn.signal }, prefix, place.revision)
+        if (lease !== undefined) return lease
+      } finally {
+        turn.abort()
+        await place.release().catch(() => false) // it then expires
+      }
+    }
+    return undefined
+  } finally {
+    cancel()
+    waiting.abort()
+  }
+}
+
+/** Each waiter watches only the one before it, and the first watches the lock. */
+async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: number): Promise<Lease | undefined> {
+  const isOver = (): boolean => request.signal.aborted
+  while (!isOver()) {
+    let before: StoredEntry | undefined
+    for (const waiter of await waitersOf(request, prefix, Infinity)) {
+      if (waiter.revision < ownRevision && waiter.revision > (before?.revision ?? 0)) before = waiter
+    }
+    if (before === undefined) break
+    await awaitChange(request, before.key, before.revision)
+  }
+  while (!isOver()) {
+    const taken = await takeLease(request)
+    if (taken instanceof Lease) return taken
+    if (taken !== 0) await awaitChange(request, request.key, taken)
+  }
+  return undefined
+}
+
+async function waitersOf({ backend, database }: LockRequest, prefix: Bytes, count: number): Promise<StoredEntry[]> {
+  const waiters: StoredEntry[] = []
+  const limit = Math.min(count, 10_000)
+  let cursor: string | undefined
+  do {
+    const page = await backend.scan(
+      { database, prefix, reverse: false, order: 'bytes', withValues: false, limit, cursor },
+      {}
+    )
+    waiters.push(...page.entries)
+    cursor = page.cursor
+  } while (cursor !== undefined && waiters.length < count)
+  return waiters
+}
+
+/** Returns once the key is no longer at `revision`, or the signal has aborted. */
+async function awaitChange(
+  { backend, database, ttlMs, signal }: LockRequest,
+  key: Bytes,
+  revision: number
+): Promise<void> {
+  const done = following(signal)
+  let news = following(done.signal)
+  const listen = async (): Promise<void> => {
+    let hasBegun = false
+    const request = { database, keys: [key], prefixes: [], withPrevious: false, latestOnly: true }
+    for await (const { kind } of followChanges(backend, request, done.signal)) {
+      if (kind === 'changes') done.abort()
+      // The key may have changed before the watch began.
+      else if (!hasBegun || kind === 'current') news.abort()
+      hasBegun = true
+    }
+  }
+  listen().catch(() => {}) // the reads below go on without it, and say what is wrong
+  try {
+    for (;;) {
+      await sleep(Math.min(ttlMs * RENEW_SHARE, READ_AGAIN_MS_MAX), news.signal)
+      if (done.signal.aborted) return
+      news.abort()
+      news = following(done.signal)
+      const answer = await backend.transact({ database, checks: [{ key, revision }], operations: [] }, {})
+      if (answer.kind === 'conflict') return
+    }
+  } finally {
+    done.abort()
+  }
+}
+
+/**
+ * It begins with the lock's key, so that a token's rights cover it. Its tag keeps the waiters in one bucket, where
+ * their revisions are their order; the hash (FNV-1a) spreads the queues of different locks.
+ */
+function queuePrefixOf(key: Bytes): Bytes {
+  const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)
+  return joined(key, `:waiting{${hash.toString(16)}}:`)
+}
+
+const joined = (start: Bytes, end: string): Bytes =>
+  typeof start === 'string' ? start + end : new Uint8Array([...start, ...bytesOf(end)])
+
+/** 16 hex digits. Unlike `randomUUID`, this works in pages without TLS too. */
+export const randomId = (): string =>
+  Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, '0')).join('')

@@ -1,0 +1,159 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import { checkFunction, checkKey, checkMs, checkOptions, checkSignal } from './arguments.js'
+import { quoted } from './bytes.js'
+import { TEXT } from './encodings.js'
+import { abortError, closedError, GoKeyDbError, refusal } from './errors.js'
+import type { Handle } from './handle.js'
+import { STOP_SHARE } from './lease.js'
+import type { Lease } from './lease.js'
+import { takeInTurn, WAITER_SUFFIX_BYTES } from './lock-queue.js'
+import { abortable, after, following, onAbort, TIMER_MS_MAX } from './time.js'
+import type { KeyInput } from './types.js'
+
+/** A lock must outlast an election of up to 2 s between two renewals. */
+export const LOCK_TTL_MS_DEFAULT = 15_000
+export const LOCK_TTL_MS_MIN = 500
+/** Well below the 24 days that a timer can wait. */
+export const LOCK_TTL_MS_MAX = 86_400_000
+
+/** How to take a lock. */
+export interface LockOptions {
+  /** If its holder dies, the lock is free this many ms after its last renewal. At least 500. Default: 15,000. */
+  readonly ttl?: number | undefined
+  /** Rejects with `lock_busy` if it is not this caller's turn after this many ms, which may be 0. Default: for ever. */
+  readonly wait?: number | undefined
+  /** The value of the lock's key, for those who want to know who has it. Default: empty. */
+  readonly holder?: string | undefined
+  /** Called once if the caller has to wait, when it has its place in the queue. */
+  readonly onWaiting?: (() => void) | undefined
+  /** Ends the wait with the code `aborted`. If the lock is held by then, `lock.signal` aborts. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * A lock that was taken. It is renewed until it is released or lost. A paused process notices no loss, so only writes
+ * with `{ fence: lock }`, or to a system that checks `token`, are safe.
+ */
+export class Lock implements AsyncDisposable {
+  readonly key: KeyInput
+  readonly database: number
+  /** The fencing token, which is greater for each new holder. It is the revision of the lock's key. */
+  readonly token: number
+  /**
+   * Aborts when the holder must stop: the lock is lost, or could not be renewed and has a fifth of its ttl left, or the
+   * database is being closed, or the caller's own signal has aborted.
+   */
+  readonly signal: AbortSignal
+  readonly #lease: Lease
+  readonly #ended = new AbortController()
+  #released: Promise<boolean> | undefined
+
+  /** @internal */
+  constructor(
+    handle: Handle,
+    lease: Lease,
+    taken: Pick<Lock, 'key' | 'database'>,
+    ttlMs: number,
+    given: AbortSignal | undefined
+  ) {
+    this.key = taken.key
+    this.database = taken.database
+    this.token = lease.revision
+    this.#lease = lease
+    const stop = new AbortController()
+    this.signal = stop.signal
+    const on = (signal: AbortSignal | undefined, listener: () => void): void => {
+      onAbort(this.#ended.signal, onAbort(signal, listener))
+    }
+    on(lease.lost, () => {
+      stop.abort(lostError(this.key, String(lease.lost.reason)))
+      this.#ended.abort()
+    })
+    on(given, () => {
+      stop.abort(given?.reason)
+    })
+    // A lock is never released under a holder that is still at work. It expires instead.
+    on(handle.closing, () => {
+      stop.abort(handle.closing.reason)
+      const cancel = after(Math.min(ttlMs, LOCK_TTL_MS_DEFAULT) * STOP_SHARE, () => {
+        if (this.#released !== undefined) return
+        lease.drop()
+        this.#ended.abort()
+      })
+      onAbort(this.#ended.signal, cancel)
+    })
+    void handle.hold(() => new Promise<void>((resolve) => onAbort(this.#ended.signal, resolve)))
+  }
+
+  /**
+   * Lets the next waiter have the lock.
+   * @returns whether it was held until now
+   * @throws {GoKeyDbError} if the cluster does not answer. The lock then expires after its ttl
+   */
+  release(): Promise<boolean> {
+    this.#released ??= this.#ended.signal.aborted
+      ? Promise.resolve(false)
+      : this.#lease.release().finally(() => {
+          this.#ended.abort()
+        })
+    return this.#released
+  }
+
+  /** Releases the lock, or lets it expire if the cluster does not answer. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release().catch(() => false)
+  }
+}
+
+export const lostError = (key: KeyInput, why: string): GoKeyDbError =>
+  new GoKeyDbError(`the lock ${quoted(key)} is lost: ${why}`, { code: 'lock_lost', outcome: 'unknown' })
+
+/** See `Database.acquire`. */
+export async function acquire(
+  handle: Handle,
+  database: number,
+  name: KeyInput,
+  options: LockOptions | undefined
+): Promise<Lock> {
+  const key = checkKey('key', name, KEY_SIZE_BYTES_MAX - WAITER_SUFFIX_BYTES)
+  const {
+    ttl = LOCK_TTL_MS_DEFAULT,
+    wait = Infinity,
+    holder = '',
+    onWaiting,
+    ...rest
+  } = checkOptions(options, ['ttl', 'wait', 'holder', 'onWaiting', 'signal'])
+  const ttlMs = checkMs('options.ttl', ttl, LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX)
+  const waitMs = wait === Infinity ? wait : checkMs('options.wait', wait, 0, TIMER_MS_MAX)
+  TEXT.encode('options.holder', holder)
+  if (onWaiting !== undefined) checkFunction('options.onWaiting', onWaiting)
+  const given = checkSignal(rest.signal)
+  const errorOf = (): GoKeyDbError => (given?.aborted === true ? abortError(given, 'unchanged') : closedError())
+  const waiting = following(given, handle.closing)
+  const { signal } = waiting
+  // This goes on after an abort, to give back what it has taken.
+  const taking = handle.call(async () => {
+    const lease = await takeInTurn({
+      backend: handle.backend,
+      database,
+      key,
+      value: holder,
+      ttlMs,
+      waitMs,
+      onWaiting,
+      signal
+    })
+    if (signal.aborted) await lease?.release()
+    else if (lease !== undefined) return new Lock(handle, lease, { key, database }, ttlMs, given)
+    throw refusal('lock_busy', `another has the lock ${quoted(key)}, or has waited for it longer`)
+  })
+  try {
+    return await abortable(taking, signal, errorOf)
+  } catch (error) {
+    taking.then((lock) => lock.release()).catch(() => false)
+    throw error
+  } finally {
+    waiting.abort()
+  }
+}

@@ -1,0 +1,10 @@
+/** What `gokeydb` and `gokeydb/client` both export. */
+export type { Atomic } from './atomic.js'
+export type { Member } from './backend.js'
+export type { Database } from './database.js'
+export type { Schema, SchemaResult } from './encodings.js'
+export { GoKeyDbError } from './errors.js'
+export type { ErrorCode, Outcome } from './errors.js'
+export type { Lock, LockOptions } from './lock.js'
+export type * from './types.js'
+export type { Watch } from './watch.js'

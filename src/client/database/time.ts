@@ -1,0 +1,95 @@
+/** Timers and signals, in every runtime. */
+import { doubling, jittered } from '../../base/backoff.js'
+
+// Taken at the import, so that a test's fake timers, which come later, stop neither requests nor renewals.
+const { setTimeout, clearTimeout, performance } = globalThis
+const { setImmediate } = globalThis as Partial<typeof globalThis>
+
+/** The longest that a timer can wait, in ms. */
+export const TIMER_MS_MAX = 2 ** 31 - 1
+
+/** A monotonic clock, in ms. */
+export const nowMs = (): number => performance.now()
+
+/** Calls `body` after `ms`, or never if that is Infinity. @returns a function that cancels it */
+export function after(ms: number, body: () => void): () => void {
+  if (ms === Infinity) return () => {}
+  const timer = setTimeout(body, Math.min(Math.max(0, ms), TIMER_MS_MAX))
+  return () => {
+    clearTimeout(timer)
+  }
+}
+
+/** Calls `body` when the present tick is over. Browsers slow their timers down, so they get a microtask. */
+export function afterTick(body: () => void): void {
+  if (setImmediate === undefined) void Promise.resolve().then(body)
+  else setImmediate(body)
+}
+
+const listeners = new WeakMap<AbortSignal, Set<() => void>>()
+
+/**
+ * Calls `listener` when the signal aborts, or now if it has. Thousands of calls may share a signal, and Node.js warns
+ * of more than ten listeners, so they share one.
+ * @returns a function that ends the listening
+ */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal?.aborted === true) listener()
+  if (signal === undefined || signal.aborted) return () => {}
+  const known = listeners.get(signal)
+  const all = known ?? new Set()
+  if (known === undefined) {
+    listeners.set(signal, all)
+    signal.addEventListener('abort', () => {
+      for (const each of all) each()
+    })
+  }
+  all.add(listener)
+  return () => all.delete(listener)
+}
+
+/** A controller that also aborts when one of the signals does, with that one's reason. */
+export function following(...signals: ReadonlyArray<AbortSignal | undefined>): AbortController {
+  const controller = new AbortController()
+  for (const signal of signals) {
+    const stop = onAbort(signal, () => {
+      controller.abort(signal?.reason)
+    })
+    onAbort(controller.signal, stop)
+  }
+  return controller
+}
+
+/** Resolves after `ms`, or as soon as the signal aborts. */
+export const sleep = (ms: number, signal?: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    const cancel = after(ms, () => {
+      stop()
+      resolve()
+    })
+    const stop = onAbort(signal, () => {
+      cancel()
+      resolve()
+    })
+  })
+
+/** Settles as the promise does, unless the signal aborts first. */
+export function abortable<Result>(
+  promise: Promise<Result>,
+  signal: AbortSignal | undefined,
+  errorOf: (signal: AbortSignal) => Error
+): Promise<Result> {
+  if (signal === undefined) return promise
+  return new Promise((resolve, reject) => {
+    const stop = onAbort(signal, () => {
+      reject(errorOf(signal))
+    })
+    void promise.then(resolve, reject).finally(stop)
+  })
+}
+
+/** An election takes 0.1 to 2 s. */
+const pauses = doubling(50, 1000)
+
+/** The pause after a number of failures, in ms. It is partly random, so that clients do not come back together. */
+export const pauseMs = (failureCount: number): number => jittered(pauses(failureCount), Math.random())

@@ -1,0 +1,143 @@
+/** The options and results of the calls of a `Database`. Durations are in ms, and times in ms since 1970. */
+
+/** A key: 1 to 1,024 bytes. A string stands for its UTF-8. */
+export type KeyInput = string | Uint8Array
+
+/** A key with all that is stored about it. */
+export interface Entry<Value = string, Key = string> {
+  readonly key: Key
+  readonly value: Value
+  /** Grows with every write of the key, and is never used again. A change of the expiry alone keeps it. */
+  readonly revision: number
+  /** Undefined if the key does not expire. */
+  readonly expiresAt: number | undefined
+}
+
+/** What every call takes. */
+export interface CallOptions {
+  /** Ends the call with the code `aborted`. A write may take effect all the same. */
+  readonly signal?: AbortSignal | undefined
+  /** For how long each request of the call is tried, up to 300,000. Default: 15,000, or what `connect` was given. */
+  readonly timeout?: number | undefined
+}
+
+/** What every read takes. */
+export interface ReadOptions extends CallOptions {
+  /**
+   * `linearizable`, the default, sees every write that was acknowledged before. `local` may miss the newest ones, but
+   * asks no other node if this one has a copy, and so also works when it is cut off.
+   */
+  readonly consistency?: 'linearizable' | 'local' | undefined
+}
+
+/** What every write of one key, and every transaction, takes. */
+export interface FenceOptions extends CallOptions {
+  /**
+   * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must lie with the key: in the same
+   * database above 0, or under the same `{tag}`. The lock `report` lies with `{report}:text`.
+   */
+  readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number } | undefined
+}
+
+/** Conditions of a write. If one does not hold, the write rejects with `condition_failed`. */
+export interface WriteOptions extends FenceOptions {
+  /** Only if the key does not exist. */
+  readonly ifAbsent?: boolean | undefined
+  /** Only if the key is still at this revision. 0 means that it does not exist. */
+  readonly ifRevision?: number | undefined
+}
+
+/** When a key expires. Give at most one. */
+export interface ExpiryOptions {
+  /** After this many ms. */
+  readonly ttl?: number | undefined
+  /** At this time, by the cluster's clocks. */
+  readonly expiresAt?: number | undefined
+}
+
+/** When a key that is set expires. By default it does not, even if it was going to. */
+export interface SetExpiryOptions extends Omit<ExpiryOptions, 'ttl'> {
+  /** After this many ms, or with `keep` when it was going to. */
+  readonly ttl?: number | 'keep' | undefined
+}
+
+/** Which keys to list. The prefix and the bounds all narrow the range. Keys are ordered by their bytes. */
+export interface ListOptions extends ReadOptions {
+  readonly prefix?: KeyInput | undefined
+  /** Only keys above this one. */
+  readonly gt?: KeyInput | undefined
+  /** Only this key and those above it. */
+  readonly gte?: KeyInput | undefined
+  /** Only keys below this one. */
+  readonly lt?: KeyInput | undefined
+  /** Only this key and those below it. */
+  readonly lte?: KeyInput | undefined
+  /** Begins with the greatest key. */
+  readonly reverse?: boolean | undefined
+  /** The most keys. Default: all. */
+  readonly limit?: number | undefined
+  /** `any` gives up the order, and is much faster in database 0. Default: `bytes`. */
+  readonly order?: 'bytes' | 'any' | undefined
+}
+
+/** A condition of a transaction. An `Entry` is one: its key must still be at its revision. */
+export type Condition<Input = string> = { readonly key: KeyInput } & (
+  | { readonly revision: number }
+  | { readonly absent: true }
+  | { readonly present: true }
+  | { readonly value: Input }
+)
+
+/** What became of a transaction. */
+export type CommitResult<Results> =
+  /** `revision` is that of all keys that it has written. `results` has one result for each operation. */
+  | { readonly ok: true; readonly revision: number; readonly results: Results }
+  /** Nothing was changed, because the check with this index failed. `revision` is its key's, or 0 if that is absent. */
+  | { readonly ok: false; readonly check: number; readonly revision: number }
+
+/** What to watch. Without `key` and `prefix`, it is the whole database. */
+export interface WatchOptions {
+  /** One key or several; up to 1,000, with the prefixes. */
+  readonly key?: KeyInput | readonly KeyInput[] | undefined
+  readonly prefix?: KeyInput | readonly KeyInput[] | undefined
+  /**
+   * The `position` after which to go on, from any earlier watch of the same keys. `start` begins with `reset`, and the
+   * present state. Default: from now on.
+   */
+  readonly since?: string | undefined
+  /** Whether changes have the value before them. */
+  readonly previous?: boolean | undefined
+  /** A reader that falls behind gets only the newest change of each key. */
+  readonly latest?: boolean | undefined
+  /** Ends the loop, without an error. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What a watch reports. */
+export type WatchEvent<Value = string, Key = string> = {
+  /** With `since`, a later watch goes on after this event. Not every event has one. */
+  readonly position: string | undefined
+} &
+  /** The key was written. `previous` needs that option, and is left out of events with more than 3 MiB of them. */
+  (
+    | (Entry<Value, Key> & { readonly type: 'set'; readonly previous: Value | undefined })
+    /** The key is gone. */
+    | {
+        readonly type: 'delete' | 'expired'
+        readonly key: Key
+        readonly value?: undefined
+        readonly revision: number
+        readonly previous: Value | undefined
+      }
+    /**
+     * `reset`: forget all that you know, because the database was cleared, or the cluster no longer has the changes
+     * that you missed. The present state follows as events of the type `set`, and is complete at `current`.
+     */
+    | {
+        readonly type: 'reset' | 'current'
+        readonly key?: undefined
+        readonly value?: undefined
+        readonly revision?: undefined
+        readonly previous?: undefined
+      }
+  )

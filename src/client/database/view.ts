@@ -1,0 +1,53 @@
+import { invalidArgument, checkKey, checkWhole, mustBe } from './arguments.js'
+import type { Check, OperationResult, StoredEntry } from './backend.js'
+import { quoted } from './bytes.js'
+import type { Bytes } from './bytes.js'
+import type { Encoding } from './encodings.js'
+import { GoKeyDbError, refusal } from './errors.js'
+import type { Handle } from './handle.js'
+import type { Entry, FenceOptions } from './types.js'
+
+/** Which database of a store is seen, and in which form. */
+export interface View<Value, Key> {
+  readonly handle: Handle
+  readonly database: number
+  readonly encoding: Encoding<Value>
+  readonly decodeKey: (stored: Bytes) => Key
+}
+
+export const entryOf = async <Value, Key>(
+  { encoding, decodeKey }: View<Value, Key>,
+  { key, value = '', revision, expiresAtMs }: StoredEntry
+): Promise<Entry<Value, Key>> => ({
+  key: decodeKey(key),
+  value: await encoding.decode(value, key),
+  revision,
+  expiresAt: expiresAtMs
+})
+
+/** The check that makes a write depend on a lock, if it has one. It comes before all others. */
+export function fenceChecks(database: number, fence: FenceOptions['fence']): Check[] {
+  if (fence === undefined) return []
+  if (typeof fence !== 'object' || (fence as unknown) === null) throw mustBe('options.fence', 'a lock', fence)
+  const key = checkKey('options.fence.key', fence.key)
+  if (fence.database !== database)
+    throw invalidArgument('options.fence', `is a lock of another database; take it in database ${database}`)
+  return [{ key, revision: checkWhole('options.fence.token', fence.token, 1) }]
+}
+
+export const fenceError = (key: Bytes): GoKeyDbError =>
+  refusal('lock_lost', `the lock ${quoted(key)} is no longer held; nothing was changed`)
+
+export const answerLost = (
+  why = 'it had to be sent again, and the cluster has not kept its result',
+  cause?: unknown
+): GoKeyDbError =>
+  new GoKeyDbError(`the write has taken effect once, but ${why}`, { code: 'answer_lost', outcome: 'committed', cause })
+
+/** The result of an `add`, in the type of its amount. */
+export function sumOf({ value = '' }: OperationResult, by: unknown): number | bigint {
+  const sum = BigInt(typeof value === 'string' ? value : String.fromCharCode(...value))
+  if (typeof by === 'bigint') return sum
+  if (!Number.isSafeInteger(Number(sum))) throw answerLost(`a number cannot hold the sum ${sum}; add a bigint instead`)
+  return Number(sum)
+}

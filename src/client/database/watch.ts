@@ -1,0 +1,137 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import { checkFlag, checkKey, checkOptions, checkPrefix, checkSignal, invalidArgument, mustBe } from './arguments.js'
+import type { StoredChange, WatchRequest } from './backend.js'
+import type { Bytes } from './bytes.js'
+import { followChanges } from './changes.js'
+import type { FollowedEvent } from './changes.js'
+import { closedError } from './errors.js'
+import { following, onAbort } from './time.js'
+import type { WatchEvent, WatchOptions } from './types.js'
+import { entryOf } from './view.js'
+import type { View } from './view.js'
+
+/**
+ * The changes of some keys, for one `for await` loop; `db.watch()` makes one. Changes of one partition come in their
+ * order, each once, also while nodes fail. It ends without an error when the loop is left, its signal aborts, or the
+ * database is closed.
+ */
+export class Watch<Value = string, Key = string> implements AsyncIterable<WatchEvent<Value, Key>>, AsyncDisposable {
+  /** Resolves once every later write will be reported. A watch begins when it is made, but that takes a moment. */
+  readonly ready: Promise<void>
+  readonly #view: View<Value, Key>
+  readonly #ended = new AbortController()
+  readonly #events: AsyncGenerator<WatchEvent<Value, Key>, void>
+  #position: string | undefined
+
+  /** @internal */
+  constructor(view: View<Value, Key>, options: WatchOptions | undefined) {
+    this.#view = view
+    const begun = this.#begin(options)
+    this.ready = begun.then(() => {})
+    // The loop rejects too, and few callers look at both.
+    this.ready.catch(() => {
+      this.#ended.abort()
+    })
+    this.#events = this.#read(begun)
+  }
+
+  /** What to give a later watch as `since`, so that it misses nothing that the loop has not finished. */
+  get position(): string | undefined {
+    return this.#position
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent<Value, Key>, void> {
+    return this.#events
+  }
+
+  /** Ends the watch. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort()
+    return Promise.resolve()
+  }
+
+  async #begin(options: WatchOptions | undefined): Promise<Begun> {
+    const { handle, database } = this.#view
+    const given = checkOptions(options, ['key', 'prefix', 'since', 'previous', 'latest', 'signal'])
+    const request = requestOf(database, given)
+    if (handle.closing.aborted) throw closedError()
+    const { signal } = following(this.#ended.signal, checkSignal(given.signal), handle.closing)
+    onAbort(signal, () => {
+      this.#ended.abort()
+    })
+    this.#position = request.since
+    const source = followChanges(handle.backend, request, signal)
+    // With a position, nothing can be missed, and the first event may be seconds away.
+    if (request.since !== undefined && request.since !== 'start') return { request, source, first: undefined }
+    const first = await source.next()
+    if (first.value?.kind === 'mark') this.#position = first.value.position
+    return { request, source, first }
+  }
+
+  async *#read(begun: Promise<Begun>): AsyncGenerator<WatchEvent<Value, Key>, void> {
+    const { signal } = this.#ended
+    const { request, first, ...rest } = await begun
+    let { source } = rest
+    try {
+      for (let next = first ?? (await source.next()); next.done !== true; next = await source.next()) {
+        const event = next.value
+        if (event.kind === 'interrupted') continue
+        // In database 0 each partition reports its own part of a clear, and a caller cannot tell which keys those are.
+        if (event.kind === 'changes' && event.changes.some(({ kind }) => kind === 'cleared')) {
+          await source.return()
+          source = followChanges(this.#view.handle.backend, { ...request, since: 'start' }, signal)
+          continue
+        }
+        const position = event.kind === 'reset' ? 'start' : event.position
+        const changes = event.kind === 'changes' ? event.changes : []
+        for (const [index, change] of changes.entries()) {
+          const decoded = await this.#eventOf(change, index === changes.length - 1 ? position : undefined)
+          if (signal.aborted) return
+          yield decoded
+        }
+        if (signal.aborted) return
+        if (event.kind === 'reset' || event.kind === 'current') yield { type: event.kind, position }
+        this.#position = position ?? this.#position
+      }
+    } finally {
+      this.#ended.abort()
+      await source.return()
+    }
+  }
+
+  async #eventOf(change: StoredChange, position: string | undefined): Promise<WatchEvent<Value, Key>> {
+    const { encoding, decodeKey } = this.#view
+    const { kind, key, revision } = change
+    const previous = change.previous === undefined ? undefined : await encoding.decode(change.previous, key)
+    if (kind === 'set') return { type: kind, ...(await entryOf(this.#view, change)), previous, position }
+    return { type: kind === 'expired' ? kind : 'delete', key: decodeKey(key), revision, previous, position }
+  }
+}
+
+interface Begun {
+  readonly request: WatchRequest
+  readonly source: AsyncGenerator<FollowedEvent, void>
+  readonly first: IteratorResult<FollowedEvent, void> | undefined
+}
+
+function requestOf(database: number, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
+  const all = (name: string, given: unknown, check: (name: string, given: unknown) => Bytes): Bytes[] =>
+    given === undefined
+      ? []
+      : Array.isArray(given)
+        ? given.map((each, at) => check(`${name}[${at}]`, each))
+        : [check(name, given)]
+  const keys = all('options.key', key, checkKey)
+  const prefixes = all('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
+  if (keys.length + prefixes.length === 0)
+    throw invalidArgument('options.key', 'and options.prefix name nothing to watch')
+  if (since !== undefined && typeof since !== 'string') throw mustBe('options.since', 'a position or "start"', since)
+  return {
+    database,
+    keys,
+    prefixes,
+    since,
+    withPrevious: checkFlag('options.previous', previous),
+    latestOnly: checkFlag('options.latest', latest)
+  }
+}
