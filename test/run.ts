@@ -11,7 +11,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { needsOwnProcess, tierOf } from './tiers.js'
+import { needsOwnProcess, startsFirst, tierOf } from './tiers.js'
 
 const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
@@ -82,7 +82,7 @@ function findTests(): string[] {
 const compiledOf = (file: string): string =>
   join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
 
-/** The largest come first. */
+/** The longest come first, as far as that is known. */
 function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = []
   const open = new Map<string, string[]>()
@@ -92,7 +92,8 @@ function batchesOf(files: readonly string[]): string[][] {
     if (batch.push(file) === 1) batches.push(batch)
     open.set(group, batch.length < BATCH_FILES_MAX ? batch : [])
   }
-  return batches.sort((a, b) => b.length - a.length)
+  const sizeOf = (batch: readonly string[]): number => (batch.some(startsFirst) ? BATCH_FILES_MAX + 1 : batch.length)
+  return batches.sort((a, b) => sizeOf(b) - sizeOf(a))
 }
 
 /**

@@ -43,6 +43,8 @@ const SLOW: readonly string[] = [
   'process/small-disk.',
   'process/two-halves.',
   'core/replication/chaos.',
+  'protocols/fuzz.',
+  'net/transport/robustness.',
   'runtime/young-generation.',
   'sim/run.',
   'sim/shrink.',
@@ -75,7 +77,11 @@ const LONG: readonly string[] = [
  */
 const APART: readonly string[] = ['runtime/']
 
+/** The longest files of their tiers. They start first: at the end, each would leave the other core idle. */
+const FIRST: readonly string[] = ['process/sample-cluster.', 'process/moving-cluster.', 'process/two-halves.']
+
 const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))
 
 export const tierOf = (file: string): Tier => (has(LONG, file) ? 'long' : has(SLOW, file) ? 'slow' : 'quick')
+export const startsFirst = (file: string): boolean => has(FIRST, file)
 export const needsOwnProcess = (file: string): boolean => file.includes('/process/') || has(APART, file)
