@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- NAME… | NAME ARGUMENT… | rest`: runs suites of `suites.ts`, one after the other. Without a name it
- * lists them. The last line is `N passed, N failed`.
+ * `npm run suite -- NAME… | NAME ARGUMENT… | rest`: runs suites of `suites.ts`, one after the other, except for those
+ * in the background. Without a name it lists them. The last line is `N passed, N failed`.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,27 +16,36 @@ interface Outcome {
   readonly summary: string
 }
 
-/** Ends the processes of the suite that is running. */
-let stop = (_signal: NodeJS.Signals): void => {}
+/**
+ * Linux shares the processors between sessions before it looks at the priority of a process, and each suite is a
+ * session. So that needs the lowest priority too.
+ */
+const LOWEST_PRIORITY = '{ renice -n 19 -p $$; echo 19 >/proc/self/autogroup; } >/dev/null 2>&1; '
 
-async function run(name: string, { command, minutesMax }: SuiteRow, args: readonly string[]): Promise<Outcome> {
-  console.log(`== ${name}`)
+/** Each ends the processes of a suite that is running. */
+const stops = new Set<(signal: NodeJS.Signals) => void>()
+
+/** @param isBeside whether other suites run meanwhile. Its output then comes in one piece, at its end */
+async function run(name: string, args: readonly string[], isBeside: boolean): Promise<Outcome> {
+  const { command, minutesMax } = SUITES[name] as SuiteRow
+  if (!isBeside) console.log(`== ${name}`)
   const startMs = performance.now()
-  const child = spawn('sh', ['-c', `${command} "$@"`, name, ...args], {
+  const child = spawn('sh', ['-c', `${isBeside ? LOWEST_PRIORITY : ''}${command} "$@"`, name, ...args], {
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe']
   })
-  stop = (signal) => {
+  const stop = (signal: NodeJS.Signals): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, signal)
     } catch {
       return // no process is left
     }
   }
+  stops.add(stop)
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
-      process.stdout.write(text)
+      if (!isBeside) process.stdout.write(text)
       output = (output + text).slice(-OUTPUT_SIZE_MAX)
     })
   }
@@ -46,10 +55,12 @@ async function run(name: string, { command, minutesMax }: SuiteRow, args: readon
       : [setTimeout(stop, minutesMax * 60_000, 'SIGTERM'), setTimeout(stop, minutesMax * 60_000 + 10_000, 'SIGKILL')]
   const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
   for (const timer of timers) clearTimeout(timer)
+  stops.delete(stop)
+  if (isBeside) console.log(`\n== ${name}, in the background\n${output.trimEnd()}\n== end of ${name}`)
   const lines = output.trimEnd().split('\n')
   const [, passed = Number(code === 0), failed = 0] =
     /^(\d+) passed, (\d+) failed$/.exec(lines.at(-1) ?? '')?.map(Number) ?? []
-  const ended = `== ${name}: ${code === 0 ? 'ok' : `FAILED (${signal ?? `exit code ${code}`})`} after ${Math.round((performance.now() - startMs) / 1000)} s`
+  const ended = `== ${name}: ${code === 0 ? 'ok' : `FAILED (${signal ?? `exit code ${code}`})`} after ${Math.round((performance.now() - startMs) / 1000)} s${isBeside ? ' in the background' : ''}`
   const failures = lines.filter((line) => line.includes('FAIL')).slice(0, 10)
   const shown = code === 0 ? [] : failures.length > 0 ? failures : lines.slice(-10)
   return {
@@ -73,8 +84,14 @@ async function main(words: readonly string[]): Promise<number> {
   // Some suites take names of their parts, such as "recipes backup", which only "--" tells from a suite.
   const hasArguments = others.some((word) => !Object.hasOwn(SUITES, word))
   const args = hasArguments ? others.filter((word) => word !== '--') : []
-  const outcomes: Outcome[] = []
-  for (const name of hasArguments ? [first] : names) outcomes.push(await run(name, SUITES[name] as SuiteRow, args))
+  const chosen = hasArguments ? [first] : names
+  const started: Array<Promise<Outcome>> = []
+  for (const [index, name] of chosen.entries()) {
+    const isBeside = SUITES[name]?.isBackground === true && index < chosen.length - 1
+    started.push(run(name, args, isBeside))
+    if (!isBeside) await started.at(-1)
+  }
+  const outcomes = await Promise.all(started)
   // The summary comes last, because only the end of a long log may be kept.
   for (const { summary } of outcomes) console.log(summary)
   const [passed, failed] = (['passed', 'failed'] as const).map((kind) =>
@@ -86,7 +103,7 @@ async function main(words: readonly string[]): Promise<number> {
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
-    stop(signal)
+    for (const stop of stops) stop(signal)
     process.exit(1)
   })
 }

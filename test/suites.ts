@@ -7,6 +7,11 @@ export interface SuiteRow {
   readonly command: string
   /** It is stopped after so many minutes, unless it was given arguments. */
   readonly minutesMax: number
+  /**
+   * It only computes, so a busy machine cannot make it fail. It runs beside the suites that are named after it, on the
+   * processor time that they leave while they wait.
+   */
+  readonly isBackground?: true
 }
 
 const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about: string): SuiteRow => ({
@@ -15,6 +20,7 @@ const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about:
   command,
   about
 })
+const background = (suite: SuiteRow): SuiteRow => ({ ...suite, isBackground: true })
 const acceptance = (path: string): string => `node dist/test/acceptance/${path}.js`
 
 /** Fresh seeds come half from the commit and half from the day. */
@@ -41,14 +47,14 @@ const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport
 
 export const SUITES: Readonly<Record<string, SuiteRow>> = {
   test: row('ci', 15, 'npm test --silent', 'what "npm test" runs'),
-  lint: row('ci', 10, 'npm run lint --silent', 'the formatter, the types and the linter'),
   slow: row(
     'ci',
     25,
     'node dist/test/run.js --slow',
     'test files that take many seconds: real processes, floods, fuzzing'
   ),
-  seeds: row('ci', 15, freshSeeds(SEED_COUNTS, 150), 'fresh seeds of each kind in the simulator'),
+  lint: background(row('ci', 20, 'npm run lint --silent', 'the formatter, the types and the linter')),
+  seeds: background(row('ci', 25, freshSeeds(SEED_COUNTS, 150), 'fresh seeds of each kind in the simulator')),
   redis: row(
     'ci',
     15,

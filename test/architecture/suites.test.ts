@@ -11,7 +11,9 @@ const COMMANDS = {
   echoes: 'printf "<%s>\\n"',
   some: 'echo FAIL this; echo 2 passed, 4 failed; false',
   dies: 'echo 5 passed, 0 failed; exit 3',
-  hangs: 'sleep 600 & sleep 600'
+  hangs: 'sleep 600 & sleep 600',
+  behind: 'until [ -e begun ]; do sleep 0.01; done; echo priority $(nice); false',
+  begins: 'touch begun'
 }
 
 /** Runs `suite.js` with a table of `COMMANDS`. */
@@ -19,7 +21,12 @@ function run(...words: string[]): { readonly code: number | null; readonly lines
   const root = temporaryDirectory()
   const rows = Object.entries(COMMANDS).map(([name, command]) => [
     name,
-    { command, tier: name === 'counts' || name === 'quiet' ? 'rest' : 'ci', minutesMax: name === 'hangs' ? 0.001 : 1 }
+    {
+      command,
+      tier: name === 'counts' || name === 'quiet' ? 'rest' : 'ci',
+      minutesMax: name === 'hangs' ? 0.001 : 1,
+      isBackground: name === 'behind'
+    }
   ])
   writeFileSync(join(root, 'package.json'), '{"type":"module"}')
   writeFileSync(join(root, 'suites.js'), `export const SUITES = ${JSON.stringify(Object.fromEntries(rows))}`)
@@ -41,6 +48,12 @@ suite('the runner of suites', ({ test }) => {
       lines.slice(-8).join('\n'),
       /some: FAILED.*\n +FAIL this\n.*dies: FAILED \(exit code 3\).*\n.*\n.*hangs: FAILED \(SIGTERM\)/
     )
+  })
+
+  test('runs a suite in the background beside the next ones, at the lowest priority, and counts it', () => {
+    const { code, lines } = run('behind', 'begins')
+    expect.equal([code, lines.at(-1)], [1, '1 passed, 1 failed'])
+    expect.ok(lines.includes('priority 19'))
   })
 
   test('passes arguments on to one suite, and refuses a name that it does not know', () => {
