@@ -1,6 +1,6 @@
-import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import { DHT_PROTOCOL } from './channel-table.js'
+import type * as Packages from './libp2p-packages.js'
 import { limitRecords } from './stored-records.js'
 
 /**
@@ -15,7 +15,11 @@ export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math
  * @param intervalMs the least time between two of its searches for this node's id, which maintain its routing table.
  * They can be rare, because every peer that connects is offered to that table anyway
  */
-export function createDht(components: KadDHTComponents, intervalMs: number): KadDHT {
+export function createDht(
+  { kadDHT, passthroughMapper }: typeof Packages,
+  components: KadDHTComponents,
+  intervalMs: number
+): KadDHT {
   limitRecords(components.datastore)
   return kadDHT({
     protocol: DHT_PROTOCOL,

@@ -1,7 +1,7 @@
-import { noise } from '@chainsafe/libp2p-noise'
 import type { NoiseComponents } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
 import { isWrongSecret } from './dial-errors.js'
+import type * as Packages from './libp2p-packages.js'
 
 /**
  * A node's Noise handshake prologues, each derived from a cluster secret (`derivePrologue`). An empty prologue means
@@ -29,7 +29,10 @@ const ADDRESSES_MAX = 4096
  * handshake closes the connection, so the encrypter remembers the address and uses the other prologue the next time the
  * `Dialer` dials that address.
  */
-export function encrypter({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
+export function encrypter(
+  { noise }: typeof Packages,
+  { own, fallback }: Prologues
+): (components: NoiseComponents) => ConnectionEncrypter {
   return (components) => {
     const first = noise({ prologueBytes: own })(components)
     if (fallback === undefined) return first

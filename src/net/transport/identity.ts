@@ -57,7 +57,7 @@ export async function readIdentity(file: string): Promise<Pick<Identity, 'privat
   return privateKey && { privateKey, peer: peerOf(privateKey) }
 }
 
-/** A new identity that is not stored: for tests and tools. */
+/** A new identity that is not stored: for a node in memory, tests and tools. */
 export async function createIdentity(): Promise<Identity> {
   const privateKey = await generateKeyPair('Ed25519')
   return { privateKey, peer: peerOf(privateKey), created: true, makePermanent: ALREADY_PERMANENT }

@@ -1,9 +1,5 @@
 import '../../runtime/polyfill.js'
 import { randomBytes } from 'node:crypto'
-import { createLibp2p } from 'libp2p'
-import { tcp } from '@libp2p/tcp'
-import { identify } from '@libp2p/identify'
-import { ping } from '@libp2p/ping'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
@@ -47,6 +43,8 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
  */
 export async function createNode(options: NodeOptions): Promise<Node> {
   const { limits, prologues } = options
+  const packages = await import('./libp2p-packages.js')
+  const { createLibp2p, tcp, identify, ping } = packages
   return await createLibp2p({
     start: false,
     privateKey: options.privateKey,
@@ -54,7 +52,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     addresses: { listen: [...options.listen], announce: [...options.announce], announceFilter: options.announceFilter },
     transports: [tcp()],
     connectionProtector: () => new HandshakeGuard(options.cable),
-    connectionEncrypters: [encrypter(prologues)],
+    connectionEncrypters: [encrypter(packages, prologues)],
     streamMuxers: [yamux(options.cable)],
     connectionManager: {
       maxConnections: limits.connectionsMax,
@@ -74,7 +72,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     services: {
       identify: identify(),
       ping: ping(),
-      dht: (components: KadDHTComponents) => createDht(components, limits.discoveryIntervalMs)
+      dht: (components: KadDHTComponents) => createDht(packages, components, limits.discoveryIntervalMs)
     }
   })
 }

@@ -1,0 +1,29 @@
+import type { PeerId } from '../../base/index.js'
+import { createCounters } from './counters.js'
+import type { Libp2pTransport } from './node-transport.js'
+import { transportLimits } from './options.js'
+
+const nothing = (): void => {}
+
+/** The transport of a node that is a cluster by itself and listens nowhere. It opens no socket, and loads no libp2p. */
+export const loneTransport = (self: PeerId): Omit<Libp2pTransport, 'remembered'> => ({
+  self,
+  multiaddrs: () => [],
+  isConnected: () => false,
+  arrivedValueBytes: () => 0,
+  send: nothing,
+  setAddresses: nothing,
+  dial: nothing,
+  hangUp: nothing,
+  trust: nothing,
+  findAddresses: nothing,
+  discover: nothing,
+  sendSnapshot: (_peer, _frames, done) => {
+    setImmediate(done, 'this node has no connections to other nodes')
+  },
+  snapshotNext: nothing,
+  snapshotClose: nothing,
+  counters: createCounters,
+  fullestQueue: () => ({ name: 'peer_frames', unit: 'bytes', used: 0, limit: transportLimits.sendQueueBytesMax }),
+  stop: () => Promise.resolve()
+})
