@@ -43,7 +43,8 @@ export type KvErrorDetail =
   | { readonly code: 'stopping' }
   | { readonly code: 'write_unknown'; readonly reason: string }
   | { readonly code: 'read_timeout'; readonly reason: string }
-  | { readonly code: 'disk_full'; readonly reason: string }
+  /** `memoryBytesMax` is the budget of a store in memory. */
+  | { readonly code: 'disk_full'; readonly reason: string; readonly memoryBytesMax?: number }
   | { readonly code: 'member_unknown'; readonly name: string }
   | { readonly code: 'change_refused'; readonly reason: string }
   | { readonly code: 'change_unknown'; readonly reason: string }
@@ -172,6 +173,8 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'read_timeout':
       return `the read was not answered in time: ${detail.reason}`
     case 'disk_full':
+      if (detail.memoryBytesMax !== undefined)
+        return `the store is in memory, and has used up its ${Math.round(detail.memoryBytesMax / 2 ** 20)} MiB for data; nothing was changed, delete something, or open it with more memory or with a path`
       return `a disk that the partition needs is nearly full (${detail.reason}); nothing was changed, delete something or free some space`
     case 'member_unknown':
       return `the cluster has no member ${detail.name}; GET /v1/members lists them`

@@ -143,6 +143,7 @@ export interface ReadView {
  * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The
  * main program opens the store in `src/program/data-directory.ts`, and additionally uses these members of `NodeDisk`
  * (src/disk/level): `scan`, `scanChunks`, `close`, `reclaim`, `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
+ * A node without files has a `MemoryDisk` (src/disk/memory) instead.
  */
 export interface Disk {
   /**
@@ -150,6 +151,8 @@ export interface Disk {
    * batch as a whole, so a large one takes much memory, time and free space.
    */
   readonly batchBytesMax: number
+  /** Present if the data are only in memory: how many bytes they may take. */
+  readonly memoryBytesMax?: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
   get(key: Uint8Array): Uint8Array | undefined
   /** Like `get`, but leaves nothing in a cache: for work in the background. Absent if that makes no difference. */

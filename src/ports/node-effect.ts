@@ -57,7 +57,10 @@ export interface Effects {
 }
 
 /** The methods of the disk that change nothing. A node calls them directly. */
-export type DiskReader = Pick<Disk, 'batchBytesMax' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'>
+export type DiskReader = Pick<
+  Disk,
+  'batchBytesMax' | 'memoryBytesMax' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'
+>
 /** The methods of the transport that change nothing. A node calls them directly. */
 export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'arrivedValueBytes'>
 

@@ -16,8 +16,8 @@ import type { Identity } from '../net/transport/index.js'
 const SPACE_WAIT_MS_MAX = 30_000
 
 /** A node's data directory, opened and locked by this process. */
-export interface DataDirectory {
-  readonly disk: NodeDisk
+export interface DataDirectory<Opened extends Disk = NodeDisk> {
+  readonly disk: Opened
   readonly identity: Identity
   readonly name: NodeName
   /** The state that this process starts from. */
@@ -78,7 +78,7 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
   }
 }
 
-const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
+export const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
 /**
@@ -138,7 +138,7 @@ async function makeFirstWrite(
   }
 }
 
-function writeDurably(disk: Disk, operations: readonly DiskOperation[]): Promise<void> {
+export function writeDurably(disk: Disk, operations: readonly DiskOperation[]): Promise<void> {
   return new Promise((resolve, reject) => {
     disk.write(operations, (error) => {
       if (error === undefined) resolve()

@@ -83,11 +83,16 @@ export function connectionLimits(budgets: MemoryBudgets | undefined, log: Logger
 }
 
 /** Warns if the cluster is open to outsiders, or if a change of its secret is not finished. */
-export function warnIfOpen({ secret, fallback, isInsecure }: StartSettings, needsInvites: boolean, log: Logger): void {
+export function warnIfOpen(
+  { secret, fallback, isInsecure, listen }: StartSettings,
+  needsInvites: boolean,
+  log: Logger
+): void {
   if (isInsecure)
     log.warn(
       "--insecure is set: ANYONE who can reach this node's port for clients can read, write and administer everything, without a token (docs/reference/security.md)"
     )
+  if (listen.length === 0) return
   if (secret === undefined) {
     if (!needsInvites)
       log.warn(

@@ -4,25 +4,32 @@ import type { Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
 import { isClosed } from '../core/cluster-map/index.js'
+import { MemoryDisk } from '../disk/memory/index.js'
 import { acceptedCount } from '../net/sockets/index.js'
-import { Cable, createSignatures, createTransport, transportLimits } from '../net/transport/index.js'
+import { Cable, createSignatures, createTransport, loneTransport, transportLimits } from '../net/transport/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../node/index.js'
 import type { NodePorts } from '../node/index.js'
 import { EffectRunner, memoryBudgetsOf, nodeTuningOf } from '../ports/index.js'
-import type { MemoryGauge, NodeApi, NodeInput } from '../ports/index.js'
+import type { MemoryGauge, NodeApi, NodeInput, NodeOrigin } from '../ports/index.js'
 import { createScheduler, nowMs, wallClock } from '../runtime/index.js'
 import { openClientPorts } from './client-ports.js'
 import type { ClientPorts, Undo } from './client-ports.js'
 import { openDataDirectory } from './data-directory.js'
+import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 import { takeInvite } from './invites.js'
 import { lateApi } from './late-api.js'
+import { openMemoryDirectory, tuningInMemory } from './memory-directory.js'
 import { announcedUrl, configurationOf, connectionLimits, nodeOptionsOf, originOf, warnIfOpen } from './node-options.js'
 
 /**
  * `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the
- * process has an ipc channel.
+ * process has an ipc channel. With `isInMemory`, the node has no files, and `dataDirectory` is ignored.
  */
-type NodeSettings = StartSettings & { readonly memory?: MemoryGauge; readonly lab?: LabRelay | undefined }
+type NodeSettings = StartSettings & {
+  readonly memory?: MemoryGauge
+  readonly lab?: LabRelay | undefined
+  readonly isInMemory?: boolean
+}
 
 /** A running node. */
 export interface RunningNode {
@@ -76,15 +83,24 @@ async function open(
   undo: Undo
 ): Promise<RunningNode> {
   const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
-  const tuning = nodeTuningOf(settings.tuning, budgets)
 
   // The disk says who this node is.
-  const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(
-    settings.dataDirectory,
-    { name: settings.name, configuration: (before) => configurationOf(settings, before), tuning, budgets },
-    log
-  )
+  const claim: DirectoryClaim = {
+    name: settings.name,
+    configuration: (before) => configurationOf(settings, before),
+    tuning: nodeTuningOf(settings.tuning, budgets),
+    budgets
+  }
+  const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true
+    ? openMemoryDirectory(claim, settings.memoryBytes)
+    : openDataDirectory(settings.dataDirectory, claim, log))
   undo.push(() => disk.close())
+  const [files, tuning] =
+    disk instanceof MemoryDisk ? [undefined, tuningInMemory(claim.tuning, disk)] : [disk, claim.tuning]
+  const origin = originOf(settings, configurationBefore)
+  const isAlone = settings.listen.length === 0
+  if (isAlone && needsPeers(boot, origin))
+    throw new Error(`the node in ${settings.dataDirectory} belongs to a cluster with other nodes, so it needs "listen"`)
   const invite =
     settings.invite &&
     (await takeInvite(settings.invite, {
@@ -119,21 +135,26 @@ async function open(
     log,
     undo
   )
-  const transport = await createTransport(
-    {
-      privateKey: identity.privateKey,
-      listen: settings.listen,
-      announce: settings.announce,
-      secret: settings.secret,
-      fallback: settings.fallback,
-      clusterName: settings.clusterName,
-      limits: { connectionsMax: connections.peers, sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax },
-      isDiskBehind: () => disk.isBehind,
-      cable: settings.lab && cableOf(settings.lab),
-      logger: log
-    },
-    input
-  )
+  const transport = isAlone
+    ? loneTransport(identity.peer)
+    : await createTransport(
+        {
+          privateKey: identity.privateKey,
+          listen: settings.listen,
+          announce: settings.announce,
+          secret: settings.secret,
+          fallback: settings.fallback,
+          clusterName: settings.clusterName,
+          limits: {
+            connectionsMax: connections.peers,
+            sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax
+          },
+          isDiskBehind: () => files?.isBehind === true,
+          cable: settings.lab && cableOf(settings.lab),
+          logger: log
+        },
+        input
+      )
   undo.push(() => transport.stop())
   warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
@@ -144,7 +165,7 @@ async function open(
     http: announcedUrl(clients.url, settings, transport.multiaddrs()),
     tuning,
     invite,
-    origin: originOf(settings, configurationBefore)
+    origin
   })
   const scheduler = createScheduler(() => {
     driver?.turn(nowMs())
@@ -159,8 +180,8 @@ async function open(
   const started: NodeDriver = new NodeDriver(options, boot, { ...ports, ...ends, memory: settings.memory }, nowMs())
   driver = started
   for (const each of early) started.input(each)
-  disk.reclaim(() => started.diskUses)
-  disk.reopenWhenFull(holdingTurns(scheduler, log))
+  files?.reclaim(() => started.diskUses)
+  files?.reopenWhenFull(holdingTurns(scheduler, log))
   log.info('started', { name, peer: identity.peer, http: clients.url, generation: boot.generation })
 
   let stopping: Promise<void> | undefined
@@ -181,6 +202,9 @@ async function open(
     }
   }
 }
+
+const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean =>
+  map === undefined ? origin.kind === 'joiner' : map.members.length > 1
 
 /** No turn may run while the database is closed. */
 const holdingTurns =

@@ -54,6 +54,7 @@ const MODULES = [
   'node',
   'disk/log',
   'disk/level',
+  'disk/memory',
   'net/transport',
   'runtime',
   'net/certificates',
@@ -88,6 +89,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     modules: [...adapter.modules, 'disk/log'],
     packages: ['node:', 'level', 'classic-level']
   },
+  'disk/memory': { modules: ['ports', 'disk/level'], packages: ['node:timers/promises', 'sorted-btree'], pure: false },
   'net/transport': {
     ...adapter,
     modules: [...adapter.modules, 'net/sockets'],

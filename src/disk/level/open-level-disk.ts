@@ -1,6 +1,4 @@
 import { access, constants } from 'node:fs/promises'
-import { ClassicLevel } from 'classic-level'
-import { Level } from 'level'
 import { assert } from '../../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 import type { MemoryBudgets } from '../../ports/index.js'
@@ -84,7 +82,7 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
   const logs = await ReplayedLogs.keep(directory)
   // LevelDB takes no mode, so only this folder keeps its files private.
   await makeDirectory(databaseDirectory(directory))
-  const database = makeDatabase(directory, options, !marked)
+  const database = await makeDatabase(directory, options, !marked)
   await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => {
     throw await toOpenError(directory, thrown)
   })
@@ -126,7 +124,8 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
  * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The
  * result has the type from `classic-level`, because the declarations of `level` lack `getSync` and some options.
  */
-function makeDatabase(directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
+async function makeDatabase(directory: string, options: LevelDiskOptions, createIfMissing: boolean): Promise<Database> {
+  const { ClassicLevel, Level } = await import('./level-packages.js')
   const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {
     keyEncoding: 'view',
     valueEncoding: 'view',

@@ -577,10 +577,13 @@ export class Gateway implements RequestOwner {
           this.#finish(request, { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } })
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
-      case 'disk_full':
-        if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason } })
+      case 'disk_full': {
+        const { memoryBytesMax } = this.#node.disk
+        const budget = memoryBytesMax === undefined ? {} : { memoryBytesMax }
+        if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
+      }
       case 'read_timeout':
         this.#again(request, reason)
     }

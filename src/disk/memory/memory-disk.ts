@@ -1,0 +1,181 @@
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import sortedBtree from 'sorted-btree'
+import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskMeasurement,
+  DiskEntry,
+  DiskOperation,
+  FreeSpace,
+  KeyRange,
+  RangeRead,
+  RangeResult,
+  ReadView
+} from '../../ports/index.js'
+import { BatchMeter, WriteQueue } from '../level/index.js'
+
+const BTree = sortedBtree.default
+type Tree = InstanceType<typeof BTree<string, string>>
+
+/** What an entry takes besides its bytes: the headers of two strings, and their slots in a half-full leaf. */
+const ENTRY_OVERHEAD_BYTES = 80
+/** After a shortage, this share of the capacity has to be free again, so that trimming the log does not end it. */
+const MARGIN_SHARE = 1 / 32
+/** A clear deletes this many keys at once. */
+const CLEAR_KEYS_MAX = 1024
+
+/** Latin1 text has the same order as its bytes. */
+const textOf = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'latin1')
+const sizeOf = (key: string, value: string | undefined): number =>
+  value === undefined ? 0 : key.length + value.length + ENTRY_OVERHEAD_BYTES
+/** The least key after this one. */
+const successorOf = (key: Uint8Array): Uint8Array => Buffer.concat([key, Uint8Array.of(0)])
+
+/** A `Disk` whose contents are on the heap, and are lost with it. */
+export class MemoryDisk implements Disk {
+  readonly batchBytesMax = 1024 * 1024
+  readonly memoryBytesMax: number
+  readonly #tree: Tree = new BTree<string, string>(undefined, (a, b) => (a < b ? -1 : a === b ? 0 : 1))
+  readonly #meter = new BatchMeter()
+  readonly #queue = new WriteQueue({
+    write: async (operations) => {
+      await nextIteration() // or a long clear would keep the event loop from all else
+      for (const operation of operations) this.#apply(operation)
+    },
+    nextKeys: ({ from, to }, after) => {
+      const rest = { from: after ?? from, to, reverse: false, countMax: CLEAR_KEYS_MAX, bytesMax: this.batchBytesMax }
+      return Promise.resolve(readRange(this.#tree, rest).entries.map(({ key }) => key))
+    }
+  })
+  #usedBytes = 0
+  #isShort = false
+
+  /** @param memoryBytesMax the capacity. Writes beyond it succeed: the node refuses them before they get here */
+  constructor(memoryBytesMax: number) {
+    this.memoryBytesMax = memoryBytesMax
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return valueIn(this.#tree, key)
+  }
+
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
+    this.#queue.write(operations, this.#meter.measured(operations, done))
+  }
+
+  clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+    this.#queue.clear(range, done, isAwaited)
+  }
+
+  readView(): ReadView {
+    return new MemoryReadView(this.#tree.clone())
+  }
+
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    readView?: ReadView
+  ): void {
+    const tree = readView instanceof MemoryReadView ? readView.tree : this.#tree
+    setImmediate(done, tree === undefined ? closed() : readRanges(tree, reads))
+  }
+
+  freeBytes(pendingBytes = 0): number {
+    return Math.max(0, this.memoryBytesMax - this.#usedBytes - pendingBytes)
+  }
+
+  freeSpace(pendingBytes = 0): FreeSpace {
+    this.#isShort = this.freeBytes(pendingBytes) <= (this.#isShort ? MARGIN_SHARE * this.memoryBytesMax : 0)
+    return this.#isShort ? 'short' : 'ample'
+  }
+
+  measurement(): DiskMeasurement {
+    const { durationMs, records, bytes } = this.#meter
+    return { durationMs, records, bytes, capacityBytes: this.memoryBytesMax, isBehind: false }
+  }
+
+  /** Waits for earlier writes. Later ones fail. */
+  close(): Promise<void> {
+    return this.#queue.close(new DiskError('write_failed', 'the disk is closed'))
+  }
+
+  #apply(operation: DiskOperation): void {
+    const key = textOf(operation.key)
+    const value = operation.kind === 'put' ? textOf(operation.value) : undefined
+    this.#usedBytes += sizeOf(key, value) - sizeOf(key, this.#tree.get(key))
+    if (value === undefined) this.#tree.delete(key)
+    else this.#tree.set(key, value)
+  }
+}
+
+class MemoryReadView implements ReadView {
+  /** Undefined once the view is closed. */
+  tree: Tree | undefined
+
+  constructor(tree: Tree) {
+    this.tree = tree
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return valueIn(this.#open(), key)
+  }
+
+  async *range({ from, to }: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]> {
+    for (let next = from; ;) {
+      await nextIteration()
+      const { entries } = readRange(this.#open(), {
+        from: next,
+        to,
+        reverse: false,
+        countMax: Infinity,
+        bytesMax: chunkBytes
+      })
+      const last = entries.at(-1)
+      if (last === undefined) return
+      next = successorOf(last.key)
+      yield entries
+    }
+  }
+
+  close(): void {
+    this.tree = undefined
+  }
+
+  #open(): Tree {
+    if (this.tree === undefined) throw closed()
+    return this.tree
+  }
+}
+
+const closed = (): DiskError => new DiskError('closed', 'the read view is closed')
+
+function valueIn(tree: Tree, key: Uint8Array): Uint8Array | undefined {
+  const value = tree.get(textOf(key))
+  return value === undefined ? undefined : bytesOf(value)
+}
+
+function readRanges(tree: Tree, reads: readonly RangeRead[]): RangeResult[] {
+  let totalBytes = 0
+  return reads.map((read) => {
+    if (totalBytes >= RANGE_READS_BYTES_MAX) return { entries: [], isExhausted: false }
+    const result = readRange(tree, read)
+    for (const { key, value } of result.entries) totalBytes += key.length + value.length
+    return result
+  })
+}
+
+function readRange(tree: Tree, { reverse, countMax, bytesMax, ...range }: RangeRead): RangeResult {
+  const [from, to] = [textOf(range.from), textOf(range.to)]
+  const entries: DiskEntry[] = []
+  let sizeBytes = 0
+  for (const [key, value] of reverse ? tree.entriesReversed(to, undefined, true) : tree.entries(from)) {
+    if (key < from || key >= to) break
+    entries.push({ key: bytesOf(key), value: bytesOf(value) })
+    sizeBytes += key.length + value.length
+    if (entries.length === countMax || sizeBytes > bytesMax) return { entries, isExhausted: false }
+  }
+  return { entries, isExhausted: true }
+}

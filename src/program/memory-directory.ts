@@ -1,0 +1,42 @@
+import { getHeapStatistics } from 'node:v8'
+import { MemoryDisk } from '../disk/memory/index.js'
+import { createIdentity } from '../net/transport/index.js'
+import { beginBoot, claimDisk } from '../node/index.js'
+import type { NodeTuning } from '../ports/index.js'
+import { randomMark } from '../runtime/index.js'
+import { nameOf, writeDurably } from './data-directory.js'
+import type { DataDirectory, DirectoryClaim } from './data-directory.js'
+
+/** The data may take this share of the memory. The rest is for the node's other budgets, and for garbage. */
+const DATA_SHARE = 1 / 4
+/** The log and the history for watches may each take this share of the data's space. */
+const PAST_SHARE = 1 / 8
+
+/** What a node in memory has in place of a data directory: an empty disk, and an identity that is never stored. */
+export async function openMemoryDirectory(
+  claim: DirectoryClaim,
+  memoryBytes = Infinity
+): Promise<DataDirectory<MemoryDisk>> {
+  const disk = new MemoryDisk(Math.floor(DATA_SHARE * Math.min(memoryBytes, getHeapStatistics().heap_size_limit)))
+  const identity = await createIdentity()
+  const empty = beginBoot([]).finish()
+  const name = nameOf(claim, empty, identity)
+  const { boot, operations } = claimDisk(
+    empty,
+    { peer: identity.peer, name, configuration: claim.configuration(undefined) },
+    randomMark(),
+    claim.tuning
+  )
+  await writeDurably(disk, operations)
+  return { disk, identity, name, boot, configurationBefore: undefined }
+}
+
+/** The defaults for what a node keeps of the past are meant for a real disk, and could fill this one. */
+export function tuningInMemory(tuning: NodeTuning, { memoryBytesMax }: MemoryDisk): NodeTuning {
+  const bytesMax = Math.floor(PAST_SHARE * memoryBytesMax)
+  return {
+    ...tuning,
+    logRetainBytes: Math.min(tuning.logRetainBytes, bytesMax),
+    historyBytes: Math.min(tuning.historyBytes, bytesMax)
+  }
+}
