@@ -31,7 +31,7 @@ const numberByOperation = {
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
 const reasonByNumber: InvalidReason[] = []
 for (const [reason, { number }] of Object.entries(INVALID_REASONS)) reasonByNumber[number] = reason as InvalidReason
-const numberByRefusal = { idempotency_key_reused: 1, idempotency_full: 2 } as const
+const numberByRefusal = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3 } as const
 const refusalByNumber = namesByNumber(numberByRefusal)
 
 /** The bytes of the values in a result. */

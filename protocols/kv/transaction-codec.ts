@@ -31,10 +31,11 @@ const STEP_OVERHEAD_SIZE_BYTES_MAX = 36
 
 /** An upper bound on the bytes that `writeTransaction` writes. */
 export function transactionSizeGuess(transaction: Transaction): number {
-  const { checks, operations, idempotencyKey } = transaction
+  const { checks, operations, idempotencyKey, idempotencySequence } = transaction
   return (
     16 +
     (idempotencyKey?.length ?? 0) +
+    (idempotencySequence === undefined ? 0 : 9) +
     STEP_OVERHEAD_SIZE_BYTES_MAX * (checks.length + operations.length) +
     transactionBytes(transaction)
   )
@@ -43,13 +44,14 @@ export function transactionSizeGuess(transaction: Transaction): number {
 /** Writes the fields of a `Transaction`. */
 export function writeTransaction(
   writer: Writer,
-  { database, checks, operations, onFailure, idempotencyKey }: Transaction
+  { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }: Transaction
 ): void {
   writer.uint(1, database)
   for (const check of checks) writeCheck(writer, check)
   for (const operation of operations) writeOperation(writer, operation)
   if (onFailure === 'continue') writer.bool(4, true)
   if (idempotencyKey !== undefined) writer.bytes(5, idempotencyKey)
+  if (idempotencySequence !== undefined) writer.uint(6, idempotencySequence)
 }
 
 /** Equal transactions give equal bytes. */
@@ -96,6 +98,7 @@ export function readTransaction(reader: Reader): Transaction {
   const operations: Operation[] = []
   let onFailure: Transaction['onFailure'] = 'abort'
   let idempotencyKey: Uint8Array | undefined
+  let idempotencySequence: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -113,6 +116,9 @@ export function readTransaction(reader: Reader): Transaction {
       case 5:
         idempotencyKey = reader.bytes(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
         break
+      case 6:
+        idempotencySequence = reader.uint()
+        break
       default:
         throw new DecodeError(`unknown field ${field} in a transaction`)
     }
@@ -121,10 +127,14 @@ export function readTransaction(reader: Reader): Transaction {
   requireFields('transaction', seen, fieldSet(1))
   if (checks.length + operations.length === 0) throw new DecodeError('a transaction without checks and operations')
   if (idempotencyKey?.length === 0) throw new DecodeError('an empty idempotency key')
+  if (idempotencySequence === 0 || (idempotencySequence !== undefined && idempotencyKey === undefined))
+    throw new DecodeError('a sequence number of 0, or without an idempotency key')
   const transaction =
     idempotencyKey === undefined
       ? { database, checks, operations, onFailure }
-      : { database, checks, operations, onFailure, idempotencyKey }
+      : idempotencySequence === undefined
+        ? { database, checks, operations, onFailure, idempotencyKey }
+        : { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }
   if (transactionBytes(transaction) > TRANSACTION_SIZE_BYTES_MAX)
     throw new DecodeError('a transaction with more than 4 MiB of keys and values')
   return transaction

@@ -37,6 +37,12 @@ export interface Transaction {
    * and changes nothing.
    */
   readonly idempotencyKey?: Uint8Array
+  /**
+   * From 1. Makes the idempotency key a slot, which its client uses for one transaction after another. A higher
+   * sequence number than the slot's newest is a new transaction, the same is a repetition, and a lower one is refused.
+   * Each bucket has its own slots, which are apart from the keys without a sequence number.
+   */
+  readonly idempotencySequence?: number
 }
 
 export type TransactionResult =
@@ -59,9 +65,9 @@ export type TransactionResult =
   | { readonly kind: 'invalid'; readonly operation: number; readonly reason: InvalidReason }
   /**
    * Nothing changed: the idempotency key belongs to another transaction, or the partition has no capacity for more
-   * idempotency keys.
+   * idempotency keys, or the slot has a higher sequence number. In the last case an earlier copy may have been applied.
    */
-  | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' }
+  | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
 
 /** The result of a command other than a plain set or delete. */
 export type StoreResult =

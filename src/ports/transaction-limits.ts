@@ -38,7 +38,7 @@ export const databaseProblem = (database: number): KvErrorDetail | undefined =>
  * checked here.
  */
 export function transactionProblem(transaction: Transaction): KvErrorDetail | undefined {
-  const { database, checks, operations, idempotencyKey } = transaction
+  const { database, checks, operations, idempotencyKey, idempotencySequence: sequence } = transaction
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
   if (operations.length > countMax)
     return { code: 'batch_too_large', what: 'operations', count: operations.length, countMax }
@@ -53,6 +53,8 @@ export function transactionProblem(transaction: Transaction): KvErrorDetail | un
       `has ${idempotencyKey.length} bytes; 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} are allowed`
     )
   }
+  if (sequence !== undefined && (idempotencyKey === undefined || !Number.isSafeInteger(sequence) || sequence < 1))
+    return bad('sequence', 'must be a whole number from 1 to 2^53 - 1, and needs an idempotency key')
   let problem = databaseProblem(database)
   for (const check of checks) problem ??= keyProblem(check.key) ?? checkProblem(check)
   for (const operation of operations) problem ??= keyProblem(operation.key) ?? operationProblem(operation)

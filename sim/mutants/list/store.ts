@@ -110,8 +110,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'The first result of an idempotency key is stored, but a repetition is applied all the same.',
     breaks: 'counter: a counter raised N times shows N',
     file: 'src/core/kv/entry-changes.ts',
-    find: 'if (stored !== undefined && !hasEnded(stored, timeMs)) return repeatedResult(',
-    replace: 'if (stored !== undefined && hasEnded(stored, timeMs)) return repeatedResult(',
+    find: 'stored === undefined || hasEnded(stored, timeMs) ? undefined',
+    replace: 'stored === undefined || !hasEnded(stored, timeMs) ? undefined',
     scenario: 'store-counters-and-locks',
     scenarioKind: 'store=counters',
     seedsMax: 20

@@ -1,11 +1,11 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { TIME_MS_MAX, withExpiry } from '../../../protocols/kv/index.js'
+import { withExpiry } from '../../../protocols/kv/index.js'
 import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
 import { Evaluation } from './evaluation.js'
-import { encodeFirstResult, fingerprintOf, IDEMPOTENCY_MS, repeatedResult } from './idempotency.js'
-import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
+import { encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
+import { isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
 import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
 import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
@@ -16,6 +16,11 @@ const NO_KEY = new Uint8Array(0)
  * hold a GiB of them.
  */
 const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
+/**
+ * A slot can always be used again. But its record grows only while all records take less than this share of their
+ * limit, which keeps it out of the master's reserve for small clients.
+ */
+const SLOT_GROWTH_SHARE = 3 / 4
 
 export interface EntryOptions {
   readonly revision: Revision
@@ -93,21 +98,27 @@ export class EntryChanges {
    * changes.
    */
   #runOnce(transaction: Transaction, bucket: Bucket): StoreResult {
-    const { idempotencyKey, database } = transaction
-    if (idempotencyKey === undefined) return this.#transact(transaction, bucket)
+    const record = recordKeyOf(transaction)
+    if (record === undefined) return this.#transact(transaction, bucket)
     const { timeMs, idempotencyBytes } = this.#counts
-    const record = idempotencyRecordKey(database, idempotencyKey)
-    const stored = this.#records.read(bucket, record, recordText(bucket, record))
-    const fingerprint = fingerprintOf(transaction)
-    if (stored !== undefined && !hasEnded(stored, timeMs)) return repeatedResult(fingerprint, stored.value)
-    if (idempotencyBytes >= this.#options.idempotencyBytesMax) return { kind: 'refused', reason: 'idempotency_full' }
+    const { idempotencyBytesMax } = this.#options
+    const text = recordText(bucket, record)
+    const stored = this.#records.read(bucket, record, text)
+    const repeated =
+      stored === undefined || hasEnded(stored, timeMs) ? undefined : repeatedResult(transaction, stored.value)
+    if (repeated !== undefined) return repeated
+    const isSlot = transaction.idempotencySequence !== undefined
+    const reused = isSlot ? stored : undefined
+    if (reused === undefined && idempotencyBytes >= idempotencyBytesMax)
+      return { kind: 'refused', reason: 'idempotency_full' }
     const result = this.#transact(transaction, bucket)
+    const mayGrow = reused === undefined || idempotencyBytes < SLOT_GROWTH_SHARE * idempotencyBytesMax
     const first = {
-      value: encodeFirstResult(fingerprint, result),
+      value: encodeFirstResult(transaction, result, mayGrow ? Infinity : valueBytesOf(reused)),
       revision: toRevision(0),
-      expiresAtMs: Math.min(TIME_MS_MAX, timeMs + IDEMPOTENCY_MS)
+      expiresAtMs: recordExpiryMs(timeMs, isSlot, reused?.expiresAtMs)
     }
-    this.#records.replaceIdempotency(bucket, record, stored, first)
+    this.#records.replaceIdempotency(bucket, record, text, stored, first)
     return result
   }
 
@@ -203,7 +214,7 @@ export class EntryChanges {
     const parsed = parseRecordKey(record)
     const isEnded = hasEnded(stored, this.#counts.timeMs)
     if (parsed.kind !== 'value') {
-      if (isEnded) this.#records.replaceIdempotency(bucket, record, stored, undefined)
+      if (isEnded) this.#records.replaceIdempotency(bucket, record, text, stored, undefined)
       return
     }
     const { database, generation, key } = parsed

@@ -1,49 +1,81 @@
 /**
- * The value of an idempotency key's record: a fingerprint of the transaction (8 bytes), and its first result. The
- * record ends like any key.
+ * The value of an idempotency key's record: the transaction's sequence number or 0 (8 bytes), its fingerprint (4
+ * bytes), and its first result. The record expires like any key.
  */
 import { crc32 } from 'node:zlib'
-import { DecodeError } from '../../base/index.js'
+import { DecodeError, viewOf } from '../../base/index.js'
 import {
   decodeStoreResult,
   encodeStoreResult,
   encodeTransaction,
-  resultValueBytes
+  resultValueBytes,
+  TIME_MS_MAX
 } from '../../../protocols/kv/index.js'
 import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import { idempotencyRecordKey } from './record-keys.js'
 
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000
 /** If a result has more bytes of values than this, a repetition is only told that the transaction was committed. */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
-const FINGERPRINT_BYTES = 8
+/** A slot's record is kept this much longer, so that a busy slot moves in the order by expiry only once a minute. */
+const SLOT_EXTRA_MS = 60_000
+/**
+ * A result of up to this size is always kept whole. That of any one operation fits, unless it returns a stored value.
+ */
+const SMALL_RESULT_BYTES = 40
+const SEQUENCE_BYTES = 8
+const HEAD_BYTES = SEQUENCE_BYTES + 4
 
 /**
  * Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights
  * share keys (`src/server/access`).
  */
-export function fingerprintOf(transaction: Transaction): Buffer {
-  const encoded = encodeTransaction(transaction)
-  const fingerprint = Buffer.allocUnsafe(FINGERPRINT_BYTES)
-  fingerprint.writeUInt32BE(encoded.length, 0)
-  fingerprint.writeUInt32BE(crc32(encoded), 4)
-  return fingerprint
-}
+const fingerprintOf = (transaction: Transaction): number => crc32(encodeTransaction(transaction))
 
 /** The result without the results of its operations, which is all that can make it large. */
 export const withoutResults = (result: StoreResult): StoreResult =>
   result.kind === 'committed' ? { ...result, results: undefined } : result
 
-export const encodeFirstResult = (fingerprint: Uint8Array, result: StoreResult): Buffer =>
-  Buffer.concat([
-    fingerprint,
-    encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
-  ])
+/** The key of the record in the transaction's bucket. Undefined if it has no idempotency key. */
+export const recordKeyOf = ({ database, idempotencyKey, idempotencySequence }: Transaction): Buffer | undefined =>
+  idempotencyKey === undefined
+    ? undefined
+    : idempotencyRecordKey(database, idempotencyKey, idempotencySequence !== undefined)
 
-/** The answer to a transaction whose idempotency key has this record. @throws {DecodeError} */
-export function repeatedResult(fingerprint: Uint8Array, value: Uint8Array): StoreResult {
-  if (value.length < FINGERPRINT_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
-  if (Buffer.compare(fingerprint, value.subarray(0, FINGERPRINT_BYTES)) !== 0)
+/**
+ * When a record that is written at `timeMs` expires.
+ * @param beforeMs when the slot's record has expired so far
+ */
+export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): number {
+  const neededMs = timeMs + IDEMPOTENCY_MS
+  return beforeMs >= neededMs ? beforeMs : Math.min(TIME_MS_MAX, neededMs + (isSlot ? SLOT_EXTRA_MS : 0))
+}
+
+/** @param sizeBytesMax a larger record is made without the results of the operations */
+export function encodeFirstResult(transaction: Transaction, result: StoreResult, sizeBytesMax: number): Buffer {
+  let encoded = encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
+  if (encoded.length > Math.max(SMALL_RESULT_BYTES, sizeBytesMax - HEAD_BYTES))
+    encoded = encodeStoreResult(withoutResults(result))
+  const value = Buffer.allocUnsafe(HEAD_BYTES + encoded.length)
+  value.writeDoubleBE(transaction.idempotencySequence ?? 0, 0)
+  value.writeUInt32BE(fingerprintOf(transaction), SEQUENCE_BYTES)
+  value.set(encoded, HEAD_BYTES)
+  return value
+}
+
+/**
+ * The answer to a transaction whose idempotency key has this record. Undefined if it is the next one in its slot.
+ * @throws {DecodeError}
+ */
+export function repeatedResult(transaction: Transaction, value: Uint8Array): StoreResult | undefined {
+  if (value.length < HEAD_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
+  const head = viewOf(value.buffer, value.byteOffset, HEAD_BYTES)
+  const newest = head.readDoubleBE(0)
+  const sequence = transaction.idempotencySequence ?? 0
+  if (sequence > newest) return undefined
+  if (sequence < newest) return { kind: 'refused', reason: 'superseded' }
+  if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(transaction))
     return { kind: 'refused', reason: 'idempotency_key_reused' }
-  return decodeStoreResult(value.subarray(FINGERPRINT_BYTES))
+  return decodeStoreResult(value.subarray(HEAD_BYTES))
 }

@@ -8,12 +8,13 @@
  *     FF 01 ‖ database(2) ‖ generation(6) ‖ key
  *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
+ *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of a slot
  */
 import { DecodeError, keyText, type Bucket } from '../../base/index.js'
 import type { KeySpan } from '../../../protocols/kv/index.js'
 
 const ESCAPE = 0xff
-const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3 } as const
+const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4 } as const
 const DATABASE_HEAD_BYTES = 10
 const EXPIRY_HEAD_BYTES = 8
 
@@ -77,8 +78,8 @@ export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
 /** The first record key after the order by expiry. */
 export const EXPIRY_ORDER_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
 
-export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Array): Buffer {
-  const record = withHead(KIND.idempotency, 4, idempotencyKey)
+export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Array, isSlot = false): Buffer {
+  const record = withHead(isSlot ? KIND.slot : KIND.idempotency, 4, idempotencyKey)
   record.writeUInt16BE(database, 2)
   return record
 }
@@ -114,7 +115,7 @@ export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
   }
   if (kind === KIND.expiry && record.length > EXPIRY_HEAD_BYTES)
     return { kind: 'expiry', expiresAtMs: numberAt(record, 2, 6), record: record.subarray(EXPIRY_HEAD_BYTES) }
-  if (kind === KIND.idempotency) return { kind: 'idempotency' }
+  if (kind === KIND.idempotency || kind === KIND.slot) return { kind: 'idempotency' }
   throw new DecodeError(`not a record key of this format: ${Buffer.from(record.subarray(0, 64)).toString('hex')}`)
 }
 

@@ -129,13 +129,19 @@ export class Records {
   replaceIdempotency(
     bucket: Bucket,
     record: Uint8Array,
+    text: string,
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
+    // Most writes of a slot leave the counts and the order by expiry as they are.
+    if (before?.expiresAtMs === after?.expiresAtMs && valueBytesOf(before) === valueBytesOf(after)) {
+      this.writes.push({ bucket, key: record, text, value: after })
+      return
+    }
     const sizeOf = (stored: StoredValue | undefined): number =>
       stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + valueBytesOf(stored)
     this.#counts.countOthers(bucket, 0, sizeOf(after) - sizeOf(before))
-    this.#write(bucket, record, recordText(bucket, record), before, after)
+    this.#write(bucket, record, text, before, after)
   }
 
   #write(

@@ -70,6 +70,9 @@ function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
     case 'refused':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
+      // This copy has changed nothing, but the slot no longer tells whether an earlier one has.
+      if (result.reason === 'superseded')
+        return { kind: 'failed', detail: { code: 'write_unknown', reason: 'its slot has been used for a later write' } }
       return {
         kind: 'failed',
         detail: {

@@ -13,13 +13,12 @@ import type {
 import {
   decodeSession,
   encodeSession,
-  fingerprintOf,
   hasEnded,
-  idempotencyRecordKey,
   isValueRecord,
   KvState,
   placeOf,
   RECORD_OVERHEAD_BYTES,
+  recordKeyOf,
   recordText,
   repeatedResult,
   UnloadedValue,
@@ -318,12 +317,14 @@ export class KvMachine implements Machine {
 
   /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
   firstResult(bucket: Bucket, transaction: Transaction): CommandResult | undefined {
-    const { database, idempotencyKey } = transaction
-    const stored =
-      idempotencyKey === undefined
-        ? undefined
-        : this.#unlessEnded(this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
-    return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
+    const stored = this.#unlessEnded(this.idempotencyRecord(bucket, transaction))
+    return stored === undefined ? undefined : repeatedResult(transaction, stored.value)
+  }
+
+  /** The record of a transaction's idempotency key, even if it has expired. @throws {DiskError | DecodeError} */
+  idempotencyRecord(bucket: Bucket, transaction: Transaction): StoredValue | undefined {
+    const record = recordKeyOf(transaction)
+    return record === undefined ? undefined : this.#readRecord(bucket, record)
   }
 
   /**
@@ -334,13 +335,13 @@ export class KvMachine implements Machine {
     if (write.op === 'set' || write.op === 'delete')
       this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
     if (write.op !== 'transaction') return
-    const { database, checks, operations, idempotencyKey } = write.transaction
+    const { database, checks, operations } = write.transaction
     for (const step of [...checks, ...operations]) {
       const { record, text } = placeOf(this.counts, bucket, database, step.key)
       const needsBytes = 'op' in step ? definitionOf(step.op).foundBytes !== 'ignored' : step.kind === 'value'
       this.#readRecord(bucket, record, text, needsBytes ? readStored : peekStored)
     }
-    if (idempotencyKey !== undefined) this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
+    this.idempotencyRecord(bucket, write.transaction)
   }
 
   /** The result of a command that was applied before, if it is still remembered. */

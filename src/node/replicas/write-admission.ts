@@ -20,6 +20,11 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime } from './write-needs.js'
  * those that are returned.
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
+/**
+ * On a full disk, a partition still takes new slots while its idempotency keys have fewer bytes than this. Every delete
+ * of the library has a slot, also one that finds no key.
+ */
+const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 
 /** Whether a write may enter the log. */
 export type Admission =
@@ -144,9 +149,7 @@ export class WriteAdmission {
     if (work.epoch < this.#limits.services.revokedEpoch)
       return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
 
-    // An idempotency key takes space too. It may come with a write that deletes a stored key, as it does from the
-    // client and the command line.
-    if (!entry.hasFreeSpace && (needsFreeSpace(write) || (hasIdempotencyKey(write) && !this.#shrinksState(work))))
+    if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
       return this.#refuseIfNew(work, 'disk_full', 'that of the master, or those of most replicas')
     if (entry.needsFullLog && !this.#shrinksState(work))
       return this.#refuseIfNew(
@@ -227,12 +230,38 @@ export class WriteAdmission {
   }
 
   /** False if the write's idempotency key would take space that is kept for other clients. */
-  #fitsReserve({ client }: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+  #fitsReserve(work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+    if (this.#reusesSlot(work.bucket, transaction)) return true
+    const { client } = work
     if (client === undefined) return true
     const { appliedIndex, lastIndex } = this.#queue.replica.group
     const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, appliedIndex, lastIndex }
     this.#reserve ??= new IdempotencyReserve()
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
+  }
+
+  /** Whether the transaction has a slot whose record exists, so that it adds none. */
+  #reusesSlot(bucket: Bucket, transaction: Transaction): boolean {
+    try {
+      return (
+        transaction.idempotencySequence !== undefined &&
+        this.#queue.machine.idempotencyRecord(bucket, transaction) !== undefined
+      )
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return false
+    }
+  }
+
+  /** Whether a write has to be refused on a full disk for the record of its idempotency key. */
+  #needsSpaceForKey(work: PendingWrite): boolean {
+    const { bucket, operation } = work
+    if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
+    const { transaction } = operation
+    if (transaction.idempotencySequence === undefined) return true
+    return (
+      this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX && !this.#reusesSlot(bucket, transaction)
+    )
   }
 
   /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
