@@ -15,7 +15,7 @@ export type KvErrorDetail =
   | { readonly code: 'not_implemented'; readonly feature: string }
   | {
       readonly code: 'batch_too_large'
-      readonly what: 'operations' | 'checks' | 'bytes'
+      readonly what: 'operations' | 'checks' | 'bytes' | 'transactions'
       readonly count: number
       readonly countMax: number
     }

@@ -148,6 +148,10 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     checks: [{ key: 'k', revision: '$revision', expiresAt: null }],
     operations: [{ op: 'get', key: '{k}b' }]
   }),
+  http(200, 'POST /v1/transactions?timeout=900', [], {
+    session: 'a-session-of-the-fuzzer',
+    transactions: [{ slot: 3, sequence: 1, db: 1, checks, operations }, { operations: [{ op: 'get', key: 'k' }] }]
+  }),
   http(200, 'GET /v1/watch?since=$position&previous=true'),
   http(200, 'GET /v1/watch?key=k&prefix=n&latest=1', ['Last-Event-ID: $position']),
   http(200, 'GET /v1/watch?key=k&since=$revision', ['Authorization: Bearer $limited']),

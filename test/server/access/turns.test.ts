@@ -93,6 +93,11 @@ const HTTP_FLOODS: readonly Flood[] = [
     request: 'POST /v1/batch',
     body: JSON.stringify({ db: 1, operations: KEYS.map((key) => ({ op: 'set', key, value: 'v' })) })
   },
+  {
+    request: 'POST /v1/transactions',
+    body: JSON.stringify({ transactions: KEYS.map((key) => ({ operations: [{ op: 'set', key, value: 'v' }] })) }),
+    callCount: KEYS.length
+  },
   { request: 'POST /set', header: FORM, body: `key=x&value=${'%41'.repeat(1000)}` },
   { request: 'POST /delete', header: FORM, body: 'key=x' },
   ...['PUT /v1/kv/x', 'PUT /v1/kv?key=x'].map((request) => ({ request, body: 'v'.repeat(3000) })),

@@ -9,6 +9,15 @@ interface Page {
   readonly cursor?: string
 }
 
+interface Line {
+  readonly index: number
+  readonly revision?: number
+  readonly results?: ReadonlyArray<{ readonly value?: string }>
+  readonly error?: { readonly code: string; readonly outcome: string }
+  readonly check?: number
+  readonly operation?: number
+}
+
 suite("the store's routes on a real node", ({ test, before, after }) => {
   let node: RunningNode
   before(async () => {
@@ -26,6 +35,71 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     const event = (await reader.until('message')).at(-1)
     return { id: event?.id, text: JSON.stringify(event?.data) }
   }
+
+  /** The lines of the answer, by index. */
+  const joined = async (transactions: readonly unknown[], session = 'session-of-the-test'): Promise<Line[]> => {
+    const response = await ask('POST', 'transactions', JSON.stringify({ session, transactions }))
+    expect.is(response.headers.get('content-type'), 'application/x-ndjson')
+    const lines = (await response.text())
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Line)
+      .sort((a, b) => a.index - b.index)
+    expect.equal(
+      lines.map(({ index }) => index),
+      [...transactions.keys()]
+    )
+    return lines
+  }
+
+  test('a slot applies each sequence number once, and none below its newest', async () => {
+    const add = async (
+      sequence: number,
+      { slot = 0, by = 1, session = 'session-of-the-test' } = {}
+    ): Promise<unknown> => {
+      const [line] = await joined([{ slot, sequence, operations: [{ op: 'add', key: 'slots', by }] }], session)
+      return line?.results?.[0]?.value ?? `${line?.error?.code} ${line?.error?.outcome}`
+    }
+    expect.equal([await add(1), await add(1), await add(5), await add(5)], ['1', '1', '2', '2'])
+    expect.equal([await add(1), await add(4)], ['write_unknown unknown', 'write_unknown unknown'])
+    expect.is(await add(5, { by: 2 }), 'idempotency_key_reused unchanged')
+    expect.equal([await add(1, { slot: 1 }), await add(1, { session: 'another-session-of-it' })], ['3', '4'])
+  })
+
+  test('each joined transaction succeeds or fails alone', async () => {
+    const set = { op: 'set', key: 'alone', value: 'text' }
+    const lines = await joined([
+      { slot: 7, sequence: 1, operations: [set] },
+      null,
+      { slot: 8, operations: [set] },
+      { checks: [{ key: 'never', present: true }] },
+      { db: 3, operations: [set, { op: 'add', key: 'alone' }] },
+      { operations: [set, { op: 'get', key: 'elsewhere' }] },
+      { operations: [{ op: 'get', key: 'never' }] }
+    ])
+    expect.equal(
+      lines.map(({ error }) => error?.code),
+      [undefined, 'bad_request', 'bad_request', 'condition_failed', 'operation_invalid', 'keys_apart', undefined]
+    )
+    expect.equal([lines[3]?.check, lines[3]?.revision, lines[4]?.operation], [0, 0, 1])
+    expect.equal(lines[6]?.results, [{ missing: true }])
+    for (const [status, body] of [
+      [400, { session: 'short', transactions: [{}] }],
+      [400, { transactions: [] }],
+      [413, { transactions: Array.from({ length: 1001 }, () => ({})) }]
+    ] as const)
+      expect.is((await ask('POST', 'transactions', JSON.stringify(body))).status, status)
+  })
+
+  test('a thousand joined reads are all answered, also if some values are large', async () => {
+    await ask('PUT', 'kv/large', 'x'.repeat(100_000))
+    const keys = Array.from({ length: 1000 }, (_, index) => (index % 20 === 0 ? 'large' : 'never'))
+    const lines = await joined(keys.map((key) => ({ operations: [{ op: 'get', key }] })))
+    expect.equal(
+      lines.map(({ results }) => results?.map(({ value }) => value?.length)),
+      keys.map((key) => [key === 'large' ? 100_000 : undefined])
+    )
+  })
 
   test('a waiting read sees a key come, change and end', async () => {
     const created = ask('GET', 'kv/waited?wait=60')

@@ -39,6 +39,16 @@ export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
  * proxy may store the answer: Varnish, for example, caches every answer to a GET for two minutes.
  */
 export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
+export const NDJSON = 'application/x-ndjson'
+/** For an answer that may come line by line. nginx would otherwise hold the lines back. */
+export const lineHeaders = new CommonHeaders(
+  'Content-Type',
+  NDJSON,
+  'Cache-Control',
+  'no-store',
+  'X-Accel-Buffering',
+  'no'
+)
 
 export interface FailOptions {
   /** Replaces the usual body of the error. */

@@ -11,6 +11,7 @@ import { databaseRoutes } from '../store/database-routes.js'
 import { keyRoutes } from '../store/key-routes.js'
 import { scanRoutes } from '../store/scan-route.js'
 import { exportRoutes } from '../store/export-routes.js'
+import { transactionsRoutes } from '../store/transactions-route.js'
 import { watchRoutes } from '../store/watch-route.js'
 import { tokenRoutes } from './tokens.js'
 import { memberRoutes } from './members.js'
@@ -29,6 +30,7 @@ export const routes: readonly Route[] = [
   ...keyRoutes,
   ...databaseRoutes,
   ...batchRoutes,
+  ...transactionsRoutes,
   ...watchRoutes,
   ...exportRoutes,
   ...statusRoutes,

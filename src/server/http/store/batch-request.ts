@@ -44,7 +44,7 @@ const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
 export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE_STRINGS_BYTES_MAX
 
 /** If a batch is not atomic, its `onFailure` is `continue`, it has no checks, and its keys may lie in any buckets. */
-export type Batch = Omit<Transaction, 'idempotencyKey'>
+export type Batch = Omit<Transaction, 'idempotencyKey' | 'idempotencySequence'>
 
 const batchFields = ['db', 'atomic', 'checks', 'operations']
 const checkFields = ['key', 'keyEncoding', 'absent', 'present', 'revision', 'expiresAt', 'value', 'encoding']
@@ -62,12 +62,29 @@ const formByOp: ReadonlyMap<unknown, { op: OperationName; names: readonly string
 
 export function parseBatch(body: Buffer): Batch | Refusal {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
+  const fields = parseExactly(body, batchFields, hasRoundedInteger)
+  return fields instanceof Refusal ? fields : batchOf(fields)
+}
+
+/**
+ * Parses a JSON object that the caller has checked with `isMostlyStrings`.
+ * @param isRounded whether `JSON.parse` may have rounded a `by` in it
+ */
+export function parseExactly(
+  body: Buffer,
+  known: readonly string[],
+  isRounded: (parsed: unknown) => boolean
+): JsonFields | Refusal {
   const parsed = parseJson(body)
   if (parsed instanceof Refusal) return parsed
-  const fields =
+  return (
     refuseRepeatedName(body) ??
-    checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, batchFields)
-  if (fields instanceof Refusal) return fields
+    checkObject('body', isRounded(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, known)
+  )
+}
+
+/** The batch in the fields `db`, `atomic`, `checks` and `operations`. */
+export function batchOf(fields: JsonFields): Batch | Refusal {
   const database = checkDatabase(fields.db)
   if (database instanceof Refusal) return database
   const { atomic = true } = fields
@@ -99,11 +116,11 @@ function refuseStructure(body: Buffer): Refusal {
   )
 }
 
-const fieldOf = (parsed: unknown, name: string): unknown =>
+export const fieldOf = (parsed: unknown, name: string): unknown =>
   typeof parsed === 'object' && parsed !== null ? (parsed as JsonFields)[name] : undefined
 
 /** Whether `JSON.parse` may have rounded the `by` of an operation. */
-function hasRoundedInteger(parsed: unknown): boolean {
+export function hasRoundedInteger(parsed: unknown): boolean {
   const operations = fieldOf(parsed, 'operations')
   return (
     Array.isArray(operations) &&

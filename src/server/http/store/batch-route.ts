@@ -57,20 +57,12 @@ export const batchRoutes: Route[] = [
  * do.
  */
 export function batch(exchange: BaseExchange, query: Buffer): void {
-  const fields = refuseConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
-  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  const consistency = checkConsistency(fields[1])
-  if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
+  const options = batchOptions(exchange, query)
+  if (options instanceof Refusal) return exchange.fail(options.detail)
+  const { timeoutMs, consistency } = options
   const idempotencyKey = idempotencyKeyOf(exchange)
   if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
-  const contentType = exchange.header('content-type')
-  const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
-  if (problem !== undefined) return exchange.fail(problem.detail)
-  exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
-    const parsed = charsetProblem(contentType, 'json', body) ?? parseBatch(body)
-    if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+  withBatchBody(exchange, parseBatch, (parsed) => {
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined)
       return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
@@ -86,6 +78,35 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
         })
       else runEach(exchange, parsed, { timeoutMs, consistency })
     })
+  })
+}
+
+/** The options in the query of a request that has transactions in its body. */
+export function batchOptions(
+  exchange: BaseExchange,
+  query: Buffer
+): Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>> | Refusal {
+  const fields = refuseConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
+  if (fields instanceof Refusal) return fields
+  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
+  if (timeoutMs instanceof Refusal) return timeoutMs
+  const consistency = checkConsistency(fields[1])
+  return consistency instanceof Refusal ? consistency : { timeoutMs, consistency }
+}
+
+/** Reads and parses the JSON body of such a request. Calls `use`, unless the request is answered with an error. */
+export function withBatchBody<Parsed>(
+  exchange: BaseExchange,
+  parse: (body: Buffer) => Parsed | Refusal,
+  use: (parsed: Parsed) => void
+): void {
+  const contentType = exchange.header('content-type')
+  const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
+  if (problem !== undefined) return exchange.fail(problem.detail)
+  exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
+    const parsed = charsetProblem(contentType, 'json', body) ?? parse(body)
+    if (parsed instanceof Refusal) exchange.fail(parsed.detail)
+    else use(parsed)
   })
 }
 
@@ -113,10 +134,7 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
         exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`)
       }
       if (results === undefined) return answerLost()
-      const json = new JsonWriter().ascii('{"revision":').whole(revision).ascii(',"results":[')
-      for (const [index, result] of results.entries())
-        writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
-      const { bytes } = json.ascii(']}')
+      const { bytes } = writeCommitted(new JsonWriter().ascii('{'), revision, results).ascii('}')
       if (!exchange.hasAnswerBudget(bytes.length) && transaction.operations.some(isWriting)) return answerLost()
       exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
     })
@@ -201,6 +219,20 @@ function answerEach(
 
 const writeError = (json: JsonWriter, detail: KvErrorDetail): JsonWriter =>
   json.text(JSON.stringify({ error: errorObject(detail) }))
+
+/** Appends the fields of a committed transaction's answer. */
+export function writeCommitted(
+  json: JsonWriter,
+  revision: Revision,
+  results: readonly OperationResult[] | undefined
+): JsonWriter {
+  json.ascii('"revision":').whole(revision)
+  if (results === undefined) return json.ascii(`,${ANSWER_LOST}`)
+  json.ascii(',"results":[')
+  for (const [index, result] of results.entries())
+    writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
+  return json.ascii(']')
+}
 
 /** @param revision that of the transaction */
 function writeResult(json: JsonWriter, index: number, result: OperationResult, revision: Revision): JsonWriter {

@@ -60,23 +60,28 @@ function operation(op: OperationName): s.Schema {
 
 const operationSchema = s.named('Operation', s.anyOf(...OPERATION_NAMES.map(operation)))
 
+/** The fields that a batch shares with a transaction of `POST /v1/transactions`. */
+export const transactionFields = {
+  db: s.optional(s.database),
+  checks: s.optional(limited(checkSchema)),
+  operations: s.optional(limited(operationSchema))
+}
+
 export const batchSchema = s.namedObject(
   'Batch',
   {
-    db: s.optional(s.database),
+    ...transactionFields,
     atomic: s.optional(
       s.flag(
         'Default true: all or nothing, for keys of one `{tag}` or of one database above 0. False: each operation for itself, no checks.'
       )
-    ),
-    checks: s.optional(limited(checkSchema)),
-    operations: s.optional(limited(operationSchema))
+    )
   },
   undefined,
   batchExample
 )
 
-const resultSchema = s.named(
+export const resultSchema = s.named(
   'Result',
   s.anyOf(
     s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),

@@ -12,7 +12,7 @@ import { errorObject } from '../answer/error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue } from '../request/fields.js'
 import { Refusal, badRequest, quote } from '../request/refusal.js'
-import { CommonHeaders, answersOverloaded, readJsonHeaders } from '../answer/reply.js'
+import { lineHeaders, NDJSON, answersOverloaded, readJsonHeaders } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
 import { keyLines } from './key-list.js'
@@ -21,8 +21,6 @@ import { consistency, db, entrySchema } from './schemas.js'
 
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
-const NDJSON = 'application/x-ndjson'
-const streamHeaders = new CommonHeaders('Content-Type', NDJSON, 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
 /**
  * HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to
  * upstreams by default.
@@ -219,7 +217,7 @@ class ScanStream implements StreamOwner {
     const exchange = this.#exchange
     if (exchange.settled) return
     if (answer.kind === 'failed') return exchange.fail(answer.detail)
-    const stream = (this.#stream ??= new AnswerStream(exchange, streamHeaders, this))
+    const stream = (this.#stream ??= new AnswerStream(exchange, lineHeaders, this))
     if (answer.keys.length > 0 && !stream.write(new Piece(keyLines(answer.keys))))
       return exchange.fail(answersOverloaded)
     this.#cursor = answer.cursor

@@ -1,0 +1,64 @@
+/** Parses the body of `POST /v1/transactions`. */
+import type { Transaction } from '../../../../protocols/kv/index.js'
+import { badValue, checkWhole } from '../request/fields.js'
+import { checkObject, isMostlyStrings } from '../request/json-body.js'
+import { Refusal, badRequest } from '../request/refusal.js'
+import { batchOf, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
+
+export const TRANSACTION_COUNT_MAX = 1000
+export const SLOT_MAX = 65_535
+export const SESSION_PATTERN = /^[A-Za-z0-9_-]{16,64}$/
+/**
+ * The most bytes outside the body's strings, for the reason given in `request/json-body.ts`. Without indentation, a
+ * transaction has about 50 of them, and an operation or a check 15 to 40.
+ */
+const OUTSIDE_STRINGS_BYTES_MAX = 512 * 1024
+
+const bodyFields = ['session', 'transactions']
+const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations']
+
+export interface JoinedRequest {
+  readonly session: Buffer | undefined
+  /** Each is still to be checked by `parseTransaction`, because it fails alone. */
+  readonly transactions: readonly unknown[]
+}
+
+export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
+  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX))
+    return badRequest(
+      'body',
+      `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; send fewer operations at once`
+    )
+  const fields = parseExactly(body, bodyFields, (parsed) => {
+    const transactions = fieldOf(parsed, 'transactions')
+    return Array.isArray(transactions) && transactions.some(hasRoundedInteger)
+  })
+  if (fields instanceof Refusal) return fields
+  const { session, transactions } = fields
+  if (session !== undefined && (typeof session !== 'string' || !SESSION_PATTERN.test(session)))
+    return badValue('session', '16 to 64 characters of A-Z, a-z, 0-9, _ and -', session)
+  if (!Array.isArray(transactions) || transactions.length === 0)
+    return badRequest('transactions', 'must be an array of at least one transaction')
+  const count = transactions.length
+  if (count > TRANSACTION_COUNT_MAX)
+    return new Refusal({ code: 'batch_too_large', what: 'transactions', count, countMax: TRANSACTION_COUNT_MAX })
+  return { session: session === undefined ? undefined : Buffer.from(session, 'latin1'), transactions }
+}
+
+/** The idempotency key of a slot is the session and the slot's number. */
+export function parseTransaction(given: unknown, session: Buffer | undefined): Transaction | Refusal {
+  const fields = checkObject('transaction', given, transactionFields)
+  if (fields instanceof Refusal) return fields
+  const batch = batchOf(fields)
+  if (batch instanceof Refusal || (fields.slot === undefined && fields.sequence === undefined)) return batch
+  if (session === undefined) return badRequest('session', 'is absent, but a slot needs one')
+  const slot = checkWhole('slot', fields.slot, 0, SLOT_MAX)
+  if (slot instanceof Refusal) return slot
+  const idempotencySequence = checkWhole('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
+  if (idempotencySequence instanceof Refusal) return idempotencySequence
+  const idempotencyKey = Buffer.allocUnsafe(session.length + 2)
+  idempotencyKey.set(session)
+  idempotencyKey.writeUInt16BE(slot, session.length)
+  const { database, checks, operations, onFailure } = batch
+  return { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }
+}

@@ -1,0 +1,288 @@
+/** `POST /v1/transactions`: many independent transactions in one request, with a line of the answer for each. */
+import * as v from 'valibot'
+import { isReadOnly, returnsValue, type Transaction } from '../../../../protocols/kv/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
+import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import { errorText } from '../answer/error-status.js'
+import { JsonWriter } from '../answer/json-writer.js'
+import { answersOverloaded, lineHeaders, NDJSON, requestsOverloaded } from '../answer/reply.js'
+import { MANY_KEYS } from '../connection/request-order.js'
+import { type Route, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { queryBytes } from '../request/form.js'
+import { badRequest, Refusal } from '../request/refusal.js'
+import { batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
+import { resultSchema, transactionFields } from './batch-schemas.js'
+import { errorOf } from './outcomes.js'
+import { answerLost, consistency, revision } from './schemas.js'
+import {
+  type JoinedRequest,
+  parseTransaction,
+  parseTransactions,
+  SESSION_PATTERN,
+  SLOT_MAX,
+  TRANSACTION_COUNT_MAX
+} from './transactions-request.js'
+
+/** Lines wait this many ms for the slower transactions of their request. Then the answer becomes a stream. */
+const COLLECT_MS = 50
+/** So it does once the lines that wait have this many bytes. */
+const COLLECT_BYTES = 64 * 1024
+/** A line of up to this size is sent even if the server holds too many bytes of answers. */
+const SMALL_LINE_BYTES = 1024
+/** This many transactions are begun in one turn of the client. */
+const STEP_COUNT = 128
+/**
+ * How many transactions that return values may run at once, since each may return 4 MiB. A small answer allows one
+ * more, and a large one halves the number.
+ */
+const WINDOW = { first: 64, min: 4 }
+
+const bodySchema = s.namedObject(
+  'Transactions',
+  {
+    session: s.optional(
+      s.described(
+        v.pipe(v.string(), v.regex(SESSION_PATTERN)),
+        'A random name that the client has chosen. Slots need it.'
+      )
+    ),
+    transactions: v.pipe(
+      s.list(
+        s.object({
+          slot: s.optional(
+            s.described(s.wholeBetween(0, SLOT_MAX), 'For a write. A slot has one unfinished write at most.')
+          ),
+          sequence: s.optional(
+            s.described(
+              s.wholeBetween(1, Number.MAX_SAFE_INTEGER),
+              'Higher for each new write in the slot, and the same for a retry.'
+            )
+          ),
+          ...transactionFields
+        })
+      ),
+      v.minLength(1),
+      v.maxLength(TRANSACTION_COUNT_MAX)
+    )
+  },
+  undefined,
+  {
+    session: 'Zk3vQ1x8TnW5bYp0aLcE7g',
+    transactions: [
+      { slot: 0, sequence: 1, operations: [{ op: 'add', key: 'visits' }] },
+      { db: 1, operations: [{ op: 'get', key: 'greeting' }] }
+    ]
+  }
+)
+
+const index = s.whole('The position of the transaction in the request.')
+const lineSchema = s.named(
+  'TransactionLine',
+  s.anyOf(
+    s.object({ index, revision, results: s.list(resultSchema) }),
+    s.object({ index, revision, answerLost }),
+    s.object({
+      index,
+      error: s.errorDetailSchema,
+      check: s.optional(s.whole('The index of the check that has failed.')),
+      revision: s.optional(s.whole('The revision of its key, or 0 if the key is absent.')),
+      operation: s.optional(s.whole('The index of the operation that is impossible.'))
+    })
+  )
+)
+
+export const transactionsRoutes: Route[] = [
+  {
+    id: 'transactions',
+    endpoint: 'POST /v1/transactions',
+    need: 'read',
+    summary: 'Run many independent transactions, each at most once',
+    description: 'Each is like an atomic batch, and succeeds or fails alone. They run in no particular order.',
+    fields: { timeout, consistency },
+    body: { content: { 'application/json': bodySchema } },
+    answers: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
+    serve(exchange) {
+      const options = batchOptions(exchange, queryBytes(exchange.query))
+      if (options instanceof Refusal) return exchange.fail(options.detail)
+      if (exchange.header('idempotency-key') !== undefined)
+        return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
+      withBatchBody(exchange, parseTransactions, (request) => {
+        exchange.runInOrder(MANY_KEYS, () => {
+          new JoinedTransactions(exchange, request, options).start()
+        })
+      })
+    }
+  }
+]
+
+/** Runs the transactions of one request. Each counts as a request of its own against the client's limits. */
+class JoinedTransactions implements StreamOwner {
+  readonly #exchange: Exchange
+  readonly #request: JoinedRequest
+  readonly #options: StoreOptions
+  readonly #deadlineMs: number
+  /** The transactions before this index have been parsed. */
+  #nextIndex = 0
+  /** Those that return values and have not begun. */
+  readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction }> = []
+  #runningCount = 0
+  /** How many of the running ones return values, and how many may. */
+  #readingCount = 0
+  #window = WINDOW.first
+  /** By index. */
+  readonly #isAnswered: Uint8Array
+  /** The lines that have not been sent. */
+  #lines = new JsonWriter()
+  #stream: AnswerStream | undefined
+  #isTurnDue = false
+
+  constructor(exchange: Exchange, request: JoinedRequest, options: StoreOptions) {
+    this.#exchange = exchange
+    this.#request = request
+    this.#options = options
+    this.#deadlineMs = performance.now() + options.timeoutMs
+    this.#isAnswered = new Uint8Array(request.transactions.length)
+  }
+
+  start(): void {
+    const exchange = this.#exchange
+    const { onClose } = exchange.connection
+    const timer = setTimeout(
+      exchange.awaitAnswer<void>(() => {
+        this.#flush()
+      }),
+      COLLECT_MS
+    )
+    // The body has to count until the node is done with it, so a closed connection does not settle the exchange at
+    // once.
+    const closed = (): void => {
+      this.#goOn()
+    }
+    onClose.add(closed)
+    exchange.whenSettled(() => {
+      clearTimeout(timer)
+      onClose.delete(closed)
+    })
+    exchange.releaseRequest()
+    this.#goOn()
+  }
+
+  onDrain(): void {
+    this.#flush()
+    this.#goOn()
+  }
+
+  onFail(detail: KvErrorDetail): void {
+    for (const [index, isAnswered] of this.#isAnswered.entries()) if (isAnswered === 0) this.#writeError(index, detail)
+    this.#end()
+  }
+
+  /** Ends the answer if all is done. Otherwise begins what may begin, in a turn of the client. */
+  #goOn(): void {
+    const exchange = this.#exchange
+    if (exchange.settled || this.#isTurnDue) return
+    const hasUnparsed = this.#nextIndex < this.#request.transactions.length
+    if (exchange.connection.socket.destroyed) {
+      if (this.#runningCount === 0) exchange.abandon()
+    } else if (hasUnparsed || this.#mayRead()) {
+      this.#isTurnDue = true
+      exchange.inTurn(() => {
+        this.#step()
+        this.#isTurnDue = false
+        this.#goOn()
+      })
+    } else if (this.#runningCount === 0 && this.#waiting.length === 0) this.#end()
+  }
+
+  #mayRead(): boolean {
+    return this.#waiting.length > 0 && this.#readingCount < this.#window && this.#stream?.hasCapacity() !== false
+  }
+
+  #step(): void {
+    const { session, transactions } = this.#request
+    const nowMs = performance.now()
+    for (const end = Math.min(transactions.length, this.#nextIndex + STEP_COUNT); this.#nextIndex < end;) {
+      const index = this.#nextIndex++
+      // The request itself has been counted for the first one.
+      const excess = index === 0 ? undefined : this.#exchange.client.countRequest(nowMs)
+      const transaction = excess === undefined ? parseTransaction(transactions[index], session) : new Refusal(excess)
+      if (transaction instanceof Refusal) this.#writeError(index, transaction.detail)
+      else if (transaction.operations.some(returnsValue)) this.#waiting.push({ index, transaction })
+      else this.#begin(index, transaction, false, nowMs)
+    }
+    for (let count = 0; count < STEP_COUNT && this.#mayRead(); count++) {
+      const next = this.#waiting.shift()
+      if (next !== undefined) this.#begin(next.index, next.transaction, true, nowMs)
+    }
+  }
+
+  #begin(index: number, transaction: Transaction, isReading: boolean, nowMs: number): void {
+    const exchange = this.#exchange
+    const { client } = exchange
+    const { requests } = exchange.shared.gate.limits
+    const leftMs = Math.ceil(this.#deadlineMs - nowMs)
+    if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
+    this.#runningCount++
+    if (isReading) this.#readingCount++
+    // The node keeps a list of deadlines for each timeout, so most transactions get the one that was asked for.
+    const options =
+      this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
+    exchange.api.store.transact(
+      transaction,
+      options,
+      exchange.awaitAnswer((answer) => {
+        requests.release(client, 1)
+        this.#runningCount--
+        if (isReading) this.#readingCount--
+        if (exchange.settled) return
+        this.#writeAnswer(index, transaction, answer)
+        if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
+        this.#goOn()
+      })
+    )
+  }
+
+  #writeAnswer(index: number, transaction: Transaction, answer: TransactionAnswer): void {
+    if (answer.kind !== 'committed') return this.#writeError(index, errorOf(transaction, answer))
+    const lines = this.#lines
+    const start = lines.size
+    writeCommitted(this.#beginLine(index), answer.revision, answer.results).ascii('}\n')
+    const sizeBytes = lines.size - start
+    if (sizeBytes >= COLLECT_BYTES) this.#window = Math.max(WINDOW.min, this.#window >> 1)
+    if (sizeBytes <= SMALL_LINE_BYTES) this.#window++
+    else if (!this.#exchange.hasAnswerBudget(lines.size)) {
+      lines.back(sizeBytes)
+      if (isReadOnly(transaction)) this.#writeError(index, answersOverloaded)
+      else writeCommitted(this.#beginLine(index), answer.revision, undefined).ascii('}\n')
+    }
+  }
+
+  #writeError(index: number, detail: KvErrorDetail): void {
+    this.#beginLine(index).text(errorText(detail).slice(1)).ascii('\n')
+  }
+
+  #beginLine(index: number): JsonWriter {
+    this.#isAnswered[index] = 1
+    return this.#lines.ascii('{"index":').whole(index).ascii(',')
+  }
+
+  /** Sends the lines so far, as part of a stream. */
+  #flush(): void {
+    const { bytes } = this.#lines
+    this.#lines = new JsonWriter()
+    if (this.#exchange.connection.socket.destroyed) return
+    this.#stream ??= new AnswerStream(this.#exchange, lineHeaders, this)
+    // Only small lines can be beyond the budget, and the outcome of a write must not be dropped.
+    if (bytes.length > 0 && !this.#stream.write(new Piece(bytes))) this.#stream.writeText(bytes.toString('latin1'))
+  }
+
+  #end(): void {
+    const exchange = this.#exchange
+    if (this.#stream === undefined && exchange.hasAnswerBudget(this.#lines.size))
+      return exchange.succeed(this.#lines.bytes, lineHeaders)
+    this.#flush()
+    this.#stream?.end('complete')
+  }
+}
