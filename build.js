@@ -99,11 +99,11 @@ async function bundle(name, what, optionsList) {
 }
 
 /**
- * The node is a bundle of its own. If it shared chunks with the command line, its calls between them would cost a set
- * about 3 %.
+ * The node is a bundle of its own, which the command and the worker thread of `open` both load. If it shared chunks
+ * with the command line, its calls between them would cost a set about 3 %.
  */
 const programOptions = () =>
-  ['program', 'start-node'].map((entry) => ({
+  ['program', 'worker', 'start-node'].map((entry) => ({
     entryPoints: [`dist/src/program/${entry}.js`],
     chunkNames: `${entry}-[hash]`,
     platform: 'node',

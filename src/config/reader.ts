@@ -170,7 +170,7 @@ export function checkValue<Value>(
 ): Field<Value> | undefined {
   const result = safeParse(schema, value, { abortPipeEarly: true })
   if (result.success) return { value: result.output, at, rank }
-  const hidden = name.endsWith('secret') || name.endsWith('SECRET')
+  const hidden = /secret$/i.test(name)
   const subject = at.source === name ? '' : `${name} `
   report(at, `${subject}${result.issues[0].message}${hidden ? '' : `, found ${show(value)}`}`)
   return undefined

@@ -72,7 +72,7 @@ const QUOTA_MAX = 100_000_000_000
  * suggests the one listed first.
  *
  * `usedAs` is the field of `NodeSettings` that the key determines, and `usedIn` is the main source file that reads this
- * field. A test checks both.
+ * field. A test checks both. `option` is its name in `OpenOptions`, if that is not the key's own in camelCase.
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
@@ -91,6 +91,7 @@ export const SETTINGS = {
   'cluster.name': {
     usedIn: 'src/program/node-options.ts',
     usedAs: 'clusterName',
+    option: 'clusterName',
     ...text(clusterNameSchema),
     default: 'gokeydb',
     comment:
@@ -99,6 +100,7 @@ export const SETTINGS = {
   'cluster.nodes': {
     usedIn: 'src/node/cluster/founding-setup.ts',
     usedAs: 'partitions',
+    option: 'partitions',
     ...number(partitionsSchema),
     /** Applies only to a cluster that is founded without a file, because a file must set this key. */
     default: 16,
@@ -223,6 +225,7 @@ export const SETTINGS = {
   'network.bind_ip': {
     usedIn: 'src/program/client-ports.ts',
     usedAs: 'httpHost',
+    option: 'bind',
     ...text(bindIpSchema),
     /**
      * Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless
@@ -300,4 +303,16 @@ export type GivenSettings = { readonly [Key in SettingKey]: ReturnType<(typeof S
 export const OVERRIDABLE_KEYS: Readonly<Record<string, 'one' | 'list'>> = Object.fromEntries([
   ...Object.entries(SETTINGS).flatMap(([key, { asText }]) => (asText === undefined ? [] : [[key, asText] as const])),
   ...Object.keys(TUNING).map((name) => [`tuning.${snakeCase(name)}`, 'one'] as const)
+])
+
+const camelCase = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())
+
+/** The same keys, by their names in `OpenOptions`: `redisPort`, `tls.cert`, `tuning.heartbeatMs`. */
+export const OPTION_KEYS: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(SETTINGS).flatMap(([key, row]) =>
+    row.asText === undefined
+      ? []
+      : [['option' in row ? row.option : camelCase(key.replace(/^\w+\./, '')), key] as const]
+  ),
+  ...Object.keys(TUNING).map((name) => [`tuning.${name}`, `tuning.${snakeCase(name)}`] as const)
 ])

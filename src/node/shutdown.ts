@@ -39,12 +39,14 @@ export class Shutdown {
    * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are
    * closed. The caller must enforce its own time limit, because `Shutdown` waits indefinitely.
    * @param onStep is called with the name of each step when that step begins
+   * @param hasOthers false for a lone node, whose announcement reaches nobody
    */
   constructor(
     node: StoppingNode,
     closeClients: () => () => boolean,
     nowMs: number,
-    onStep: (name: string) => void = () => {}
+    onStep: (name: string) => void = () => {},
+    hasOthers = true
   ) {
     let areClientsGone = (): boolean => false
     const nothing = (): void => {}
@@ -69,7 +71,7 @@ export class Shutdown {
         begin: () => {
           node.announceStop()
         },
-        isOver: (elapsedMs) => elapsedMs >= ANNOUNCE_MS
+        isOver: (elapsedMs) => !hasOthers || elapsedMs >= ANNOUNCE_MS
       },
       { name: 'flushing the disk', begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX }
     ]

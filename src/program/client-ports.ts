@@ -45,8 +45,10 @@ interface ServedNode {
 
 /** The open ports for HTTP and the Redis protocol. */
 export interface ClientPorts {
-  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. */
+  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. Empty without an HTTP port. */
   readonly url: string
+  /** The same with `redis` or `rediss`. Undefined without any port. */
+  readonly redisUrl: string | undefined
   /** Makes clients reconnect to other nodes. */
   drain(): void
   /** A stop begins: from now on connections are closed after their next answer, unless `drain` came first. */
@@ -55,16 +57,26 @@ export interface ClientPorts {
   stop(): Promise<unknown>
 }
 
+const NO_PORTS: ClientPorts = {
+  url: '',
+  redisUrl: undefined,
+  drain: () => {},
+  beginStop: () => {},
+  stop: () => Promise.resolve()
+}
+
 /**
  * Opens the ports for clients, behind one gate that decides who may do what.
  * @throws {ListenError} with a message for the operator
  */
 export async function openClientPorts(
-  settings: StartSettings & { readonly lab?: LabRelay | undefined },
+  settings: StartSettings & { readonly lab?: LabRelay | undefined; readonly hasNoHttpPort?: boolean },
   { api, timeMs, figures, signatures, budgets, connectionsMax, requestsMax }: ServedNode,
   log: Logger,
   undo: Undo
 ): Promise<ClientPorts> {
+  const hasHttpPort = settings.hasNoHttpPort !== true
+  if (!hasHttpPort && settings.redisPort === undefined) return NO_PORTS
   const gate = new Gate(api, log, {
     trusts: trustedBy(settings),
     timeMs: oncePerMs(timeMs),
@@ -99,20 +111,23 @@ export async function openClientPorts(
     gate
   )
 
-  const { port } = await http.listen(settings.httpHost, settings.httpPort)
+  const port = hasHttpPort ? (await http.listen(settings.httpHost, settings.httpPort)).port : undefined
   undo.push(
     () => http.stop(0),
     () => redis.stop(0)
   )
-  if (settings.redisPort !== undefined)
-    await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => {
-      http.admit(socket, to)
-    })
+  const redisPort =
+    settings.redisPort === undefined
+      ? port
+      : await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => {
+          http.admit(socket, to)
+        })
 
   let isDraining = false
   let idleMs: number | undefined
   return {
-    url: urlOf(settings, port),
+    url: port === undefined ? '' : urlOf(settings, port),
+    redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)

@@ -25,10 +25,13 @@ import { announcedUrl, configurationOf, connectionLimits, nodeOptionsOf, originO
  * `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the
  * process has an ipc channel. With `isInMemory`, the node has no files, and `dataDirectory` is ignored.
  */
-type NodeSettings = StartSettings & {
+export type NodeSettings = StartSettings & {
   readonly memory?: MemoryGauge
   readonly lab?: LabRelay | undefined
   readonly isInMemory?: boolean
+  readonly hasNoHttpPort?: boolean
+  /** For tests: makes `setCut` work. */
+  readonly canBeCut?: boolean
 }
 
 /** A running node. */
@@ -37,10 +40,11 @@ export interface RunningNode {
   readonly peer: PeerId
   /** Whether this is the first start of the node. */
   readonly isNew: boolean
-  /** For programs that embed a node: the same requests as over HTTP. */
+  /** The same requests as over HTTP. */
   readonly api: NodeApi
-  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`, at which clients reach this node. */
+  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`, at which clients reach this node. Empty without a port. */
   readonly http: string
+  readonly redisUrl: string | undefined
   readonly multiaddrs: readonly Multiaddr[]
   /**
    * Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it
@@ -52,6 +56,8 @@ export interface RunningNode {
    * that it is stopping.
    */
   stop(): Promise<void>
+  /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
+  setCut(isCut: boolean): void
 }
 
 /**
@@ -120,6 +126,7 @@ async function open(
   }
   const api = lateApi(() => driver)
   const connections = connectionLimits(budgets, log)
+  const cable = settings.canBeCut === true ? new Cable() : settings.lab && cableOf(settings.lab)
   const clients = await openClientPorts(
     settings,
     {
@@ -150,7 +157,7 @@ async function open(
             sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax
           },
           isDiskBehind: () => files?.isBehind === true,
-          cable: settings.lab && cableOf(settings.lab),
+          cable,
           logger: log
         },
         input
@@ -191,7 +198,9 @@ async function open(
     isNew: configurationBefore === undefined,
     api,
     http: clients.url,
+    redisUrl: clients.redisUrl,
     multiaddrs: transport.multiaddrs(),
+    setCut: (isCut) => cable?.setCut(isCut),
     drain: () => {
       started.drain()
       clients.drain()
@@ -239,7 +248,8 @@ async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, lo
       return () => isStopped
     },
     nowMs(),
-    logStep
+    logStep,
+    driver.members().length > 1
   )
   while (!shutdown.proceed(nowMs())) await delay(SHUTDOWN_CHECK_MS)
   await stopped

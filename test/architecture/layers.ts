@@ -69,6 +69,7 @@ const MODULES = [
   'client/http',
   'client/lab',
   'client/backup',
+  'embedded',
   'cli'
 ]
 
@@ -134,6 +135,8 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:'],
     pure: false
   },
+  // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
+  embedded: { modules: ['client/database'], packages: ['node:fs', 'node:worker_threads'], pure: false },
   cli: {
     modules: [
       'base',

@@ -1,5 +1,8 @@
 import { readFileSync } from 'node:fs'
-import { type RunningNode, parseCommandLine, resolveStart, silentLogger, startNode } from '../../../src/index.js'
+import { silentLogger } from '../../../src/base/index.js'
+import { parseCommandLine, resolveStart } from '../../../src/cli/index.js'
+import { startNode } from '../../../src/program/start-node.js'
+import type { RunningNode } from '../../../src/program/start-node.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 
 /**

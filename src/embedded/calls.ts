@@ -1,0 +1,169 @@
+import {
+  abortError,
+  after,
+  afterTick,
+  GoKeyDbError,
+  isWrite,
+  nowMs,
+  onAbort,
+  refusal,
+  TIMEOUT_MS_DEFAULT
+} from '../client/database/index.js'
+import type { RequestOptions } from '../client/database/index.js'
+import type { Call, Command } from './messages.js'
+
+/** The worker gets calls of so many bytes at once, or a single larger one. Others wait on the host. */
+const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
+/** What a call counts at least. That allows 1,024 at once: half of what a node with the least memory takes. */
+const CALL_BYTES = 4096
+/** What a scan counts, for its page. */
+const SCAN_BYTES = 256 * 1024
+
+interface PendingCall {
+  readonly id: number
+  readonly call: Call
+  readonly options: RequestOptions
+  readonly sizeBytes: number
+  readonly resolve: (result: unknown) => void
+  readonly reject: (error: GoKeyDbError) => void
+  readonly stopListening: () => void
+  /** Set while it waits for room. */
+  waiting: { readonly sinceMs: number; stopTimer: () => void } | undefined
+  isSent: boolean
+}
+
+/** The calls of a host that are not answered yet: those that the worker has, and a queue of the rest. */
+export class Calls {
+  readonly #send: (command: Command) => void
+  readonly #onIdle: () => void
+  /** Ids count up, so the queue is the calls from `#nextSentId` on. */
+  readonly #pending = new Map<number, PendingCall>()
+  #nextId = 0
+  #nextSentId = 0
+  #inFlightBytes = 0
+  #answeredMs = -Infinity
+
+  constructor(send: (command: Command) => void, onIdle: () => void) {
+    this.#send = send
+    this.#onIdle = onIdle
+  }
+
+  get isIdle(): boolean {
+    return this.#pending.size === 0
+  }
+
+  /** An id that no call has. */
+  takeId(): number {
+    return this.#nextId++
+  }
+
+  make(call: Call, options: RequestOptions): Promise<unknown> {
+    const { signal } = options
+    if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
+    return new Promise((resolve, reject) => {
+      const id = this.takeId()
+      const stopListening = onAbort(signal, () => {
+        if (pending.isSent) this.#send({ kind: 'cancel', id })
+        this.fail(id, abortError(signal as AbortSignal, mayHaveWritten(pending) ? 'unknown' : 'unchanged'))
+      })
+      const pending: PendingCall = {
+        id,
+        call,
+        options,
+        sizeBytes: sizeOf(call),
+        resolve,
+        reject,
+        stopListening,
+        waiting: undefined,
+        isSent: false
+      }
+      this.#pending.set(id, pending)
+      this.#sendWhatFits()
+      if (pending.isSent) return
+      pending.waiting = { sinceMs: nowMs(), stopTimer: () => {} }
+      this.#expireLater(pending)
+    })
+  }
+
+  answer(id: number, result: unknown): void {
+    this.#answeredMs = nowMs()
+    this.#take(id)?.resolve(result)
+  }
+
+  fail(id: number, error: GoKeyDbError): void {
+    this.#take(id)?.reject(error)
+  }
+
+  /** The worker is gone. `error` has the outcome `unchanged`. */
+  failAll(error: GoKeyDbError): void {
+    this.#nextSentId = this.#nextId
+    const unknown = new GoKeyDbError(`${error.message}; the write may or may not take effect`, {
+      code: error.code,
+      outcome: 'unknown',
+      cause: error.cause
+    })
+    for (const pending of this.#pending.values()) this.fail(pending.id, mayHaveWritten(pending) ? unknown : error)
+  }
+
+  #take(id: number): PendingCall | undefined {
+    const pending = this.#pending.get(id)
+    if (pending === undefined) return undefined
+    this.#pending.delete(id)
+    pending.stopListening()
+    pending.waiting?.stopTimer()
+    if (pending.isSent) this.#inFlightBytes -= pending.sizeBytes
+    this.#sendWhatFits()
+    if (this.isIdle) this.#onIdle()
+    return pending
+  }
+
+  #sendWhatFits(): void {
+    for (; this.#nextSentId < this.#nextId && this.#inFlightBytes < IN_FLIGHT_BYTES_MAX; this.#nextSentId++) {
+      const pending = this.#pending.get(this.#nextSentId)
+      // One whose time is over is left to its timer.
+      if (pending === undefined || this.#leftMs(pending) <= 0) continue
+      const { id, call, options } = pending
+      const timeoutMs = Math.max(1, Math.ceil(this.#leftMs(pending)))
+      pending.waiting?.stopTimer()
+      pending.isSent = true
+      this.#inFlightBytes += pending.sizeBytes
+      this.#send({ kind: 'call', id, call, timeoutMs, consistency: options.consistency })
+    }
+  }
+
+  /** The default timeout does not run while the queue moves, so a long queue fails only if the node does. */
+  #leftMs({ options: { timeoutMs }, waiting, id }: PendingCall): number {
+    if (waiting === undefined) return timeoutMs ?? TIMEOUT_MS_DEFAULT
+    if (id < this.#nextSentId) return 0
+    const sinceMs = timeoutMs === undefined ? Math.max(waiting.sinceMs, this.#answeredMs) : waiting.sinceMs
+    return sinceMs + (timeoutMs ?? TIMEOUT_MS_DEFAULT) - nowMs()
+  }
+
+  #expireLater(pending: PendingCall): void {
+    const look = (): void => {
+      if (pending.isSent || !this.#pending.has(pending.id)) return
+      if (this.#leftMs(pending) > 0) this.#expireLater(pending)
+      else
+        this.fail(
+          pending.id,
+          refusal('overloaded', 'the call waited behind earlier ones until its timeout; nothing was changed')
+        )
+    }
+    // After the host was blocked, timers come before the answers that have arrived meanwhile.
+    if (pending.waiting !== undefined)
+      pending.waiting.stopTimer = after(this.#leftMs(pending), () => {
+        afterTick(look)
+      })
+  }
+}
+
+const mayHaveWritten = ({ call, isSent }: PendingCall): boolean =>
+  isSent && (call.method === 'clear' || (call.method === 'transact' && isWrite(call.transaction)))
+
+function sizeOf(call: Call): number {
+  if (call.method !== 'transact') return call.method === 'scan' ? SCAN_BYTES : CALL_BYTES
+  let sizeBytes = 0
+  for (const list of [call.transaction.checks, call.transaction.operations])
+    for (const each of list) sizeBytes += each.key.length + ('value' in each ? each.value.length : 0)
+  return Math.max(CALL_BYTES, sizeBytes)
+}

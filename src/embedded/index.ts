@@ -1,0 +1,7 @@
+export { batching } from './messages.js'
+export type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
+export { startThread } from './node-thread.js'
+export type { NodeThread } from './node-thread.js'
+export { open } from './open.js'
+export { HOST_OPTIONS } from './options.js'
+export type { Logger, OpenOptions, ResourceLimits, TlsFiles, TuningOptions } from './options.js'

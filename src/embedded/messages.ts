@@ -1,0 +1,82 @@
+/** What the host and the worker (`src/program/worker.ts`) tell each other. Each message is a list of these. */
+import { afterTick } from '../client/database/index.js'
+import type {
+  Addresses,
+  Bytes,
+  ErrorCode,
+  Outcome,
+  RequestOptions,
+  ScanRequest,
+  StoreEvent,
+  Transaction,
+  WatchRequest
+} from '../client/database/index.js'
+
+/** The worker's `workerData`. */
+export interface ThreadData {
+  /** `OpenOptions` without `HOST_OPTIONS`, unchecked. */
+  readonly settings: Readonly<Record<string, unknown>>
+  readonly hasLogger: boolean
+  readonly canBeCut: boolean
+}
+
+export type Call =
+  | { readonly method: 'transact'; readonly transaction: Transaction }
+  | { readonly method: 'scan'; readonly request: ScanRequest }
+  | { readonly method: 'clear'; readonly database: number; readonly prefix: Bytes }
+  | { readonly method: 'count'; readonly database: number }
+  | { readonly method: 'members' }
+  | { readonly method: 'setCut'; readonly isCut: boolean }
+
+/** A `GoKeyDbError`, whose fields a structured clone would lose. */
+export interface Failure {
+  readonly code: ErrorCode
+  readonly outcome: Outcome
+  readonly message: string
+}
+
+export type Command =
+  | {
+      readonly kind: 'call'
+      readonly id: number
+      readonly call: Call
+      readonly timeoutMs: number
+      readonly consistency: RequestOptions['consistency']
+    }
+  | { readonly kind: 'watch'; readonly id: number; readonly request: WatchRequest }
+  /** Ends a watch, or the retries of a call. */
+  | { readonly kind: 'cancel'; readonly id: number }
+  /** The host has read events of this size, so the watch may send as much again. */
+  | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
+  /** The same for one line of the log. */
+  | { readonly kind: 'logged' }
+  /** Stops the node, and ends the thread. A node that is not ready yet says why. */
+  | { readonly kind: 'close' }
+
+export type Notice =
+  | { readonly kind: 'ready'; readonly addresses: Addresses }
+  | { readonly kind: 'answer'; readonly id: number; readonly result: unknown }
+  /** Of a call, or as the end of a watch. */
+  | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
+  | { readonly kind: 'event'; readonly id: number; readonly event: StoreEvent; readonly sizeBytes: number }
+  /** A line of JSON, as `createLogger` writes it. */
+  | { readonly kind: 'log'; readonly line: string }
+  /** Why the thread is about to end. */
+  | { readonly kind: 'ending'; readonly failure: Failure }
+
+/** Joins the items of one tick into one message. `flush` posts them at once. */
+export function batching<Item>(port: { postMessage(items: Item[]): void }): {
+  readonly send: (item: Item) => void
+  readonly flush: () => void
+} {
+  const items: Item[] = []
+  const flush = (): void => {
+    if (items.length > 0) port.postMessage(items.splice(0))
+  }
+  return {
+    send: (item) => {
+      if (items.push(item) === 1) afterTick(flush)
+    },
+    flush
+  }
+}

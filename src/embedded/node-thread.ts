@@ -1,0 +1,277 @@
+import { existsSync } from 'node:fs'
+import { Worker } from 'node:worker_threads'
+import { abortError, after, closedError, GoKeyDbError, messageOf, onAbort, refusal } from '../client/database/index.js'
+import type {
+  Addresses,
+  Backend,
+  Bytes,
+  Member,
+  Page,
+  RequestOptions,
+  ScanRequest,
+  StoreEvent,
+  Transaction,
+  TransactionAnswer,
+  WatchRequest
+} from '../client/database/index.js'
+import { Calls } from './calls.js'
+import { batching } from './messages.js'
+import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
+import { checkOpenOptions } from './options.js'
+import type { Logger, OpenOptions } from './options.js'
+
+/** A stop's own steps have limits that add up to 9 s. A thread that fails to open and takes longer is terminated. */
+const GIVE_UP_MS_MAX = 10_000
+
+/** The notices of one watch that have not been read. The worker's credit bounds them. */
+interface Inbox {
+  readonly events: Array<Extract<Notice, { kind: 'event' }>>
+  error: GoKeyDbError | undefined
+  wake: () => void
+}
+
+/**
+ * Starts a node in a worker thread, and resolves when it is ready.
+ * @throws {GoKeyDbError} as `open` does, once the thread has ended
+ */
+export async function startThread(options?: OpenOptions, faults?: { readonly canBeCut: true }): Promise<NodeThread> {
+  const { logger, signal, timeoutMs, resourceLimits, settings } = checkOpenOptions(options)
+  if (signal?.aborted === true) throw abortError(signal, 'unchanged')
+  const data = { settings, hasLogger: logger !== undefined, canBeCut: faults?.canBeCut === true }
+  const thread = new NodeThread(newWorker(data, resourceLimits), logger)
+  await thread.start(timeoutMs, signal)
+  return thread
+}
+
+function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
+  // As in `src/main.ts`.
+  const bundle = new URL('../../bundle/worker.js', import.meta.url)
+  try {
+    // The host's flags and NODE_OPTIONS are meant for its own code: `--input-type` would stop the worker, and loaders
+    // would slow it down. Its output is not passed on.
+    return new Worker(existsSync(bundle) ? bundle : new URL('../program/worker.js', import.meta.url), {
+      name: 'gokeydb',
+      workerData,
+      resourceLimits,
+      execArgv: [],
+      env: {},
+      stdout: true,
+      stderr: true
+    })
+  } catch (error) {
+    throw refusal('open_failed', `no worker thread can be started: ${messageOf(error)}`, error)
+  }
+}
+
+const errorOf = (failure: Failure): GoKeyDbError => new GoKeyDbError(failure.message, failure)
+
+/** A node in a worker thread, as its host sees it. */
+export class NodeThread implements Backend {
+  addresses: Addresses | undefined
+  readonly #worker: Worker
+  readonly #logger: Logger | undefined
+  readonly #send: (command: Command) => void
+  readonly #calls: Calls
+  readonly #watches = new Map<number, Inbox>()
+  readonly #exited: Promise<void>
+  #onReady = (): void => {}
+  #isClosing = false
+  #isReferenced = true
+  /** Why the thread ends or has ended. Later calls reject with it. */
+  #end: GoKeyDbError | undefined
+
+  constructor(worker: Worker, logger: Logger | undefined) {
+    this.#worker = worker
+    this.#logger = logger
+    this.#send = batching<Command>(worker).send
+    this.#calls = new Calls(this.#send, () => {
+      this.#reference()
+    })
+    worker.on('message', (notices: readonly Notice[]) => {
+      for (const notice of notices) this.#receive(notice)
+    })
+    worker.on('error', (error) => {
+      this.#end ??= this.#crash(messageOf(error), error)
+    })
+    // Calls fail only now, so that whoever sees that can open the directory again.
+    this.#exited = new Promise((resolve) => {
+      worker.once('exit', () => {
+        const error = (this.#end ??= this.#isClosing ? closedError() : this.#crash('its thread has ended'))
+        this.#calls.failAll(error)
+        for (const id of this.#watches.keys()) this.#endWatch(id, error)
+        if (error.code === 'crashed') this.#log('error', error.message, {})
+        resolve()
+      })
+    })
+  }
+
+  /** Waits until the node is ready. */
+  async start(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+    let stopTimer = (): void => {}
+    const giveUp = (): void => {
+      stopTimer()
+      stopTimer = after(GIVE_UP_MS_MAX, () => void this.#worker.terminate())
+      this.#askToClose()
+    }
+    stopTimer = after(timeoutMs, giveUp)
+    const stopListening = onAbort(signal, giveUp)
+    await Promise.race([this.#exited, new Promise<void>((resolve) => (this.#onReady = resolve))])
+    stopTimer()
+    stopListening()
+    if (this.addresses !== undefined) return
+    if (signal?.aborted === true) throw abortError(signal, 'unchanged')
+    throw this.#end === undefined || this.#end.code === 'closed'
+      ? refusal('open_failed', 'the node was not ready within options.timeout')
+      : this.#end
+  }
+
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer> {
+    return this.#call({ method: 'transact', transaction }, options)
+  }
+
+  scan(request: ScanRequest, options: RequestOptions): Promise<Page> {
+    return this.#call({ method: 'scan', request }, options)
+  }
+
+  clear(database: number, prefix: Bytes, options: RequestOptions): Promise<number> {
+    return this.#call({ method: 'clear', database, prefix }, options)
+  }
+
+  count(database: number, options: RequestOptions): Promise<number> {
+    return this.#call({ method: 'count', database }, options)
+  }
+
+  members(options: RequestOptions): Promise<readonly Member[]> {
+    return this.#call({ method: 'members' }, options)
+  }
+
+  async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    if (this.#end !== undefined) throw this.#end
+    const id = this.#calls.takeId()
+    const inbox: Inbox = { events: [], error: undefined, wake: () => {} }
+    // Also at the abort, because the reader may never ask for the next event.
+    const cancel = (): void => {
+      if (this.#watches.has(id)) this.#send({ kind: 'cancel', id })
+      this.#endWatch(id, undefined)
+    }
+    this.#watches.set(id, inbox)
+    this.#reference()
+    this.#send({ kind: 'watch', id, request })
+    const stopListening = onAbort(signal, cancel)
+    try {
+      while (!signal.aborted) {
+        const next = inbox.events.shift()
+        if (next !== undefined) {
+          this.#send({ kind: 'credit', id, sizeBytes: next.sizeBytes })
+          yield next.event
+        } else if (inbox.error === undefined) await new Promise<void>((resolve) => (inbox.wake = resolve))
+        else throw inbox.error
+      }
+    } finally {
+      stopListening()
+      cancel()
+    }
+  }
+
+  /** Resolves when the thread has ended, also if it crashed before. */
+  async close(): Promise<void> {
+    this.#askToClose()
+    await this.#exited
+  }
+
+  /** Ends the thread at once, as a crash does. */
+  async kill(): Promise<void> {
+    this.#end ??= this.#crash('it was killed')
+    this.#reference()
+    await Promise.all([this.#worker.terminate(), this.#exited])
+  }
+
+  /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
+  async setCut(isCut: boolean): Promise<void> {
+    await this.#call({ method: 'setCut', isCut }, {})
+  }
+
+  #call<Result>(call: Call, options: RequestOptions): Promise<Result> {
+    if (this.#end !== undefined) return Promise.reject(this.#end)
+    const answered = this.#calls.make(call, options)
+    this.#reference()
+    return answered as Promise<Result>
+  }
+
+  #askToClose(): void {
+    this.#isClosing = true
+    this.#reference()
+    this.#send({ kind: 'close' })
+  }
+
+  /** The thread keeps the process alive as long as anybody waits for it, here or at a port. */
+  #reference(): void {
+    const { addresses } = this
+    const isNeeded =
+      addresses === undefined ||
+      addresses.multiaddrs.length > 0 ||
+      addresses.redisUrl !== undefined ||
+      !this.#calls.isIdle ||
+      this.#watches.size > 0 ||
+      this.#isClosing ||
+      this.#end !== undefined
+    if (isNeeded === this.#isReferenced) return
+    this.#isReferenced = isNeeded
+    if (isNeeded) this.#worker.ref()
+    else this.#worker.unref()
+  }
+
+  #receive(notice: Notice): void {
+    switch (notice.kind) {
+      case 'answer':
+        this.#calls.answer(notice.id, notice.result)
+        break
+      case 'failed':
+        if (this.#watches.has(notice.id)) this.#endWatch(notice.id, errorOf(notice.failure))
+        else this.#calls.fail(notice.id, errorOf(notice.failure))
+        break
+      case 'event':
+        this.#watches.get(notice.id)?.events.push(notice)
+        this.#watches.get(notice.id)?.wake()
+        break
+      case 'log': {
+        const { level, msg, ...fields } = JSON.parse(notice.line) as { level: keyof Logger; msg: string; time?: string }
+        delete fields.time
+        this.#log(level, msg, fields)
+        this.#send({ kind: 'logged' })
+        break
+      }
+      case 'ready':
+        if (this.#isClosing) break
+        this.addresses = notice.addresses
+        this.#reference()
+        this.#onReady()
+        break
+      case 'ending':
+        this.#end ??= notice.failure.code === 'crashed' ? this.#crash(notice.failure.message) : errorOf(notice.failure)
+        this.#reference()
+    }
+  }
+
+  #endWatch(id: number, error: GoKeyDbError | undefined): void {
+    const inbox = this.#watches.get(id)
+    if (inbox === undefined) return
+    this.#watches.delete(id)
+    this.#reference()
+    inbox.error = error
+    inbox.wake()
+  }
+
+  #crash(reason: string, cause?: unknown): GoKeyDbError {
+    return this.addresses === undefined
+      ? refusal('open_failed', `the node could not start: ${reason}`, cause)
+      : refusal('crashed', `the node has crashed, and must be opened again: ${reason}`, cause)
+  }
+
+  #log(level: keyof Logger, message: string, fields: Record<string, unknown>): void {
+    // A logger that throws or rejects has nowhere to be reported.
+    new Promise((resolve) => {
+      resolve(this.#logger?.[level](message, fields))
+    }).catch(() => {})
+  }
+}

@@ -1,0 +1,210 @@
+import {
+  checkFunction,
+  checkOptions,
+  checkSignal,
+  checkMs,
+  invalidArgument,
+  mustBe,
+  TIMER_MS_MAX
+} from '../client/database/index.js'
+
+/**
+ * Takes a node's log. `console` and winston fit as they are. pino takes the fields first, so give it
+ * `{ info: (message, fields) => log.info(fields, message), … }`. What a method throws is ignored.
+ */
+export type Logger = Readonly<
+  Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: Record<string, unknown>) => unknown>
+>
+
+/** As for a `Worker` of Node.js, in MiB. A node that exceeds them crashes, and the process lives on. */
+export interface ResourceLimits {
+  /** The main heap. If the process has `--max-old-space-size`, that holds instead. */
+  readonly maxOldGenerationSizeMb?: number | undefined
+  /** The heap for new objects. */
+  readonly maxYoungGenerationSizeMb?: number | undefined
+  /** Compiled code. */
+  readonly codeRangeSizeMb?: number | undefined
+  /** The stack. */
+  readonly stackSizeMb?: number | undefined
+}
+
+/** Paths of PEM files. Changed files are used within seconds. */
+export interface TlsFiles {
+  /** The certificate, followed by those of its issuers. */
+  readonly cert: string
+  /** Its private key. */
+  readonly key: string
+  /** The authorities whose certificates clients may present. */
+  readonly ca?: string | undefined
+}
+
+/** The section `tuning` of `config.yaml`, which gives each number's range and effects. */
+export interface TuningOptions {
+  /** How often a master tells its slaves that it is alive. Default 100. */
+  readonly heartbeatMs?: number | undefined
+  /** How long a slave waits for its master before it begins an election. Default 1,000. */
+  readonly electionTimeoutMs?: number | undefined
+  /** Above 0, masters answer reads from a lease, and rely on clocks that drift no more than this. Default 0. */
+  readonly clockDriftPercentMax?: number | undefined
+  /** How often a node probes a member. Default 1,000. */
+  readonly probeIntervalMs?: number | undefined
+  /** How long it waits for the answer before it asks others to probe. Default 500. */
+  readonly probeTimeoutMs?: number | undefined
+  /** How often it exchanges the whole list of members with another. Default 30,000. */
+  readonly syncIntervalMs?: number | undefined
+  /** How often it tries to reach a dead member. Default 10,000. */
+  readonly reconnectIntervalMs?: number | undefined
+  /** How long it remembers a dead member. Default: a day. */
+  readonly deadRememberedMs?: number | undefined
+  /** How long a member may be dead before its replicas are made anew on others. Default 300,000. */
+  readonly replaceAfterMs?: number | undefined
+  /** The deadline of requests at the client ports. Default 5,000. */
+  readonly timeoutMsDefault?: number | undefined
+  /** How many requests the node works on at once. Default: 10,000, or fewer to fit `memory`. */
+  readonly requestsMax?: number | undefined
+  /** How much log is kept for replicas that are behind. Default 64 MiB. */
+  readonly logRetainBytes?: number | undefined
+  /** How much history is kept for watches that continue. Default 256 MiB. */
+  readonly historyBytes?: number | undefined
+}
+
+/**
+ * The settings of `config.yaml`, and a few for the thread. No environment variable is read. Paths are relative to the
+ * working directory.
+ */
+export interface OpenOptions {
+  /** The data directory, which is created if it is missing. Without it, the data is in memory until `close`. */
+  readonly path?: string | undefined
+  /** This node's name in its cluster. Default: the one it had, or `node-` and the end of its peer id. */
+  readonly name?: string | undefined
+  /**
+   * Where this node listens for other nodes: `HOST:PORT`, or a multiaddr such as `/ip4/0.0.0.0/tcp/9080`. Port 0 picks
+   * a free one; see `db.multiaddrs`. Needs `path`. Default: nowhere, or with `join` at a free port, which only this
+   * machine can reach if all of `join` is on it.
+   */
+  readonly listen?: string | readonly string[] | undefined
+  /** Instead of `listen`: the port for other nodes, at `bind`. */
+  readonly p2pPort?: number | undefined
+  /**
+   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`. A node that has any never founds a
+   * cluster, so leave it out or empty for the first.
+   */
+  readonly join?: string | readonly string[] | undefined
+  /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
+  readonly announce?: string | readonly string[] | undefined
+  /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */
+  readonly secret?: string | undefined
+  /** Instead of `secret`: a file that holds it. */
+  readonly secretFile?: string | undefined
+  /** For nodes that refuse `secret`, while you change it. */
+  readonly fallbackSecret?: string | undefined
+  /** Instead of `fallbackSecret`: a file that holds it. */
+  readonly fallbackSecretFile?: string | undefined
+  /** Also connects to nodes without a secret, while you introduce or remove it. */
+  readonly fallbackWithoutSecret?: boolean | undefined
+  /** The name of a new cluster. Default `gokeydb`. */
+  readonly clusterName?: string | undefined
+  /** The partitions of a new cluster: a power of two up to 1,024. Default 16, or 1 in memory. */
+  readonly partitions?: number | undefined
+  /** The replicas of each partition of a new cluster. Default 3. */
+  readonly replicas?: number | undefined
+  /**
+   * The memory for which caches, buffers and queues are sized: bytes, or a text such as `1GiB`. At least 256 MiB.
+   * Default 512 MiB. For a hard limit see `resourceLimits`.
+   */
+  readonly memory?: number | string | undefined
+  /** A port for HTTP and Redis clients, and the web page. 0 picks a free one; see `db.url`. Default: none. */
+  readonly port?: number | undefined
+  /** A port for Redis clients only. 0 picks a free one; see `db.redisUrl`. Default: none. */
+  readonly redisPort?: number | undefined
+  /** The database in which a Redis connection begins. Default 0. */
+  readonly redisDatabase?: number | undefined
+  /** The IP address of all ports but those of `listen`; `0.0.0.0` for all addresses. Default `127.0.0.1`. */
+  readonly bind?: string | undefined
+  /** Makes the ports for clients speak TLS. */
+  readonly tls?: TlsFiles | undefined
+  /** The origins of web pages that may use `port`, such as `https://shop.example`. */
+  readonly origins?: string | readonly string[] | undefined
+  /** Whether clients on this machine need a token at the ports too. Others always do. */
+  readonly requireToken?: boolean | undefined
+  /** Lets ANYONE who reaches the ports read, write and administer without a token. */
+  readonly insecure?: boolean | undefined
+  /** Logs each request at the ports, without keys and values. */
+  readonly accessLog?: boolean | undefined
+  /** The requests that each client may make at the ports. Default: no limit. */
+  readonly clientRequestsPerSecond?: number | undefined
+  /** The bytes that each client may send and receive there. Default: no limit. */
+  readonly clientBytesPerSecond?: number | undefined
+  /** The connections that each client may have there. Default: no limit. */
+  readonly clientConnectionsMax?: number | undefined
+  /** For how many ms `close` keeps the ports serving while `/readyz` answers 503. Default 0. */
+  readonly drain?: number | undefined
+  /** Timeouts and sizes that few need to change. */
+  readonly tuning?: TuningOptions | undefined
+  /**
+   * Without one, nothing is logged. While 1,000 lines wait for your thread, further ones are dropped, and the next says
+   * how many in `linesLost`.
+   */
+  readonly logger?: Logger | undefined
+  /** The lowest level that `logger` gets. Default `info`. */
+  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent' | undefined
+  /** Gives up opening. It has no effect once `open` has resolved. */
+  readonly signal?: AbortSignal | undefined
+  /** How long to wait until the node is ready, in ms, or Infinity. Default 60,000. */
+  readonly timeout?: number | undefined
+  /** Hard limits of the thread's memory. Default: those of Node.js. */
+  readonly resourceLimits?: ResourceLimits | undefined
+}
+
+/** The options that are checked here. The worker checks all others. */
+export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits'] as const
+
+const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
+/** Time for the other members of a cluster to be started too, and for a new one to get its copies. */
+const OPEN_TIMEOUT_MS_DEFAULT = 60_000
+
+interface CheckedOptions {
+  readonly logger: Logger | undefined
+  readonly signal: AbortSignal | undefined
+  readonly timeoutMs: number
+  readonly resourceLimits: Readonly<Record<string, number>>
+  /** A copy of the other options, unchecked. */
+  readonly settings: Readonly<Record<string, unknown>>
+}
+
+export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions {
+  const { logger, signal, timeout, resourceLimits, ...settings } = checkOptions(
+    given,
+    Object.keys(given ?? {}) as Array<keyof OpenOptions>
+  )
+  if (logger !== undefined)
+    for (const level of ['debug', 'info', 'warn', 'error'] as const)
+      checkFunction(`options.logger.${level}`, (Object(logger) as Logger)[level])
+  const limits = Object.entries<unknown>(checkOptions(resourceLimits, LIMITS, 'options.resourceLimits'))
+  return {
+    logger,
+    signal: checkSignal(signal),
+    timeoutMs:
+      timeout === Infinity ? timeout : checkMs('options.timeout', timeout ?? OPEN_TIMEOUT_MS_DEFAULT, 1, TIMER_MS_MAX),
+    resourceLimits: Object.fromEntries(
+      limits.flatMap(([name, size]) => (size === undefined ? [] : [[name, checkLimit(name, size)]]))
+    ),
+    settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, copyOf(name, value)]))
+  }
+}
+
+/** V8 aborts the whole process if it cannot set a thread up within its limits. */
+function checkLimit(name: string, size: unknown): number {
+  const [min, max] = name === 'stackSizeMb' ? [1, 256] : name === 'codeRangeSizeMb' ? [16, 2048] : [16, 1 << 20]
+  if (typeof size === 'number' && size >= min && size <= max) return size
+  throw mustBe(`options.resourceLimits.${name}`, `a number of MiB from ${min} to ${max}`, size)
+}
+
+function copyOf(name: string, value: unknown): unknown {
+  try {
+    return structuredClone(value)
+  } catch {
+    // The error is no cause, because it quotes the value, which may be a secret.
+    throw invalidArgument(`options.${name}`, 'must be plain data, such as a string or a number')
+  }
+}

@@ -1,0 +1,115 @@
+import { describeKvError, outcomeByCode } from '../base/index.js'
+import type { KvErrorDetail } from '../base/index.js'
+import { isTemporary, pauseMs, refusal, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
+import type { WatchRequest } from '../client/database/index.js'
+import type { Command, Notice } from '../embedded/index.js'
+import type { WatchEvent, WatchHandle } from '../ports/index.js'
+import { nowMs } from '../runtime/index.js'
+import { askNode, eventOf, watchRequestOf } from './host-shapes.js'
+import type { RunningNode } from './start-node.js'
+
+/** How much of a watch may wait for its reader on the host. Beyond that, the node's own queue and rules apply. */
+const WATCH_CREDIT_BYTES = 256 * 1024
+/** About what the objects of an event or a change take, besides keys and values. */
+const OVERHEAD_BYTES = 200
+
+interface OpenRequest {
+  readonly endMs: number
+  failureCount: number
+  /** Only for a watch. */
+  handle?: WatchHandle
+  unreadBytes: number
+}
+
+/**
+ * The calls and watches of the host, in the worker. Each is tried until its timeout. Nothing here waits for the host.
+ */
+export class HostRequests {
+  readonly #node: RunningNode
+  readonly #send: (notice: Notice) => void
+  readonly #open = new Map<number, OpenRequest>()
+
+  constructor(node: RunningNode, send: (notice: Notice) => void) {
+    this.#node = node
+    this.#send = send
+  }
+
+  call({ id, call, timeoutMs, consistency = 'linearizable' }: Extract<Command, { kind: 'call' }>): void {
+    const { endMs } = this.#begin(id, timeoutMs)
+    // The node itself repeats a write through failovers, and its session has it applied at most once.
+    const attempt = (): void => {
+      askNode(
+        this.#node,
+        call,
+        { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency },
+        (result) => {
+          if (this.#open.delete(id)) this.#send({ kind: 'answer', id, result })
+        },
+        (detail) => {
+          this.#retryOrFail(id, detail, attempt)
+        }
+      )
+    }
+    attempt()
+  }
+
+  watch(id: number, request: WatchRequest): void {
+    const open = this.#begin(id, TIMEOUT_MS_DEFAULT)
+    let hasBegun = false
+    const event = (received: WatchEvent): boolean => {
+      if (received.kind === 'ended') {
+        const { position, detail } = received
+        if (hasBegun && position !== undefined && position !== 'start') event({ kind: 'mark', position })
+        this.#retryOrFail(id, detail, hasBegun ? undefined : attempt)
+        return false
+      }
+      hasBegun = true
+      let sizeBytes = OVERHEAD_BYTES
+      for (const { key, value, previous } of received.kind === 'changes' ? received.changes : [])
+        sizeBytes += OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (previous?.length ?? 0)
+      this.#send({ kind: 'event', id, event: eventOf(received), sizeBytes })
+      open.unreadBytes += sizeBytes
+      return open.unreadBytes < WATCH_CREDIT_BYTES
+    }
+    const attempt = (): void => {
+      open.handle = this.#node.api.store.watch(watchRequestOf(request), { event })
+    }
+    attempt()
+  }
+
+  credit(id: number, sizeBytes: number): void {
+    const open = this.#open.get(id)
+    if (open === undefined) return
+    const wasPaused = open.unreadBytes >= WATCH_CREDIT_BYTES
+    open.unreadBytes -= sizeBytes
+    if (wasPaused && open.unreadBytes < WATCH_CREDIT_BYTES) open.handle?.resume()
+  }
+
+  cancel(id: number): void {
+    this.#open.get(id)?.handle?.cancel()
+    this.#open.delete(id)
+  }
+
+  #begin(id: number, timeoutMs: number): OpenRequest {
+    const open = { endMs: nowMs() + timeoutMs, failureCount: 0, unreadBytes: 0 }
+    this.#open.set(id, open)
+    return open
+  }
+
+  #retryOrFail(id: number, detail: KvErrorDetail, attempt: (() => void) | undefined): void {
+    const open = this.#open.get(id)
+    if (open === undefined) return
+    const { code } = detail
+    const [outcome, message] = [outcomeByCode[code], describeKvError(detail)]
+    const waitMs = pauseMs(++open.failureCount)
+    const mayRepeat = outcome === 'unchanged' && isTemporary(refusal(code, message)) && nowMs() + waitMs < open.endMs
+    if (attempt !== undefined && mayRepeat) {
+      setTimeout(() => {
+        if (this.#open.has(id)) attempt()
+      }, waitMs)
+    } else {
+      this.#open.delete(id)
+      this.#send({ kind: 'failed', id, failure: { code, outcome, message } })
+    }
+  }
+}

@@ -1,0 +1,204 @@
+/** Translates between the plain data of a `Backend` and the node's API. */
+import { isUtf8 } from 'node:buffer'
+import { INVALID_REASONS, operationOf } from '../../protocols/kv/index.js'
+import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
+import { toRevision, unreachable } from '../base/index.js'
+import type { KvErrorDetail } from '../base/index.js'
+import type * as Host from '../client/database/index.js'
+import type { Call } from '../embedded/index.js'
+import type { Failed, KeyBound, KvAnswer, NodeApi, ScannedKey, WatchEvent, WatchRequest } from '../ports/index.js'
+import type { RunningNode } from './start-node.js'
+
+/** Larger values cross as bytes, which the limit of the worker's heap does not count. */
+const TEXT_BYTES_MAX = 4096
+
+interface Options {
+  readonly timeoutMs: number
+  readonly consistency: Consistency
+}
+
+/** Makes one attempt. `answer` gets what the `Backend`'s method of that name returns. */
+export function askNode(
+  node: RunningNode,
+  call: Call,
+  options: Options,
+  answer: (result: unknown) => void,
+  fail: (detail: KvErrorDetail) => void
+): void {
+  const { api } = node
+  const then =
+    <Answer extends { readonly kind: string }>(resultOf: (found: Answer) => unknown) =>
+    (found: Answer | Failed): void => {
+      if (found.kind === 'failed') fail((found as Failed).detail)
+      else answer(resultOf(found as Answer))
+    }
+  switch (call.method) {
+    case 'transact':
+      if (tookShortWay(api, call.transaction, options, then(shortAnswerOf))) return
+      api.store.transact(transactionOf(call.transaction), options, (found) => {
+        if (found.kind === 'failed') fail(found.detail)
+        else if (found.kind === 'invalid')
+          fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
+        else if (found.kind === 'conflict') answer({ kind: 'conflict', check: found.check, revision: found.revision })
+        else
+          answer(
+            committed(
+              found.revision,
+              found.results?.map((each) => resultOf(each, found.revision))
+            )
+          )
+      })
+      return
+    case 'scan': {
+      const { prefix, lower, upper } = call.request
+      const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
+      api.store.scan(request, options, (found) => {
+        if (found.kind === 'failed') fail(found.detail)
+        else answer({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
+      })
+      return
+    }
+    case 'clear':
+      api.store.clear({ database: call.database, prefix: prefixOf(call.prefix) }, options, then(keyCountOf))
+      return
+    case 'count':
+      api.store.count(call.database, options, then(keyCountOf))
+      return
+    case 'members':
+      answer(membersOf(api))
+      return
+    case 'setCut':
+      node.setCut(call.isCut)
+      answer(undefined)
+      return
+    default:
+      unreachable(call)
+  }
+}
+
+const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
+
+/** A plain get, set or delete of a text key in database 0 needs no transaction. */
+function tookShortWay(
+  api: NodeApi,
+  { database, checks, operations }: Host.Transaction,
+  options: Options,
+  answer: (answer: KvAnswer) => void
+): boolean {
+  const [only] = operations
+  if (database !== 0 || checks.length > 0 || operations.length !== 1 || typeof only?.key !== 'string') return false
+  if (only.op === 'get') api.get(bytesIn(only.key), options, answer)
+  else if (only.op === 'delete') api.write({ op: 'delete', key: bytesIn(only.key) }, options, answer)
+  else if (only.op === 'set' && only.expiry === undefined)
+    api.write({ op: 'set', key: bytesIn(only.key), value: bytesIn(only.value) }, options, answer)
+  else return false
+  return true
+}
+
+const committed = (revision: number, results: readonly Host.OperationResult[] | undefined): Host.TransactionAnswer => ({
+  kind: 'committed',
+  revision,
+  results
+})
+
+function shortAnswerOf(found: Exclude<KvAnswer, Failed>): Host.TransactionAnswer {
+  if (found.kind === 'missing') return committed(0, [{}])
+  const { revision } = found
+  return committed(revision, [found.kind === 'set' ? { revision } : resultOf(found, revision)])
+}
+
+/** The node keeps these. They are views of Node.js' pool or of the message, and neither is written again. */
+const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
+
+/** A message would take along the whole buffer behind a view, so this is a copy. Strings are the fastest to clone. */
+const bytesOut = (bytes: Uint8Array): Host.Bytes =>
+  bytes.length <= TEXT_BYTES_MAX && isUtf8(bytes)
+    ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
+    : new Uint8Array(bytes)
+
+const prefixOf = (prefix: Host.Bytes | undefined): Uint8Array | undefined =>
+  prefix === undefined || prefix.length === 0 ? undefined : bytesIn(prefix)
+
+const boundOf = (bound: Host.Bound | undefined): KeyBound | undefined => bound && { ...bound, key: bytesIn(bound.key) }
+
+const transactionOf = ({ database, checks, operations }: Host.Transaction): Transaction => ({
+  database,
+  checks: checks.map(checkOf),
+  operations: operations.map((each) =>
+    operationOf(
+      each.op,
+      bytesIn(each.key),
+      'value' in each ? bytesIn(each.value) : undefined,
+      'by' in each ? each.by : undefined,
+      'expiry' in each ? each.expiry : undefined
+    )
+  ),
+  onFailure: 'abort'
+})
+
+function checkOf(check: Host.Check): Check {
+  const key = bytesIn(check.key)
+  if ('value' in check) return { kind: 'value', key, value: bytesIn(check.value) }
+  if ('revision' in check && check.revision > 0) return { kind: 'revision', key, revision: toRevision(check.revision) }
+  return { kind: 'present' in check ? 'present' : 'absent', key }
+}
+
+/** @param revision that of the transaction */
+function resultOf(result: OperationResult, revision: number): Host.OperationResult {
+  switch (result.kind) {
+    case 'value':
+      return { value: bytesOut(result.value), revision: result.revision, expiresAtMs: result.expiresAtMs }
+    case 'set':
+      return { revision, expiresAtMs: result.expiresAtMs }
+    case 'delete':
+      return { deleted: result.deleted }
+    case 'add':
+      return { value: String(result.sum), expiresAtMs: result.expiresAtMs }
+    case 'expiry':
+      return { revision: result.revision, expiresAtMs: result.expiresAtMs }
+    case 'missing':
+    case 'invalid':
+      return {}
+    default:
+      return unreachable(result)
+  }
+}
+
+const entryOf = ({ key, revision, value, expiresAtMs }: ScannedKey): Host.StoredEntry => ({
+  key: bytesOut(key),
+  revision,
+  value: value && bytesOut(value),
+  expiresAtMs
+})
+
+const membersOf = (api: NodeApi): Host.Member[] =>
+  api
+    .members()
+    .map(({ name, peer, health, leaving, multiaddrs, http }) => ({
+      name,
+      peer,
+      health,
+      leaving,
+      multiaddrs,
+      url: http === '' ? undefined : http
+    }))
+
+export const watchRequestOf = ({ database, keys, prefixes, ...rest }: Host.WatchRequest): WatchRequest => ({
+  ...rest,
+  targets: [
+    ...keys.map((key) => ({ database, kind: 'key' as const, key: bytesIn(key) })),
+    ...prefixes.map((key) => ({ database, kind: 'prefix' as const, key: bytesIn(key) }))
+  ]
+})
+
+export function eventOf(event: Exclude<WatchEvent, { kind: 'ended' }>): Host.StoreEvent {
+  if (event.kind !== 'changes') return event
+  const changes = event.changes.map((change): Host.StoredChange => ({
+    ...entryOf(change),
+    kind: change.kind,
+    previous: change.previous && bytesOut(change.previous),
+    isPreviousOmitted: change.isPreviousOmitted,
+    buckets: change.buckets
+  }))
+  return { kind: 'changes', changes, position: event.position }
+}

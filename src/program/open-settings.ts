@@ -1,0 +1,149 @@
+/** The options of `open` as the settings of a node. They are checked like flags, by the rows of `SETTINGS`. */
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { resolveStart, START_FLAGS } from '../cli/index.js'
+import { checkFlag, checkOptions, invalidArgument, mustBe, refusal } from '../client/database/index.js'
+import {
+  formatProblem,
+  formatTcpAddress,
+  INVITE_FILE,
+  isLoopbackMultiaddr,
+  OPTION_KEYS,
+  OVERRIDABLE_KEYS,
+  parsePeerAddress
+} from '../config/index.js'
+import type { KeyOverride } from '../config/index.js'
+import { HOST_OPTIONS } from '../embedded/index.js'
+import type { NodeSettings } from './start-node.js'
+
+const MIB = 1024 * 1024
+/** A guest takes less than the owner of a process would. With this, caches are about a quarter of their full size. */
+const MEMORY_DEFAULT = '512MiB'
+
+/** The options that are flags of `gokeydb start`, but no keys of the configuration. */
+const FLAG_OPTIONS = ['name', 'logLevel', 'insecure']
+/** All options, with a dot for those in an object. */
+export const OPTION_NAMES = [...OPTION_KEYS.keys(), ...FLAG_OPTIONS, ...HOST_OPTIONS]
+
+type Given = Readonly<Record<string, unknown>>
+
+/** @throws {GoKeyDbError} `invalid_argument`, with all problems that the configuration's own checks find */
+export function openSettings(options: Given): NodeSettings {
+  const given = flattened(options)
+  const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
+  const peerOption = ['join', 'listen', 'p2pPort'].find(has)
+  if (peerOption !== undefined && !has('path'))
+    throw invalidArgument(
+      `options.${peerOption}`,
+      'needs options.path: a member that forgets its votes and writes at a restart would endanger the data of the others'
+    )
+  if (peerOption === undefined && has('announce'))
+    throw invalidArgument('options.announce', 'needs options.listen: this node has no port for other nodes')
+  if (options['tls'] !== undefined && !(has('tls.cert') && has('tls.key')))
+    throw invalidArgument('options.tls', 'needs both cert and key, the paths of PEM files')
+
+  const defaults = {
+    port: 0,
+    p2pPort: has('listen') ? undefined : 0,
+    memory: MEMORY_DEFAULT,
+    partitions: has('path') ? undefined : 1
+  }
+  const values = new Map(given)
+  for (const [name, value] of Object.entries(defaults)) if (!has(name)) values.set(name, value)
+  if (!has('listen') && !has('p2pPort') && !has('bind')) values.set('listen', listenFor(given.get('join')))
+  const text = (name: string): { value: string; source: string } | undefined => {
+    const value = given.get(name)
+    if (value !== undefined && typeof value !== 'string') throw mustBe(`options.${name}`, 'a string', value)
+    return value === undefined ? undefined : { value, source: `options.${name}` }
+  }
+  const isInsecure = checkFlag('options.insecure', given.get('insecure'))
+  const resolved = resolveStart(
+    {
+      config: undefined,
+      node: undefined,
+      nodeCount: undefined,
+      leave: undefined,
+      name: text('name'),
+      logLevel: text('logLevel'),
+      insecure: isInsecure ? { value: '1', source: 'options.insecure' } : undefined,
+      environment: [],
+      flags: [...OPTION_KEYS].flatMap(([name, key]) => overridesOf(name, key, values.get(name)))
+    },
+    (path) => {
+      if (!has('path') && basename(path) === INVITE_FILE) throw new Error('a store in memory has no directory')
+      return readFileSync(path, 'utf8')
+    }
+  )
+  if (!resolved.ok) {
+    const problems = resolved.problems.map((problem) => formatProblem(problem).replace(/^(options\.[\w.]+):/, '$1'))
+    throw refusal('invalid_argument', withOptionNames(problems.join('\n')))
+  }
+  const { settings } = resolved
+  return {
+    ...settings,
+    isInMemory: !has('path'),
+    hasNoHttpPort: !has('port'),
+    listen: peerOption === undefined ? [] : settings.listen
+  }
+}
+
+/** The given options by their names in `OPTION_NAMES`. */
+function flattened(options: Given, prefix = ''): Map<string, unknown> {
+  const names = OPTION_NAMES.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length).split('.', 1) : []))
+  const checked = checkOptions(options, [...new Set(names)], `options.${prefix}`.slice(0, -1))
+  return new Map(
+    Object.entries(checked).flatMap(([name, value]): Array<[string, unknown]> => {
+      if (value === undefined) return []
+      return OPTION_NAMES.includes(prefix + name)
+        ? [[prefix + name, value]]
+        : [...flattened(value as Given, `${name}.`)]
+    })
+  )
+}
+
+function overridesOf(name: string, key: string, value: unknown): KeyOverride[] {
+  const source = `options.${name}`
+  const items: unknown[] =
+    Array.isArray(value) && OVERRIDABLE_KEYS[key] === 'list' ? [...(value as unknown[])] : [value]
+  if (value === undefined || items.length === 0) return []
+  const texts = items.map((item) => {
+    if (typeof item === 'string') return name === 'listen' || name === 'announce' ? multiaddrOf(item) : item
+    if (typeof item === 'number' && name === 'drain') return `${item}ms`
+    if (typeof item === 'number' && name === 'memory')
+      return item === Infinity ? 'unlimited' : `${Math.floor(item / MIB)}MiB`
+    if (typeof item === 'number' || typeof item === 'boolean') return item
+    throw mustBe(source, 'a string, a number or a boolean, as its documentation says', item)
+  })
+  // Numbers and booleans stay as they are, so that a key that takes text refuses them.
+  return [{ key, source, texts: texts as string[], rank: 2 }]
+}
+
+/** A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is reported later. */
+function multiaddrOf(text: string): string {
+  const parsed = parsePeerAddress(text)
+  return parsed.ok ? formatTcpAddress(parsed.address) : text
+}
+
+/** A node that joins other machines must be reachable from them. Otherwise it listens at `bind`. */
+function listenFor(join: unknown): string | undefined {
+  const remote = [join]
+    .flat()
+    .flatMap((each) => (typeof each === 'string' ? multiaddrOf(each) : []))
+    .find((each) => !isLoopbackMultiaddr(each) && !/^\/dns.?\/localhost\//.test(each))
+  return remote === undefined ? undefined : /^\/(ip|dns)6\//.test(remote) ? '/ip6/::/tcp/0' : '/ip4/0.0.0.0/tcp/0'
+}
+
+const OPTION_OF_KEY = new Map([...OPTION_KEYS].map(([name, key]) => [key, name]))
+const OPTION_OF_FLAG = new Map(
+  Object.entries(START_FLAGS).map(([flag, row]) => [
+    `--${flag}`,
+    'key' in row ? OPTION_OF_KEY.get(row.key) : FLAG_OPTIONS.find((name) => name === flag)
+  ])
+)
+
+/** Replaces the keys and flags that a message names by the options that stand for them. */
+export const withOptionNames = (message: string): string =>
+  message.replace(/(?<![\w./-])(?:--[a-z-]+|[a-z]+(?:\.\w+)+)/g, (word) => {
+    const name = OPTION_OF_KEY.get(word) ?? OPTION_OF_FLAG.get(word)
+    return name === undefined ? word : `options.${name}`
+  })

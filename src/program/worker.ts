@@ -1,0 +1,114 @@
+/** The worker thread of `open`: runs one node, and serves its host (`src/embedded/DESIGN.md`). */
+import '../runtime/polyfill.js'
+import { parentPort, workerData } from 'node:worker_threads'
+import { assert, unreachable } from '../base/index.js'
+import { GoKeyDbError, messageOf, refusal, sleep } from '../client/database/index.js'
+import { batching } from '../embedded/index.js'
+import type { Command, Failure, Notice, ThreadData } from '../embedded/index.js'
+import { DEPARTED_MS } from '../ports/index.js'
+import { createLogger } from '../runtime/index.js'
+import { HostRequests } from './host-requests.js'
+import { openSettings, withOptionNames } from './open-settings.js'
+import { startNode } from './start-node.js'
+import type { NodeSettings, RunningNode } from './start-node.js'
+
+/** How many lines of the log may wait for the host. */
+const LINES_WAITING_MAX = 1000
+/** The longest pause between two looks at the readiness, in ms. The first ones are shorter, for a lone node. */
+const READY_CHECK_MS_MAX = 25
+
+assert(parentPort !== null, 'this file runs in a worker thread')
+const data = workerData as ThreadData
+const { send, flush } = batching<Notice>(parentPort)
+const closing = new AbortController()
+let requests: HostRequests | undefined
+let linesWaiting = 0
+let hasDeparted = false
+
+parentPort.on('message', (commands: readonly Command[]) => {
+  for (const command of commands) {
+    if (command.kind === 'close') closing.abort()
+    else if (command.kind === 'logged') linesWaiting--
+    else if (command.kind === 'call') requests?.call(command)
+    else if (command.kind === 'watch') requests?.watch(command.id, command.request)
+    else if (command.kind === 'credit') requests?.credit(command.id, command.sizeBytes)
+    else if (command.kind === 'cancel') requests?.cancel(command.id)
+    else unreachable(command)
+  }
+})
+
+/** In a worker, `process.exit` ends only the thread. */
+function exit(error?: Failure): never {
+  if (error !== undefined)
+    send({ kind: 'ending', failure: { code: error.code, outcome: error.outcome, message: error.message } })
+  flush()
+  process.exit()
+}
+
+function writeLine(line: string): void {
+  if (linesWaiting >= LINES_WAITING_MAX) throw new Error('the host does not keep up with the log')
+  linesWaiting++
+  send({ kind: 'log', line })
+}
+
+async function start(settings: NodeSettings): Promise<RunningNode> {
+  try {
+    return await startNode(
+      { ...settings, canBeCut: data.canBeCut },
+      createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } }),
+      (reason) => exit(refusal('crashed', reason)),
+      () => {
+        hasDeparted = true
+        setTimeout(() => {
+          closing.abort()
+        }, DEPARTED_MS)
+      }
+    )
+  } catch (error) {
+    const { code, port } = Object(error) as { readonly code?: unknown; readonly port?: unknown }
+    const option = code === 'address_in_use' ? 'listen' : port === settings.redisPort ? 'redisPort' : 'port'
+    const isInUse = code === 'address_in_use' || code === 'EADDRINUSE'
+    const advice = isInUse ? `; stop that process, or choose another port with options.${option}` : ''
+    throw refusal('open_failed', `${withOptionNames(messageOf(error))}${advice}`)
+  }
+}
+
+/** Resolves with undefined when the node is ready, or else with why it is not. */
+async function awaitReadiness({ api }: RunningNode, settings: NodeSettings): Promise<string | undefined> {
+  for (let round = 1; ; round++) {
+    const { ready, checks } = api.readiness()
+    const reasons = checks.flatMap(({ ok, detail }) => (ok ? [] : withOptionNames(detail)))
+    if (hasDeparted) return `the node of ${settings.dataDirectory} has left its cluster; give another options.path`
+    if (ready) return undefined
+    if (closing.signal.aborted) return `the node was not ready within options.timeout: ${reasons[0] ?? ''}`
+    await sleep(Math.min(round, READY_CHECK_MS_MAX), closing.signal)
+  }
+}
+
+async function run(): Promise<void> {
+  const settings = openSettings(data.settings)
+  const node = await start(settings)
+  const problem = await awaitReadiness(node, settings)
+  if (problem !== undefined) {
+    await node.stop()
+    throw refusal('open_failed', problem)
+  }
+  requests = new HostRequests(node, send)
+  const { multiaddrs, http, redisUrl } = node
+  send({ kind: 'ready', addresses: { multiaddrs, url: http === '' ? undefined : http, redisUrl } })
+  await sleep(Infinity, closing.signal)
+  if (settings.drainMs !== undefined && settings.drainMs > 0) {
+    node.drain()
+    await sleep(settings.drainMs)
+  }
+  await node.stop()
+  if (hasDeparted) throw refusal('closed', 'the database is closed, because its node has left the cluster')
+}
+
+try {
+  await run()
+} catch (error) {
+  if (!(error instanceof GoKeyDbError)) throw error
+  exit(error)
+}
+exit()
