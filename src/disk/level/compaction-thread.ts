@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { setPriority } from 'node:os'
+import { isMainThread } from 'node:worker_threads'
 import type { Database } from './level-entries.js'
 
 /**
@@ -20,7 +21,8 @@ const NOTHING = new Uint8Array()
  * system is not Linux, priorities are left unchanged.
  */
 export async function openWithLowPriorityCompactions(database: Database): Promise<void> {
-  const before = threads()
+  // In a worker, the process is an application's, and a new thread may be one of its own.
+  const before = isMainThread ? threads() : new Set<number>()
   await database.open()
   if (before.size === 0) return
   try {
