@@ -13,6 +13,7 @@ const SLOW: readonly string[] = [
   'cli/process/data.',
   'client/lab/process/',
   'client/lab/scenario.',
+  'disk/level/claim.',
   'core/membership/overlay-world.',
   'node/apply-pace.',
   'node/coordinator-limits.',

@@ -1,26 +1,81 @@
+import { closeSync, constants, fstatSync, openSync, readdirSync } from 'node:fs'
+import type { BigIntStats } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { PRIVATE_FILE_MODE } from '../../base/index.js'
 import { DiskError } from '../../ports/index.js'
+import { hasCode } from './disk-errors.js'
+
+/** An empty file that is never deleted. */
+const CLAIM_FILE = 'node.claim'
+/** A claimant looks this often, and this many ms apart, whether its rivals have given way. */
+const LOOK_COUNT_MAX = 50
+const LOOK_EVERY_MS = 20
+/** Where the system lists no descriptors, as on Windows, they are tried up to this far beyond the claimant's own. */
+const TRIED_DESCRIPTORS = 4096
 
 /**
- * The directories that this process has open. A second attempt to open such a directory is refused here, before LevelDB
- * touches its LOCK file. LevelDB would refuse the attempt too. But it would then close its second descriptor of the
- * LOCK file, which also releases the POSIX lock taken through the first descriptor. Another process could then open the
- * same database (`docs/internals/measured.md`, "How LevelDB's lock is lost").
+ * Claims a directory among the threads of this process. LevelDB would refuse a second open too, but would then close
+ * its second descriptor of the LOCK file, which releases the POSIX lock that keeps other processes out
+ * (`docs/internals/measured.md`, "How LevelDB's lock is lost").
+ *
+ * A claim is an open descriptor of `CLAIM_FILE`: all threads and all copies of this package see the same descriptors,
+ * and none outlives its process. A claimant opens one, and has won once it finds no other. Two cannot both win, because
+ * the later one finds that of the earlier. The one with the higher number gives way, so they do not both lose.
+ *
+ * When a worker thread dies, Node.js awaits its file operations, then runs the cleanup hook that closes LevelDB, and
+ * only then closes what `openSync` has opened. A `FileHandle` has no such place in the order.
+ * @returns `release`, to be called once, after LevelDB is closed
+ * @throws {DiskError} `locked` if it is already claimed
  */
-const claimed = new Set<string>()
-
-/** Claims a directory for this process. @throws {DiskError} `locked` if it is already claimed */
-export function claimDirectory(directory: string): { readonly release: () => void } {
-  const path = realpathSync(directory)
-  if (claimed.has(path)) throw new DiskError('locked', `${directory} is already open in this process (${process.pid})`)
-  claimed.add(path)
-  return {
-    release: () => {
-      claimed.delete(path)
+export async function claimDirectory(directory: string): Promise<{ readonly release: () => void }> {
+  const own = openSync(join(directory, CLAIM_FILE), constants.O_RDONLY | constants.O_CREAT, PRIVATE_FILE_MODE)
+  const release = (): void => {
+    closeSync(own)
+  }
+  try {
+    for (let count = 0; count < LOOK_COUNT_MAX; count++) {
+      const rivals = rivalsOf(own)
+      if (rivals.length === 0) return { release }
+      if (rivals.some((rival) => rival < own)) break
+      await delay(LOOK_EVERY_MS)
     }
+    throw new DiskError(
+      'locked',
+      `${directory} is already open in this process (${process.pid}): close it first, or use another directory`
+    )
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+/** This process's other descriptors of the same file. */
+function rivalsOf(own: number): number[] {
+  const { dev, ino } = fstatSync(own, { bigint: true })
+  return descriptorsBeside(own).filter((descriptor) => {
+    const file = descriptor === own ? undefined : fileOf(descriptor)
+    return file?.ino === ino && file.dev === dev
+  })
+}
+
+function descriptorsBeside(own: number): number[] {
+  try {
+    const listed = readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd').map(Number)
+    if (listed.includes(own)) return listed // FreeBSD lists only the first three
+  } catch (error) {
+    if (hasCode(error, 'EMFILE')) throw error
+  }
+  return Array.from({ length: own + TRIED_DESCRIPTORS }, (_, descriptor) => descriptor)
+}
+
+/** Undefined if the descriptor is closed, or is of a kind that `fstat` does not take. */
+function fileOf(descriptor: number): BigIntStats | undefined {
+  try {
+    return fstatSync(descriptor, { bigint: true })
+  } catch {
+    return undefined
   }
 }
 

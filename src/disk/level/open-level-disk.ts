@@ -31,7 +31,7 @@ export async function openLevelDisk(
   try {
     await makeWritableDirectory(directory)
     const options = toLevelDiskOptions(chosen, (await measureSpace(directory)).capacityBytes, budgets)
-    const claim = claimDirectory(directory)
+    const claim = await claimDirectory(directory)
     try {
       return await openClaimed(directory, options, claim.release)
     } catch (thrown) {

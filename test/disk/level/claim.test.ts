@@ -1,0 +1,127 @@
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
+import { claimDirectory } from '../../../src/disk/level/claim.js'
+import { openLevelDisk, openNodeDisk } from '../../../src/disk/level/index.js'
+import type { NodeDisk } from '../../../src/disk/level/index.js'
+import { DiskError } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+import { temporaryDirectory } from '../../process/processes.js'
+import type { Order } from './claim-worker.js'
+
+const TERMINATION_COUNT = Number(process.env['TERMINATIONS'] ?? 3)
+const REFUSED = /is already open in this process/
+
+const answerOf = async (worker: Worker): Promise<string> => String((await once(worker, 'message'))[0])
+
+function ask(worker: Worker, order: Order): Promise<string> {
+  worker.postMessage(order)
+  return answerOf(worker)
+}
+
+const inOtherProcess = (directory: string): string =>
+  spawnSync(process.execPath, [fileURLToPath(new URL('child.js', import.meta.url)), 'open', directory], {
+    encoding: 'utf8'
+  }).stdout
+
+/** Opens the directory at the first moment at which its claim is free. LevelDB must then be closed already. */
+async function openWhenFree(directory: string): Promise<NodeDisk> {
+  for (;;) {
+    try {
+      return await openNodeDisk(directory)
+    } catch (error) {
+      if (!(error instanceof DiskError) || !REFUSED.test(error.message)) throw error
+    }
+  }
+}
+
+/**
+ * The open files of the database, the log and the claim; none where there is no /proc. Others do not count: Node.js
+ * loses the descriptor of an asynchronous `open` that is under way when its thread is terminated.
+ */
+const openFilesIn = (directory: string): string[] =>
+  (existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd') : [])
+    .map((descriptor) => `/proc/self/fd/${descriptor}`)
+    .flatMap((link) => (existsSync(link) ? readlinkSync(link) : []))
+    .filter((path) => path.startsWith(directory) && /\/(db\/|log\/|node\.claim)/.test(path))
+
+suite('the claim of a directory among threads', ({ test, afterEach }) => {
+  const workers: Worker[] = []
+  afterEach(async () => {
+    for (const worker of workers.splice(0)) await worker.terminate()
+  })
+
+  async function thread(directory: string, arrivals?: Int32Array): Promise<Worker> {
+    const worker = new Worker(new URL('claim-worker.js', import.meta.url), {
+      workerData: { directory, arrivals },
+      resourceLimits: { maxOldGenerationSizeMb: 48 }
+    })
+    workers.push(worker)
+    await answerOf(worker)
+    return worker
+  }
+
+  test('of two threads that open it at once, one through a link, one wins, and other processes stay out', async () => {
+    const [directory, link] = [temporaryDirectory(), join(temporaryDirectory(), 'link')]
+    symlinkSync(directory, link)
+    const arrivals = new Int32Array(new SharedArrayBuffer(4))
+    const both = await Promise.all([thread(directory, arrivals), thread(link, arrivals)])
+    for (let round = 0; round < 10; round++) {
+      const answers = await Promise.all(both.map((each) => ask(each, 'open')))
+      expect.equal(answers.map((each) => (REFUSED.test(each) ? 'refused' : each)).sort(), ['open', 'refused'])
+      if (round === 0) expect.match(inOtherProcess(directory), /^refused locked/)
+      await Promise.all(both.map((each) => ask(each, 'close')))
+    }
+  })
+
+  test('the claim holds without an open database, as during a reopening, and is checked before LevelDB is touched', async () => {
+    const directory = temporaryDirectory()
+    const claim = await claimDirectory(directory)
+    expect.match(await ask(await thread(directory), 'open'), REFUSED)
+    expect.is(existsSync(join(directory, 'db')), false)
+    claim.release()
+  })
+
+  test(
+    'a thread that ends while it opens or works leaves the directory free, and its files closed',
+    async () => {
+      const directory = temporaryDirectory()
+      for (let round = 0; round < TERMINATION_COUNT; round++) {
+        const worker = await thread(directory)
+        // Termination is kept rare: see "A terminated thread can abort the process" in
+        // measured.md.
+        const order = round % 3 === 0 ? 'write' : 'work'
+        if (round % 3 === 2) worker.postMessage(order)
+        else expect.is(await ask(worker, order), 'open')
+        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // any moment must do
+        const exited = once(worker, 'exit')
+        if (order === 'write') void worker.terminate()
+        else worker.postMessage('exit')
+        const [, disk] = await Promise.all([exited, openWhenFree(directory)])
+        if (round === 0) expect.match(inOtherProcess(directory), /^refused locked/)
+        await disk.close()
+        expect.equal(openFilesIn(directory), [])
+      }
+    },
+    { limitMs: 120_000 }
+  )
+
+  test('a thread that runs out of memory leaves the directory free', async () => {
+    const directory = temporaryDirectory()
+    const worker = await thread(directory)
+    expect.is(await ask(worker, 'work'), 'open')
+    expect.match(await ask(worker, 'overflow').catch(String), /memory limit/)
+    await (await openWhenFree(directory)).close()
+  })
+
+  test('the files of a killed process with the same id claim nothing', async () => {
+    const directory = temporaryDirectory()
+    await (await openLevelDisk(directory)).close()
+    writeFileSync(join(directory, 'node.pid'), `${process.pid}\n`)
+    await (await openLevelDisk(directory)).close()
+  })
+})
