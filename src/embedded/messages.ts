@@ -25,7 +25,7 @@ export type Call =
   | { readonly method: 'scan'; readonly request: ScanRequest }
   | { readonly method: 'clear'; readonly database: number; readonly prefix: Bytes }
   | { readonly method: 'count'; readonly database: number }
-  | { readonly method: 'members' }
+  | { readonly method: 'members' | 'failureTolerance' }
   | { readonly method: 'setCut'; readonly isCut: boolean }
 
 /** A `GoKeyDbError`, whose fields a structured clone would lose. */

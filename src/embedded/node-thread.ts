@@ -191,6 +191,11 @@ export class NodeThread implements Backend {
     await this.#call({ method: 'setCut', isCut }, {})
   }
 
+  /** How many nodes may fail now, as in `/status`. Undefined while this node does not know. */
+  failureTolerance(): Promise<number | undefined> {
+    return this.#call({ method: 'failureTolerance' }, {})
+  }
+
   #call<Result>(call: Call, options: RequestOptions): Promise<Result> {
     if (this.#end !== undefined) return Promise.reject(this.#end)
     const answered = this.#calls.make(call, options)

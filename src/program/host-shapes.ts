@@ -67,6 +67,9 @@ export function askNode(
     case 'members':
       answer(membersOf(api))
       return
+    case 'failureTolerance':
+      answer(api.status()?.failureTolerance)
+      return
     case 'setCut':
       node.setCut(call.isCut)
       answer(undefined)
