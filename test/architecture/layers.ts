@@ -70,6 +70,7 @@ const MODULES = [
   'client/lab',
   'client/backup',
   'embedded',
+  'testing',
   'cli'
 ]
 
@@ -137,6 +138,11 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
   embedded: { modules: ['client/database'], packages: ['node:fs', 'node:worker_threads'], pure: false },
+  testing: {
+    modules: ['client/database', 'embedded'],
+    packages: ['node:fs/promises', 'node:os', 'node:path'],
+    pure: false
+  },
   cli: {
     modules: [
       'base',

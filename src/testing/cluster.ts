@@ -1,0 +1,211 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  abortError,
+  checkMs,
+  checkOptions,
+  checkSignal,
+  checkWhole,
+  closedError,
+  databaseOf,
+  following,
+  invalidArgument,
+  messageOf,
+  mustBe,
+  nowMs,
+  randomId,
+  refusal,
+  sleep,
+  TIMER_MS_MAX
+} from '../client/database/index.js'
+import type { Database } from '../client/database/index.js'
+import type { OpenOptions } from '../embedded/index.js'
+import { RestartableNode } from './restartable-node.js'
+
+/** The options of `open` that differ between nodes, or that a cluster on loopback ports has no use for. */
+const REFUSED = ['path', 'name', 'listen', 'p2pPort', 'join', 'announce', 'secret', 'secretFile', 'clock'] as const
+
+/** Each node is a thread with a heap of its own. */
+const NODE_COUNT_MAX = 16
+/** Few, because each takes time to place. Two, so that a transaction across partitions fails as in production. */
+const PARTITIONS_DEFAULT = 2
+/** That of `open`. */
+const REPLICAS_DEFAULT = 3
+const TIMEOUT_MS_DEFAULT = 60_000
+const CHECK_EVERY_MS = 20
+
+/** The size of a test cluster, and the options of `open` that all its nodes get. */
+export interface ClusterOptions extends Omit<
+  OpenOptions,
+  'path' | 'name' | 'listen' | 'p2pPort' | 'join' | 'announce' | 'secret' | 'secretFile' | 'clock'
+> {
+  /** How many nodes, 1 to 16. They are named `node0`, `node1` and so on. Default 3. */
+  readonly nodes?: number | undefined
+  /** A power of two up to 1,024. Default 2. */
+  readonly partitions?: number | undefined
+  /** 0 gives each node a free port for HTTP and Redis clients; see `urls`. Default: none. */
+  readonly port?: 0 | undefined
+  /** 0 gives each node a free port for Redis clients only. Default: none. */
+  readonly redisPort?: 0 | undefined
+  /** How long to wait for a node to be ready, and for the cluster to tolerate a loss, in ms. Default 60,000. */
+  readonly timeout?: number | undefined
+}
+
+/**
+ * Starts a cluster for a test: real nodes in worker threads, with temporary directories and loopback ports. It resolves
+ * when every partition has its replicas, so that with three or more nodes any one can be killed at once.
+ * @throws {GoKeyDbError} as `open` does. Nothing is left behind
+ */
+export async function startCluster(options?: ClusterOptions): Promise<TestCluster> {
+  const { nodes: given = 3, ...shared } = checkClusterOptions(options)
+  const count = checkWhole('options.nodes', given, 1, NODE_COUNT_MAX)
+  const { timeout = TIMEOUT_MS_DEFAULT, partitions = PARTITIONS_DEFAULT } = shared
+  const timeoutMs = timeout === Infinity ? timeout : checkMs('options.timeout', timeout, 1, TIMER_MS_MAX)
+  const starting = following(checkSignal(shared.signal))
+  const { signal } = starting
+  const directory = await mkdtemp(join(tmpdir(), 'gokeydb-cluster-')).catch((error: unknown) => {
+    throw refusal('open_failed', `no temporary directory can be made: ${messageOf(error)}`, error)
+  })
+  const common = { ...shared, partitions, signal, secret: randomId(), listen: '127.0.0.1:0' }
+  const starts: Array<Promise<RestartableNode>> = []
+  const start = (multiaddrs: readonly string[] | undefined): void => {
+    const name = `node${starts.length}`
+    starts.push(RestartableNode.start({ ...common, name, path: join(directory, name), join: multiaddrs }))
+  }
+  try {
+    start(undefined)
+    const founder = await starts[0]
+    while (starts.length < count) start(founder?.addresses?.multiaddrs)
+    const nodes = await Promise.all(starts)
+    const tolerance = Math.floor((Math.min(count, shared.replicas ?? REPLICAS_DEFAULT) - 1) / 2)
+    const settle = (until?: AbortSignal): Promise<void> => awaitTolerance(nodes, tolerance, timeoutMs, until)
+    await settle(signal)
+    return new TestCluster(nodes, directory, settle)
+  } catch (error) {
+    starting.abort()
+    await Promise.allSettled(starts.map(async (each) => (await each).kill()))
+    await remove(directory)
+    throw error
+  } finally {
+    starting.abort()
+  }
+}
+
+/** The nodes check the options that they get. */
+function checkClusterOptions(options: ClusterOptions | undefined): ClusterOptions {
+  const given = checkOptions(options, Object.keys(options ?? {}) as Array<keyof ClusterOptions>)
+  for (const name of REFUSED)
+    if (name in given) throw invalidArgument(`options.${name}`, 'cannot be given to a test cluster; leave it out')
+  for (const name of ['port', 'redisPort'] as const) {
+    const port: unknown = given[name]
+    if (port !== undefined && port !== 0) throw mustBe(`options.${name}`, '0, for a free port at each node', port)
+  }
+  return given
+}
+
+/** Waits until every node says that `tolerance` nodes may fail. It does not while a node is killed or cut off. */
+async function awaitTolerance(
+  nodes: readonly RestartableNode[],
+  tolerance: number,
+  timeoutMs: number,
+  signal: AbortSignal | undefined
+): Promise<void> {
+  const isWhole = (): boolean => nodes.every(({ state }) => state === 'running')
+  for (const endMs = nowMs() + timeoutMs; isWhole(); await sleep(CHECK_EVERY_MS)) {
+    if (signal?.aborted === true) throw abortError(signal, 'unchanged')
+    const found = await Promise.all(nodes.map((node) => node.failureTolerance())).catch((error: unknown) => {
+      if (isWhole()) throw error
+      return []
+    })
+    if (found.every((each) => each !== undefined && each >= tolerance)) return
+    if (nowMs() > endMs)
+      throw refusal(
+        'open_failed',
+        `the cluster does not tolerate the loss of a node within options.timeout; options.logger shows what its nodes do`
+      )
+  }
+}
+
+const remove = (directory: string): Promise<void> => rm(directory, { recursive: true, force: true, maxRetries: 3 })
+
+/** A cluster in this process, as `startCluster` returns it. An `index` is that of a node in `nodes`. */
+export class TestCluster implements AsyncDisposable {
+  /** The database of each node. It stays the same object through kills and restarts. */
+  readonly nodes: readonly Database[]
+  /** `http://127.0.0.1:PORT` of each node, also after restarts. Empty without the option `port: 0`. */
+  readonly urls: readonly string[]
+  readonly #nodes: readonly RestartableNode[]
+  readonly #directory: string
+  readonly #settle: () => Promise<void>
+  #closed: Promise<void> | undefined
+
+  /** @internal */
+  constructor(nodes: readonly RestartableNode[], directory: string, settle: () => Promise<void>) {
+    this.nodes = nodes.map(databaseOf)
+    this.urls = nodes.flatMap(({ addresses }) => addresses?.url ?? [])
+    this.#nodes = nodes
+    this.#directory = directory
+    this.#settle = settle
+  }
+
+  /**
+   * Stops a node at once, as a crash does. Until it is restarted, its calls and watches reject with `crashed`, and its
+   * locks are not renewed, so their signals abort and they expire.
+   */
+  async kill(index: number): Promise<void> {
+    await this.#node(index).kill()
+  }
+
+  /**
+   * Starts a node again with its data and ports, after killing it if it runs. That also ends its cut. It resolves when
+   * the node is ready, which takes a majority, so restart several with `Promise.all`. If no other node is killed or cut
+   * off, it also waits until the cluster tolerates a loss again.
+   * @throws {GoKeyDbError} as `open` does; `aborted` if the node is killed meanwhile
+   */
+  async restart(index: number): Promise<void> {
+    await this.#node(index)
+      .restart()
+      .catch((error: unknown) => {
+        throw this.#closed === undefined ? error : closedError()
+      })
+    await this.#settle()
+  }
+
+  /** Drops all traffic between a node and the others, without telling either side. Its clients still reach it. */
+  async cut(index: number): Promise<void> {
+    await this.#node(index).setCut(true)
+  }
+
+  /**
+   * Ends the cut of a node, or of all nodes. If no node is then killed or cut off, it waits until the cluster tolerates
+   * a loss again.
+   */
+  async heal(index?: number): Promise<void> {
+    if (this.#closed !== undefined) throw closedError()
+    const nodes = index === undefined ? this.#nodes : [this.#node(index)]
+    await Promise.all(nodes.filter(({ state }) => state === 'cut').map((node) => node.setCut(false)))
+    await this.#settle()
+  }
+
+  /** Closes the databases, kills the nodes, and deletes their directories. Pending calls reject. */
+  close(): Promise<void> {
+    // A graceful stop would hand masterships to nodes that are stopping too, and wait for calls at a node that is cut.
+    this.#closed ??= Promise.all([
+      ...this.nodes.map((db) => db.close()),
+      ...this.#nodes.map((node) => node.kill())
+    ]).then(() => remove(this.#directory))
+    return this.#closed
+  }
+
+  /** Closes the cluster. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #node(index: number): RestartableNode {
+    if (this.#closed !== undefined) throw closedError()
+    return this.#nodes[checkWhole('index', index, 0, this.#nodes.length - 1)] as RestartableNode
+  }
+}

@@ -1,0 +1,2 @@
+export { startCluster } from './cluster.js'
+export type { ClusterOptions, TestCluster } from './cluster.js'
