@@ -2,7 +2,9 @@
  * `npm run suite -- store`: what transactions, locks, scans and watches promise, on three real nodes that are killed
  * and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
-import { Options, UsageError } from '../../bench/options.js'
+import { Options } from '../../bench/options.js'
+import { runChecks } from '../checks.js'
+import type { Check } from '../checks.js'
 import { fenceFrozenHolder } from './frozen-holder.js'
 import { costOfIdleWatches } from './idle-watches.js'
 import { countThroughKills } from './increments.js'
@@ -13,7 +15,8 @@ const USAGE = `npm run suite -- store [increments] [lock] [scan] [watch] [idle-w
   --increments 1000  --clients 20  --kills 5  --ttl 3  --keys 1000000  --interruptions 10
   idle-watches (Linux): --watches 10000  --connections 500  --partitions 16  --seconds 30`
 
-function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
+await runChecks(USAGE, () => {
+  const options = new Options(process.argv.slice(2))
   const sizes = {
     increments: options.number('--increments', 1000),
     clients: options.number('--clients', 20),
@@ -28,46 +31,12 @@ function readChecks(options: Options): Array<readonly [claim: string, run: () =>
     partitions: options.number('--partitions', 16),
     seconds: options.number('--seconds', 30)
   }
-  const checks = new Map<string, readonly [string, () => Promise<string>]>([
-    ['increments', ['increments count exactly once while masters are killed', () => countThroughKills(sizes)]],
-    ['lock', ['a lock holder that is frozen past its time cannot write', () => fenceFrozenHolder(ttlSeconds)]],
-    ['scan', ['a scan during "gokeydb scale 8" is complete', () => scanWhileScaling(keyCount)]],
-    [
-      'watch',
-      ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)]
-    ],
-    ['idle-watches', ['idle watches cost less than 100 MiB and next to no CPU', () => costOfIdleWatches(idle)]]
-  ])
-  const names = options.words()
-  return (names.length > 0 ? names : [...checks.keys()]).map((name) => {
-    const check = checks.get(name)
-    if (check === undefined) throw new UsageError(`there is no check "${name}"`)
-    return check
-  })
-}
-
-try {
-  const checks = readChecks(new Options(process.argv.slice(2)))
-  let failed = 0
-  for (const [claim, run] of checks) {
-    try {
-      console.log(`ok      ${claim}: ${await run()}`)
-    } catch (error) {
-      failed++
-      const { stack, details = '' } = error as Error & { details?: unknown }
-      console.log(
-        `FAILED  ${claim}: ${stack}\n${String(details)
-          .split('\n')
-          .filter((line) => !line.includes('··'))
-          .slice(0, 40)
-          .join('\n')}`
-      )
-    }
+  const checks: Record<string, Check> = {
+    increments: ['increments count exactly once while masters are killed', () => countThroughKills(sizes)],
+    lock: ['a lock holder that is frozen past its time cannot write', () => fenceFrozenHolder(ttlSeconds)],
+    scan: ['a scan during "gokeydb scale 8" is complete', () => scanWhileScaling(keyCount)],
+    watch: ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)],
+    'idle-watches': ['idle watches cost less than 100 MiB and next to no CPU', () => costOfIdleWatches(idle)]
   }
-  console.log(`${checks.length - failed} passed, ${failed} failed`)
-  process.exit(failed === 0 ? 0 : 1)
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
-  process.exit(2)
-}
+  return { checks, names: options.words() }
+})

@@ -1,0 +1,40 @@
+import { UsageError } from '../bench/options.js'
+
+/** `run` returns the figures, or throws. */
+export type Check = readonly [claim: string, run: () => Promise<string>]
+
+/**
+ * Runs the checks with these names, or else all, prints `N passed, N failed`, and exits.
+ * @param read reads the command line, and may throw a `UsageError`
+ */
+export async function runChecks(
+  usage: string,
+  read: () => { readonly checks: Readonly<Record<string, Check>>; readonly names: readonly string[] }
+): Promise<never> {
+  try {
+    const { checks, names } = read()
+    const chosen = (names.length > 0 ? names : Object.keys(checks)).map((name) => {
+      if (!Object.hasOwn(checks, name)) throw new UsageError(`there is no check "${name}"`)
+      return checks[name]!
+    })
+    let failed = 0
+    for (const [claim, run] of chosen) {
+      try {
+        console.log(`ok      ${claim}: ${await run()}`)
+      } catch (error) {
+        failed++
+        const { stack, details = '' } = error as Error & { details?: unknown }
+        const lines = String(details)
+          .split('\n')
+          .filter((line) => !line.includes('··'))
+        console.log(`FAILED  ${claim}: ${stack}\n${lines.slice(0, 40).join('\n')}`)
+      }
+    }
+    console.log(`${chosen.length - failed} passed, ${failed} failed`)
+    process.exit(failed === 0 ? 0 : 1)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    console.error(`${error.message}\n\n${usage}`)
+    process.exit(2)
+  }
+}
