@@ -128,7 +128,12 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // the library's interface also runs in browsers, so it takes only files that import nothing
   'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
-  'client/http': { modules: ['base'], packages: ['node:', 'eventsource-parser'], pure: false },
+  'client/http': {
+    modules: ['base', 'client/database'],
+    files: PORTABLE_FILES,
+    packages: ['node:', 'eventsource-parser'],
+    pure: false
+  },
   'client/level': { modules: ['client/http'], packages: ['abstract-level'], pure: false },
   'client/lab': { modules: ['base', 'client/http'], packages: ['node:'], pure: false },
   'client/backup': {

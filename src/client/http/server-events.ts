@@ -1,6 +1,6 @@
 import { createParser } from 'eventsource-parser'
-import { unexpectedAnswer } from './errors.js'
-import { ANSWER_BYTES_MAX } from './nodes.js'
+import { unexpectedAnswer } from './failures.js'
+import { ANSWER_BYTES_MAX } from './exchange.js'
 
 /**
  * One event of `text/event-stream` (HTML Living Standard, section 9.2). `id` is undefined unless the event itself has
@@ -23,7 +23,7 @@ export class ServerEventParser {
     }
   })
 
-  /** @returns the events that this text completes @throws {ClientError} if an event is too long */
+  /** @returns the events that this text completes @throws {GoKeyDbError} if an event is too long */
   push(text: string): ServerEvent[] {
     this.#parser.feed(text)
     return this.#events.splice(0)

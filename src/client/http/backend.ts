@@ -1,0 +1,135 @@
+import type {
+  Backend,
+  Bytes,
+  Member,
+  Page,
+  RequestOptions,
+  ScanRequest,
+  StoreEvent,
+  Transaction,
+  TransactionAnswer,
+  WatchRequest
+} from '../database/index.js'
+import { Nodes } from './cluster.js'
+import type { NodesOptions, Request } from './cluster.js'
+import { errorIn } from './failures.js'
+import type { JsonObject } from './failures.js'
+import { Joiner } from './joiner.js'
+import { changeIn, entryIn, numberIn, objectsIn, parseObject, queryOf } from './json.js'
+import type { QueryField } from './json.js'
+import { ServerEventParser } from './server-events.js'
+
+/** The longest that a node allows. A clear is not tried again, and a prefix may have many pages. */
+const CLEAR_DEADLINE_MS = 60_000
+/** A node sends a mark at least this often. One that has missed two is frozen or cut off. */
+const MARK_MS_MAX = 10_000
+const SILENCE_MS_MAX = 2.5 * MARK_MS_MAX
+/** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
+const QUERY_BYTES_MAX = 4096
+
+/** A cluster, over HTTP (`DESIGN.md`). It connects with its first request, and again after `close`. */
+export class HttpBackend implements Backend {
+  /** For requests that a `Backend` does not have. */
+  readonly nodes: Nodes
+  readonly #joiner: Joiner
+
+  /** @throws {GoKeyDbError} if an option is wrong */
+  constructor(options: NodesOptions) {
+    this.nodes = new Nodes(options)
+    this.#joiner = new Joiner(this.nodes)
+  }
+
+  transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionAnswer> {
+    return this.#joiner.transact(transaction, options)
+  }
+
+  async scan(request: ScanRequest, options: RequestOptions = {}): Promise<Page> {
+    const { lower, upper } = request
+    const query = queryOf([
+      ['db', request.database],
+      ['prefix', request.prefix],
+      [lower?.isIncluded === false ? 'after' : 'from', lower?.key],
+      [upper?.isIncluded === true ? 'through' : 'to', upper?.key],
+      ['reverse', Number(request.reverse)],
+      ['values', Number(request.withValues)],
+      ['order', request.order],
+      ['consistency', options.consistency],
+      ['limit', request.limit],
+      ['cursor', request.cursor]
+    ])
+    const page = await this.#ask({ method: 'GET', path: `/v1/kv?${query}`, effect: 'read' }, options)
+    const cursor = page?.['cursor']
+    return { entries: objectsIn(page, 'keys').map(entryIn), cursor: typeof cursor === 'string' ? cursor : undefined }
+  }
+
+  async clear(database: number, prefix: Bytes, options: RequestOptions = {}): Promise<number> {
+    const path = `/v1/kv?${queryOf([['db', database], prefix.length === 0 ? ['all', 1] : ['prefix', prefix]])}`
+    const deadlineMs = Math.min(options.timeoutMs ?? Infinity, CLEAR_DEADLINE_MS)
+    return numberIn(await this.#ask({ method: 'DELETE', path, effect: 'once', deadlineMs }, options), 'deleted')
+  }
+
+  async count(database: number, options: RequestOptions = {}): Promise<number> {
+    return numberIn(
+      await this.#ask({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' }, options),
+      'keys'
+    )
+  }
+
+  async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    const decoder = new TextDecoder()
+    const parser = new ServerEventParser()
+    let position = request.since
+    /** Why the node has ended the watch. It then ends its answer too. */
+    let ending: Error | undefined
+    for await (const chunk of this.nodes.stream(watchRequestOf(request), SILENCE_MS_MAX, signal)) {
+      for (const { name, id, data } of parser.push(decoder.decode(chunk, { stream: true }))) {
+        const body = parseObject(data)
+        if (name === 'reset') yield { kind: 'reset' }
+        else if (name === 'message')
+          yield { kind: 'changes', changes: objectsIn(body, 'changes').map(changeIn), position: id }
+        else if (id !== undefined && (name !== 'ended' || id !== position))
+          yield { kind: name === 'current' ? 'current' : 'mark', position: id }
+        position = id ?? position
+        ending ??= errorIn(body)
+      }
+    }
+    if (ending !== undefined) throw ending
+  }
+
+  async members(options: RequestOptions = {}): Promise<readonly Member[]> {
+    return (await this.nodes.members(options)).map(
+      ({ name, peer, health, leaving, multiaddrs, http }) =>
+        ({ name, peer, health, leaving, multiaddrs, url: http === '' ? undefined : http }) as Member
+    )
+  }
+
+  close(): Promise<void> {
+    this.nodes.close()
+    return Promise.resolve()
+  }
+
+  async #ask(request: Request, options: RequestOptions): Promise<JsonObject | undefined> {
+    return parseObject((await this.nodes.ask(request, options)).body)
+  }
+}
+
+function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
+  const form = queryOf([
+    ['db', database],
+    ...keys.map((key): QueryField => ['key', key]),
+    ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
+    ['since', since],
+    ['previous', withPrevious ? 1 : undefined],
+    ['latest', latestOnly ? 1 : undefined]
+  ])
+  return {
+    ...(form.length > QUERY_BYTES_MAX
+      ? { method: 'POST', path: '/v1/watch', body: form }
+      : { method: 'GET', path: `/v1/watch?${form}` }),
+    headers: { accept: 'text/event-stream', 'content-type': 'application/x-www-form-urlencoded' },
+    effect: 'read',
+    deadlineMs: 'none',
+    // The answer begins only with its first event, which comes at once unless the watch continues an earlier one.
+    waitMs: since === undefined ? 0 : MARK_MS_MAX
+  }
+}

@@ -1,0 +1,312 @@
+import { Backoff, doubling } from '../../base/backoff.js'
+import {
+  GoKeyDbError,
+  invalidArgument,
+  isTemporary,
+  messageOf,
+  nowMs,
+  sleep,
+  TIMEOUT_MS_DEFAULT
+} from '../database/index.js'
+import type { RequestOptions } from '../database/index.js'
+import { isAdmitted, learnedUrls, originOf } from './discovery.js'
+import { Exchange } from './exchange.js'
+import type { Answer } from './exchange.js'
+import { Attempts, unreachable } from './failures.js'
+import type { Effect, JsonObject } from './failures.js'
+import { objectsIn, parseObject } from './json.js'
+import { senderOf } from './send.js'
+import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
+
+/** A node answers at its deadline. If it is silent for this many times as long, it is given up. */
+const SILENCE_FACTOR = 1.2
+/** A shorter silence, in ms, shows only that the caller was in a hurry. */
+const FROZEN_MS_MIN = 1000
+/** For how long a node that did not answer is passed over, in ms. */
+const avoidances = doubling(2000, 60_000)
+/**
+ * The members are read again with the first request after this many ms, and after the second of these if a node fails.
+ */
+const LEARN_EVERY_MS = 30_000
+const LEARN_EVERY_MS_MIN = 1000
+const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
+
+export interface NodesOptions extends SenderOptions {
+  /** At least one `http://HOST:PORT` or `https://HOST:PORT`, of nodes of one cluster. */
+  readonly urls: readonly string[]
+  /** A function is asked before each request. */
+  readonly token?: string | (() => string | Promise<string>) | undefined
+  /** For how long a request is tried by default, in ms. */
+  readonly timeoutMs?: number | undefined
+  /** Whether the addresses of the other members are learned. Default: false. */
+  readonly discover?: boolean | undefined
+}
+
+export interface Request extends Outgoing {
+  readonly effect: Effect
+  /** The codes of errors that are returned as answers, not thrown. */
+  readonly answerCodes?: readonly string[]
+  /** For how long the node may hold the request back on purpose, in ms. */
+  readonly waitMs?: number
+  /** The deadline that the node is given, in ms. Default: a third of the time. `none` is for a route without one. */
+  readonly deadlineMs?: number | 'none'
+}
+
+export interface Node {
+  readonly url: string
+  readonly avoidance: Backoff
+  /** Its watches, which are ended when another request finds it frozen. */
+  readonly streams: Set<Exchange>
+  /** When it last listed the members, which for a learned address also shows that it leads to this cluster. */
+  learnedAtMs: number
+  learning: Promise<void> | undefined
+}
+
+const nodeAt = (url: string): Node => ({
+  url,
+  avoidance: new Backoff(avoidances),
+  streams: new Set(),
+  learnedAtMs: -Infinity,
+  learning: undefined
+})
+
+/** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not avoided. */
+export class Nodes {
+  readonly timeoutMs: number
+  readonly #given: readonly string[]
+  readonly #token: NodesOptions['token']
+  readonly #discovers: boolean
+  readonly #sender: Sender
+  /** The given ones, then the learned ones. */
+  #nodes: readonly Node[]
+  #current: Node
+  /** The peer ids of the members. */
+  #peers: ReadonlySet<unknown> = new Set()
+  /** How many nodes have failed since the last success. */
+  #failureCount = 0
+  #hasAnswered = false
+  #closing = new AbortController()
+
+  /** @throws {GoKeyDbError} if an option is wrong */
+  constructor({ urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, discover = false, ...options }: NodesOptions) {
+    if (urls.length === 0) throw invalidArgument('urls', 'must have the address of at least one node')
+    const origins = urls.map((url, index) => {
+      // The address is not quoted, because it may have a password.
+      const origin = originOf(url)
+      if (origin !== undefined) return origin
+      throw invalidArgument(`urls[${index}]`, 'must be http://HOST:PORT or https://HOST:PORT, without a path or a user')
+    })
+    this.#given = [...new Set(origins)]
+    this.#nodes = this.#given.map(nodeAt)
+    this.#current = this.#nodes[0] as Node
+    this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
+    this.timeoutMs = timeoutMs
+    this.#discovers = discover
+    this.#sender = senderOf(options)
+  }
+
+  get count(): number {
+    return this.#nodes.length
+  }
+
+  get hasAnswered(): boolean {
+    return this.#hasAnswered
+  }
+
+  /** The node for the next request. */
+  get current(): Node {
+    return this.#current
+  }
+
+  /**
+   * @throws {GoKeyDbError} if the request is refused, if the time is over, or at once if no node has ever been reached
+   */
+  ask(request: Request, options: RequestOptions = {}): Promise<Answer> {
+    return this.#failOver(request, options, async (node, attemptMs) =>
+      (await this.open(node, request, attemptMs, options.signal)).read(request.answerCodes)
+    )
+  }
+
+  /** The entries of `/v1/members`. */
+  members(options: RequestOptions): Promise<readonly JsonObject[]> {
+    return this.#failOver(MEMBERS, options, (node, attemptMs) => this.#members(node, attemptMs, options.signal))
+  }
+
+  /**
+   * Like `ask`, for an answer without an end. It fails if the node is silent for `silenceMs`. If the node ends it, the
+   * next request goes to another.
+   */
+  async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
+    const [node, exchange] = await this.#failOver(request, { signal }, async (each, attemptMs) => {
+      return [each, await this.open(each, request, attemptMs, signal, 200)] as const
+    })
+    exchange.silenceMsMax = silenceMs
+    node.streams.add(exchange)
+    try {
+      yield* exchange.chunks()
+      this.moveOn(node)
+    } catch (error) {
+      if (!signal.aborted && isTemporary(error)) this.failed(node, error)
+      throw error
+    } finally {
+      node.streams.delete(exchange)
+    }
+  }
+
+  /**
+   * Sends a request once, to the current node, and returns as soon as an answer with any status begins. Only `signal`
+   * ends the wait.
+   * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
+   */
+  async sendOnce(request: Outgoing, signal: AbortSignal): Promise<Incoming> {
+    return this.#sender.send(this.#current.url, { ...request, headers: await this.#headersOf(request) }, signal)
+  }
+
+  /**
+   * One attempt, until its answer begins. Tell `succeeded` or `failed` how it ends.
+   * @param status if the answer has another, its error is thrown
+   */
+  async open(
+    node: Node,
+    request: Request,
+    attemptMs: number,
+    signal?: AbortSignal,
+    status?: number
+  ): Promise<Exchange> {
+    if (this.#discovers && nowMs() > node.learnedAtMs + LEARN_EVERY_MS) {
+      node.learning ??= this.#learn(node, attemptMs)
+      if (this.#given.includes(node.url)) node.learning.catch(() => false)
+      else await node.learning
+    }
+    return this.#send(node, request, attemptMs, signal, status)
+  }
+
+  succeeded(node: Node): void {
+    this.#failureCount = 0
+    node.avoidance.reset()
+  }
+
+  /** @param error a temporary one */
+  failed(node: Node, error: GoKeyDbError): void {
+    const now = nowMs()
+    const isMute = error.code === 'unreachable' || error.code === 'tls_failed'
+    // Requests that fail together count once.
+    if (isMute && now >= node.avoidance.untilMs) node.avoidance.failed(now)
+    if (isMute && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another may get its address
+    this.moveOn(node)
+  }
+
+  /** Lets the next request begin at another node, if this is the current one. */
+  moveOn(node: Node): void {
+    if (node !== this.#current) return
+    const now = nowMs()
+    const at = this.#nodes.indexOf(node)
+    const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
+    // Once all others have failed too, an avoided node is the best hope.
+    const isChoosy = ++this.#failureCount <= this.#nodes.length
+    const next = others.find(({ avoidance }) => !isChoosy || now >= avoidance.untilMs) ?? others[0] ?? node
+    if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
+    this.#current = next
+  }
+
+  /** Closes all connections. Later requests open new ones. */
+  close(): void {
+    this.#closing.abort()
+    this.#closing = new AbortController()
+    this.#sender.close()
+  }
+
+  async #failOver<Result>(
+    { effect, waitMs = 0 }: Request,
+    { signal, timeoutMs = this.timeoutMs }: RequestOptions,
+    attempt: (node: Node, attemptMs: number) => Promise<Result>
+  ): Promise<Result> {
+    const attempts = new Attempts(effect, timeoutMs)
+    attempts.endMs += waitMs
+    for (;;) {
+      signal?.throwIfAborted()
+      const node = this.#current
+      try {
+        const result = await attempt(node, attempts.attemptMs)
+        this.succeeded(node)
+        return result
+      } catch (error) {
+        signal?.throwIfAborted()
+        if (!(error instanceof GoKeyDbError)) throw error
+        if (isTemporary(error)) this.failed(node, error)
+        const pauseMs = attempts.failed(error, this)
+        if (pauseMs === undefined) throw attempts.error(this.count)
+        if (pauseMs > 0) await sleep(pauseMs, signal)
+      }
+    }
+  }
+
+  async #send(
+    node: Node,
+    request: Request,
+    attemptMs: number,
+    signal?: AbortSignal,
+    status?: number
+  ): Promise<Exchange> {
+    const { method, body, waitMs = 0, deadlineMs = attemptMs } = request
+    const query = deadlineMs === 'none' ? '' : `${request.path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`
+    const headers = await this.#headersOf(request)
+    signal?.throwIfAborted()
+    const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
+    const exchange = new Exchange(node.url, silenceMs, () => {
+      if (silenceMs >= FROZEN_MS_MIN) for (const stream of node.streams) stream.abort('it is silent')
+    })
+    const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body }, signal)
+    this.#hasAnswered = true
+    return status === undefined || found === status ? exchange : exchange.refuse()
+  }
+
+  async #headersOf({ headers }: Outgoing): Promise<Outgoing['headers']> {
+    let token: unknown = this.#token
+    if (token === undefined) return headers
+    try {
+      if (typeof this.#token === 'function') token = await this.#token.call(undefined)
+    } catch (error) {
+      throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
+    }
+    return { ...headers, authorization: `Bearer ${checkToken(token)}` }
+  }
+
+  async #learn(node: Node, attemptMs: number): Promise<void> {
+    try {
+      if (this.#given.includes(node.url)) node.learnedAtMs = nowMs() // also if it fails
+      await this.#members(node, attemptMs, this.#closing.signal)
+    } finally {
+      node.learning = undefined
+    }
+  }
+
+  /** Whatever goes wrong at a learned address makes it `unreachable`: it may lead anywhere. */
+  async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
+    const isGiven = this.#given.includes(node.url)
+    try {
+      const { body } = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
+      const members = objectsIn(parseObject(body), 'members')
+      const self = members.find((member) => member['self'] === true && isAdmitted(member))
+      if (!isGiven && (self === undefined || !this.#peers.has(self['peer'])))
+        throw new Error('another node has this address, which is no member of this cluster')
+      node.learnedAtMs = nowMs()
+      if (this.#discovers && self !== undefined) {
+        const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given)])
+        const known = new Map(this.#nodes.map((each) => [each.url, each]))
+        this.#nodes = [...urls].map((url) => known.get(url) ?? nodeAt(url))
+        this.#peers = new Set(members.filter(isAdmitted).map(({ peer }) => peer))
+      }
+      return members
+    } catch (error) {
+      if (isGiven) throw error
+      const isMute = error instanceof GoKeyDbError && error.code === 'unreachable'
+      throw unreachable(node.url, isMute ? error.cause : new Error(messageOf(error), { cause: error }), false)
+    }
+  }
+}
+
+function checkToken(token: unknown): string {
+  if (typeof token === 'string' && /^[!-~]+$/.test(token)) return token
+  throw invalidArgument('options.token', 'is no string, is empty, or has spaces or other characters that no token has')
+}

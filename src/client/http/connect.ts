@@ -1,0 +1,94 @@
+import {
+  abortError,
+  checkFlag,
+  checkFunction,
+  checkList,
+  checkOptions,
+  checkSignal,
+  checkTimeout,
+  databaseOf,
+  invalidArgument,
+  mustBe
+} from '../database/index.js'
+import type { Database } from '../database/index.js'
+import { HttpBackend } from './backend.js'
+import { isObject } from './failures.js'
+import type { ClientCertificate, Fetch } from './send.js'
+
+/** How to reach a cluster. */
+export interface ConnectOptions {
+  /**
+   * From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each
+   * request.
+   */
+  readonly token?: string | (() => string | Promise<string>) | undefined
+  /**
+   * For how long `connect`, and each call without a `timeout` of its own, is tried: up to 300,000 ms. For a call that
+   * waits behind thousands of others, it begins when the call is sent, as long as those get answers. Default: 15,000.
+   */
+  readonly timeout?: number | undefined
+  /** Ends `connect` with the code `aborted`. It has no effect afterwards. */
+  readonly signal?: AbortSignal | undefined
+  /** Whether the other nodes are learned from the given ones. Turn it off behind a proxy. Default: true. */
+  readonly discover?: boolean | undefined
+  /** Sends the requests. Default: `node:http` and `node:https` in Node.js, and the global `fetch` elsewhere. */
+  readonly fetch?: Fetch | undefined
+  /**
+   * Presented to `https://` nodes. It gives the rights of the token that its CN names, unless `token` is set too. Only
+   * in Node.js, and not with `fetch`.
+   */
+  readonly certificate?: ClientCertificate | undefined
+  /** The certificates to trust instead of the system's, as PEM. Only in Node.js, and not with `fetch`. */
+  readonly ca?: string | Uint8Array | undefined
+}
+
+/**
+ * Connects to a cluster, and resolves once a node has answered. Calls go on at other nodes if one fails. An idle
+ * database does not keep the process alive.
+ * @param urls `http://HOST:PORT` or `https://HOST:PORT` of one or more of its nodes
+ * @throws {GoKeyDbError} `unreachable` or `tls_failed` as soon as each address has failed once; `unauthorized`
+ */
+export async function connect(
+  urls: string | URL | ReadonlyArray<string | URL>,
+  options?: ConnectOptions
+): Promise<Database> {
+  const given = checkOptions(options, ['token', 'timeout', 'signal', 'discover', 'fetch', 'certificate', 'ca'])
+  const { token, fetch, certificate, ca } = given
+  const signal = checkSignal(given.signal)
+  if (fetch !== undefined) checkFunction('options.fetch', fetch)
+  // These two are not quoted, because they may be keys.
+  if (certificate !== undefined && !(isObject(certificate) && isPem(certificate.cert) && isPem(certificate.key)))
+    throw invalidArgument('options.certificate', 'must be an object with cert and key, as strings or bytes')
+  if (ca !== undefined && !isPem(ca)) throw invalidArgument('options.ca', 'must be a string or bytes')
+  const backend = new HttpBackend({
+    urls: textsOf(urls),
+    token,
+    fetch,
+    certificate,
+    ca,
+    timeoutMs: checkTimeout(given.timeout),
+    discover: checkFlag('options.discover', given.discover ?? true)
+  })
+  try {
+    await backend.members({ signal })
+  } catch (error) {
+    await backend.close()
+    throw signal?.aborted === true ? abortError(signal, 'unchanged') : error
+  }
+  return databaseOf(backend)
+}
+
+const isPem = (given: unknown): boolean => typeof given === 'string' || ArrayBuffer.isView(given)
+
+const textOfUrl = (given: unknown): unknown => (isObject(given) ? (given['href'] ?? given) : given)
+
+function textsOf(urls: unknown): string[] {
+  const one = textOfUrl(urls)
+  if (typeof one === 'string') return [one]
+  if (!Array.isArray(urls)) throw mustBe('urls', 'an address, or an array of addresses', urls)
+  return checkList<unknown>('urls', urls).map((url, index) => {
+    const text = textOfUrl(url)
+    if (typeof text !== 'string') throw mustBe(`urls[${index}]`, 'a string or a URL', url)
+    return text
+  })
+}

@@ -1,0 +1,27 @@
+/** Which of the members' addresses a client may use. */
+import type { JsonObject } from './failures.js'
+
+/** Whether an address means the machine of whoever uses it. */
+const isLocal = (url: string): boolean =>
+  /^(127\.[\d.]+|0\.0\.0\.0|\[::1?]|\[::ffff:7f\w\w:\w+]|(.*\.)?localhost\.?)$/.test(new URL(url).hostname)
+
+/** `http://HOST:PORT` or `https://HOST:PORT`. Undefined if the text is anything else, or has more. */
+export function originOf(text: unknown): string | undefined {
+  const url = typeof text === 'string' && URL.canParse(text) ? new URL(text) : undefined
+  return url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined
+}
+
+/** Whether an entry of `/v1/members` is a node that the cluster has admitted, and has not shut out. */
+export const isAdmitted = ({ memberId, revoked }: JsonObject): boolean => memberId !== null && revoked !== true
+
+/**
+ * The addresses of the members, which will get the token. A client that was given an address with TLS never goes on
+ * without, and a loopback address is of use only if the node that reports it is on this machine.
+ */
+export function learnedUrls(members: readonly JsonObject[], reporterUrl: string, given: readonly string[]): string[] {
+  const needsTls = [reporterUrl, ...given].some((url) => url.startsWith('https:'))
+  return members
+    .filter((member) => isAdmitted(member) && member['health'] !== 'left')
+    .flatMap(({ http }) => originOf(http) ?? [])
+    .filter((url) => (!needsTls || url.startsWith('https:')) && (isLocal(reporterUrl) || !isLocal(url)))
+}

@@ -1,0 +1,119 @@
+import { after, nowMs, onAbort } from '../database/index.js'
+import { errorIn, retryAfterMs, unexpectedAnswer, unreachable } from './failures.js'
+import { parseObject } from './json.js'
+import type { Incoming, Outgoing, Sender } from './send.js'
+
+/** The largest answer is a page of a few MiB, which JSON's escapes can make six times as long. */
+export const ANSWER_BYTES_MAX = 64 * 1024 * 1024
+/** What a proxy answers if it cannot reach a node. */
+const PROXY_STATUSES: readonly number[] = [502, 503, 504]
+
+export interface Answer extends Omit<Incoming, 'body'> {
+  readonly body: Uint8Array
+}
+
+/** One request to one node. It fails if the node is silent for too long while it is waited for. */
+export class Exchange {
+  readonly url: string
+  /** In ms. */
+  silenceMsMax: number
+  readonly #ended = new AbortController()
+  readonly #onSilent: () => void
+  #incoming: Incoming | undefined
+  /** Undefined while the reader is busy. */
+  #waitingSinceMs: number | undefined
+  #cancelTimer = (): void => {}
+  #stopListening = (): void => {}
+
+  constructor(url: string, silenceMsMax: number, onSilent: () => void) {
+    this.url = url
+    this.silenceMsMax = silenceMsMax
+    this.#onSilent = onSilent
+  }
+
+  /** Resolves with the status as soon as the answer begins. Then call `chunks` or `read`. */
+  async send(sender: Sender, request: Outgoing, signal: AbortSignal | undefined): Promise<number> {
+    this.#waitingSinceMs = nowMs()
+    this.#checkSilence()
+    this.#stopListening = onAbort(signal, () => {
+      this.abort('the request was given up')
+    })
+    try {
+      this.#incoming = await sender.send(this.url, request, this.#ended.signal)
+      return this.#incoming.status
+    } catch (error) {
+      this.#release()
+      throw error
+    }
+  }
+
+  abort(reason: string): void {
+    this.#release()
+    this.#ended.abort(new Error(reason))
+  }
+
+  /** The body, as it comes. @throws {GoKeyDbError} `unreachable` if it breaks off */
+  async *chunks(): AsyncGenerator<Uint8Array, void> {
+    try {
+      this.#waitingSinceMs = nowMs()
+      for await (const chunk of this.#incoming?.body ?? []) {
+        this.#waitingSinceMs = undefined
+        yield chunk
+        this.#waitingSinceMs = nowMs()
+      }
+    } catch (error) {
+      throw unreachable(this.url, this.#ended.signal.reason ?? error, true)
+    } finally {
+      this.#release()
+    }
+  }
+
+  /**
+   * The whole answer.
+   * @param answerCodes the codes of errors that are returned, not thrown
+   */
+  async read(answerCodes: readonly string[] = []): Promise<Answer> {
+    const chunks: Uint8Array[] = []
+    let sizeBytes = 0
+    for await (const chunk of this.chunks()) {
+      sizeBytes += chunk.length
+      if (sizeBytes > ANSWER_BYTES_MAX)
+        throw unexpectedAnswer(`more than ${ANSWER_BYTES_MAX} bytes from ${this.url}`, 'unknown')
+      chunks.push(chunk)
+    }
+    const body = new Uint8Array(sizeBytes)
+    for (const chunk of chunks.reverse()) body.set(chunk, (sizeBytes -= chunk.length))
+    const answer = { ...(this.#incoming as Incoming), body }
+    const { status } = answer
+    if (status >= 200 && status < 300) return answer
+    const error = errorIn(parseObject(body))
+    if (error !== undefined && answerCodes.includes(error.code)) return answer
+    // With other statuses it is a guess, and a whole second is longer than most elections.
+    if (error !== undefined && status === 429) retryAfterMs.set(error, 1000 * Number(answer.header('retry-after')) || 0)
+    if (error !== undefined) throw error
+    if (PROXY_STATUSES.includes(status)) throw unreachable(this.url, new Error(`HTTP ${status}`), true)
+    throw unexpectedAnswer(`HTTP ${status} from ${this.url}`, status < 500 ? 'unchanged' : 'unknown')
+  }
+
+  /** Throws the error of an answer whose status should have been 200. */
+  async refuse(): Promise<never> {
+    throw unexpectedAnswer(`HTTP ${(await this.read()).status} from ${this.url}`, 'unknown')
+  }
+
+  #checkSilence(): void {
+    const leftMs = this.silenceMsMax - (this.#waitingSinceMs === undefined ? 0 : nowMs() - this.#waitingSinceMs)
+    if (leftMs > 0) {
+      this.#cancelTimer = after(leftMs, () => {
+        this.#checkSilence()
+      })
+      return
+    }
+    this.abort('it is silent')
+    this.#onSilent()
+  }
+
+  #release(): void {
+    this.#cancelTimer()
+    this.#stopListening()
+  }
+}

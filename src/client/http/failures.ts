@@ -1,0 +1,122 @@
+/** The errors of requests, and what several attempts add up to. */
+import { GoKeyDbError, isTemporary, nowMs, pauseMs, TIMEOUT_MS_MAX } from '../database/index.js'
+import type { ErrorCode, Outcome } from '../database/index.js'
+
+/** A node gets a third of the time, and at most this, so that a frozen node leaves time for others. */
+const ATTEMPT_MS_MAX = 5000
+
+/**
+ * `repeatable`: a write that is applied once, or does no harm, if it arrives twice. A write that is `once` is only sent
+ * again if it has certainly changed nothing.
+ */
+export type Effect = 'read' | 'repeatable' | 'once'
+
+/** The errors that came with `Retry-After`, and its time in ms. */
+export const retryAfterMs = new WeakMap<GoKeyDbError, number>()
+
+/** The attempts of one call. */
+export class Attempts {
+  readonly timeoutMs: number
+  /** The deadline that a node is given for one attempt, in ms. */
+  readonly attemptMs: number
+  /** When the call is given up, by `nowMs`. */
+  endMs: number
+  readonly #effect: Effect
+  #failureCount = 0
+  #isInDoubt = false
+  #reason: GoKeyDbError | undefined
+
+  constructor(effect: Effect, timeoutMs: number) {
+    this.#effect = effect
+    this.timeoutMs = Math.min(timeoutMs, TIMEOUT_MS_MAX)
+    this.attemptMs = Math.ceil(Math.min(timeoutMs / 3, ATTEMPT_MS_MAX))
+    this.endMs = nowMs() + this.timeoutMs
+  }
+
+  /** Notes why an attempt has failed. */
+  note(error: GoKeyDbError): void {
+    const raisesDoubt = error.outcome === 'unknown' && this.#effect !== 'read'
+    this.#isInDoubt ||= raisesDoubt
+    // A node's refusal says more than a failed connection.
+    if (this.#reason === undefined || raisesDoubt || error.code !== 'unreachable') this.#reason = error
+  }
+
+  /**
+   * Notes a failure, and decides what follows. If no node has ever answered, one round is enough: the address is wrong.
+   * @returns the pause before the next attempt in ms, which is 0 within a round, or undefined if there is no next one
+   */
+  failed(error: GoKeyDbError, nodes: { readonly count: number; readonly hasAnswered: boolean }): number | undefined {
+    this.note(error)
+    const rounds = ++this.#failureCount / nodes.count
+    const isRoundOver = Number.isInteger(rounds)
+    const leftMs = this.endMs - nowMs()
+    const isHopeless = this.#isInDoubt ? this.#effect === 'once' : isRoundOver && !nodes.hasAnswered
+    if (!isTemporary(error) || isHopeless || leftMs <= 0) return undefined
+    return isRoundOver ? Math.min(leftMs, (retryAfterMs.get(error) ?? 0) + pauseMs(rounds)) : 0
+  }
+
+  /** The error of the whole call. */
+  error(nodeCount: number): GoKeyDbError {
+    const { code, message, cause } = this.#reason ?? {
+      code: 'overloaded',
+      message: `the call was not sent within ${this.timeoutMs} ms, because earlier calls have no answer yet`
+    }
+    const others = code === 'unreachable' && nodeCount > 1 && !this.#isInDoubt ? ', nor from the other nodes' : ''
+    const doubt =
+      this.#isInDoubt && code !== 'write_unknown' ? 'the write may or may not take effect; an attempt ended with: ' : ''
+    return new GoKeyDbError(`${doubt}${message}${others}`, {
+      code,
+      outcome: this.#isInDoubt ? 'unknown' : 'unchanged',
+      cause
+    })
+  }
+}
+
+export type JsonObject = Readonly<Record<string, unknown>>
+
+export const isObject = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** The error that a node has put under `error` in an answer, or undefined if there is none. */
+export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined {
+  const { code, message, outcome } = isObject(body?.['error']) ? body['error'] : {}
+  if (typeof code !== 'string' || typeof message !== 'string') return undefined
+  return new GoKeyDbError(message, {
+    code: code as ErrorCode,
+    outcome: outcome === 'unchanged' ? 'unchanged' : 'unknown'
+  })
+}
+
+export const unexpectedAnswer = (what: string, outcome: Outcome): GoKeyDbError =>
+  new GoKeyDbError(`the answer is not that of a GoKeyDB node (${what}); check the address`, {
+    code: 'unexpected_answer',
+    outcome
+  })
+
+/** @param mayHaveArrived false only if it is certain that no connection was made */
+export function unreachable(url: string, cause: unknown, mayHaveArrived: boolean): GoKeyDbError {
+  const { code, message = 'an unknown error' } = (isObject(cause) ? cause : {}) as { code?: unknown; message?: string }
+  const name = typeof code === 'string' ? code : undefined
+  const tlsProblem = mayHaveArrived ? undefined : tlsProblemOf(url, name ?? '', message)
+  if (tlsProblem !== undefined) return new GoKeyDbError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
+  return new GoKeyDbError(`no answer from ${url} (${name ?? message})`, {
+    code: 'unreachable',
+    outcome: mayHaveArrived ? 'unknown' : 'unchanged',
+    cause
+  })
+}
+
+/** Why no TLS connection to `url` came about, and what to do. Undefined if the error of Node.js has another reason. */
+export function tlsProblemOf(url: string, code: string, message: string): string | undefined {
+  const refused = `the certificate of ${url} is not trusted (${message.split(';')[0]?.trim() ?? ''})`
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return `${refused}; use a name or address that it lists, or give the node a certificate for this one`
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
+    return `${refused}; give the node a new one, or check this machine's clock`
+  if (/^(CERT_|UNABLE_TO_|INVALID_(CA|PURPOSE)$)|SELF_SIGNED/.test(code)) {
+    return `${refused}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority`
+  }
+  return /wrong version number|packet length too long/.test(message)
+    ? `${url} does not speak TLS; use http://, or set network.tls on that node`
+    : undefined
+}

@@ -1,0 +1,341 @@
+/** Joins transactions into requests to `/v1/transactions` (`DESIGN.md`, "Joined calls"). */
+import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import {
+  abortError,
+  after,
+  afterTick,
+  GoKeyDbError,
+  isTemporary,
+  isWrite,
+  messageOf,
+  nowMs,
+  onAbort,
+  randomId
+} from '../database/index.js'
+import type { RequestOptions, Transaction, TransactionAnswer } from '../database/index.js'
+import type { Nodes } from './cluster.js'
+import { ANSWER_BYTES_MAX } from './exchange.js'
+import { Attempts, unexpectedAnswer, unreachable } from './failures.js'
+import { numberIn, parseObject, stepJson, transactionAnswerIn } from './json.js'
+
+/** A node takes 1,000 transactions in a request. With fewer, it works on one request while the next is written. */
+const REQUEST_CALL_COUNT_MAX = 500
+/** In characters of JSON. Only a single transaction may be longer. */
+const REQUEST_LENGTH_MAX = 256 * 1024
+/** Each has a connection. Calls beyond these wait, and are joined into fewer requests. */
+const REQUEST_COUNT_MAX = 64
+/** The calls that have been sent and are not settled. A node lets 10,000 wait by default, of all its clients. */
+const BEGUN_COUNT_MAX = 2000
+const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
+/** All calls are looked through for expired ones, but at most this often, in ms. */
+const SWEEP_MS_MIN = 20
+const JSON_TYPE = { 'content-type': 'application/json' }
+
+interface Call {
+  /** Once a write has begun, with its slot and sequence. */
+  json: string
+  readonly length: number
+  readonly isWrite: boolean
+  readonly attempts: Attempts
+  /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
+  readonly lane: number
+  /** With the default timeout, waiting in a queue that moves does not count. */
+  readonly isPatient: boolean
+  readonly resolve: (answer: TransactionAnswer) => void
+  readonly reject: (error: GoKeyDbError) => void
+  stopListening: (() => void) | undefined
+  hasBegun: boolean
+  slot: number
+  /** The request that it waits for. */
+  flight: Flight | undefined
+}
+
+interface Flight {
+  readonly url: string
+  /** How many calls still wait for it. */
+  openCount: number
+  /** Aborts when all of them have been given up. */
+  readonly abandoned: AbortController
+}
+
+interface Lane {
+  /** Calls to send again. They have their places among the begun ones, so they must not wait behind new calls. */
+  readonly again: Call[]
+  fresh: Call[]
+  /** Of the first call in `fresh` that has not been taken. */
+  index: number
+}
+
+/** One session. Each call has its own result, deadline and signal, and is sent again by itself. */
+export class Joiner {
+  readonly #nodes: Nodes
+  readonly #session = randomId()
+  readonly #pending = new Set<Call>()
+  readonly #lanes = new Map<number, Lane>()
+  /** The one that was freed last is taken first, so that the cluster has few slots to remember. */
+  readonly #freeSlots: number[] = []
+  #slotCount = 0
+  #sequence = 0
+  #requestCount = 0
+  #begunCount = 0
+  #begunLength = 0
+  #answeredAtMs = -Infinity
+  #isFlushDue = false
+  #sweepAtMs = Infinity
+  #cancelSweep = (): void => {}
+  /** Cancel the pauses before retries. */
+  readonly #pauses = new Set<() => void>()
+
+  constructor(nodes: Nodes) {
+    this.#nodes = nodes
+  }
+
+  transact(transaction: Transaction, { timeoutMs, signal, consistency }: RequestOptions): Promise<TransactionAnswer> {
+    return new Promise((resolve, reject) => {
+      const writes = isWrite(transaction)
+      const attempts = new Attempts(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
+      const json = jsonOf(transaction)
+      const call: Call = {
+        json,
+        length: json.length,
+        isWrite: writes,
+        attempts,
+        lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
+        isPatient: timeoutMs === undefined,
+        resolve,
+        reject,
+        stopListening: undefined,
+        hasBegun: false,
+        slot: -1,
+        flight: undefined
+      }
+      this.#pending.add(call)
+      this.#sweepBy(attempts.endMs)
+      this.#laneOf(call).fresh.push(call)
+      this.#flushSoon()
+      if (signal !== undefined)
+        call.stopListening = onAbort(signal, () => {
+          this.#giveUp(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
+        })
+    })
+  }
+
+  #laneOf({ lane: key }: Call): Lane {
+    const lane = this.#lanes.get(key) ?? { again: [], fresh: [], index: 0 }
+    this.#lanes.set(key, lane)
+    return lane
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushDue || this.#lanes.size === 0) return
+    this.#isFlushDue = true
+    afterTick(() => {
+      this.#isFlushDue = false
+      for (const [key, lane] of [...this.#lanes].sort(([one], [other]) => one - other)) {
+        while (this.#requestCount < REQUEST_COUNT_MAX) {
+          const calls = this.#take(lane)
+          if (calls.length === 0) break
+          void this.#send(calls)
+        }
+        if (2 * lane.index >= lane.fresh.length) [lane.fresh, lane.index] = [lane.fresh.slice(lane.index), 0]
+        if (lane.again.length + lane.fresh.length === 0) this.#lanes.delete(key)
+      }
+    })
+  }
+
+  /** The calls of the next request. */
+  #take(lane: Lane): Call[] {
+    const now = nowMs()
+    const calls: Call[] = []
+    for (let length = 0; calls.length < REQUEST_CALL_COUNT_MAX;) {
+      const call = lane.again.at(-1) ?? lane.fresh[lane.index]
+      if (call === undefined) break
+      if (this.#isLive(call, now)) {
+        if (calls.length > 0 && length + call.length > REQUEST_LENGTH_MAX) break
+        if (!call.hasBegun && !this.#begin(call)) break
+        length += call.length
+        calls.push(call)
+      }
+      if (lane.again.pop() === undefined) lane.index++
+    }
+    return calls
+  }
+
+  /** @returns false if too many calls have begun */
+  #begin(call: Call): boolean {
+    if (this.#begunCount >= BEGUN_COUNT_MAX || this.#begunLength >= BEGUN_LENGTH_MAX) return false
+    this.#begunCount++
+    this.#begunLength += call.length
+    call.hasBegun = true
+    if (call.isWrite) {
+      call.slot = this.#freeSlots.pop() ?? this.#slotCount++
+      call.json = `{"slot":${call.slot},"sequence":${++this.#sequence},${call.json.slice(1)}`
+    }
+    return true
+  }
+
+  async #send(calls: readonly Call[]): Promise<void> {
+    const nodes = this.#nodes
+    const node = nodes.current
+    const flight: Flight = { url: node.url, openCount: calls.length, abandoned: new AbortController() }
+    const { signal } = flight.abandoned
+    let attemptMs = Infinity
+    for (const call of calls) {
+      call.flight = flight
+      attemptMs = Math.min(attemptMs, call.attempts.attemptMs)
+    }
+    const request = {
+      method: 'POST',
+      path: (calls[0] as Call).lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
+      headers: JSON_TYPE,
+      body: `{"session":"${this.#session}","transactions":[${calls.map(({ json }) => json).join()}]}`,
+      effect: 'repeatable'
+    } as const
+    const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {
+      const temporary = failures.find(([, error]) => isTemporary(error))
+      if (temporary !== undefined) nodes.failed(node, temporary[1])
+      this.#retry(failures)
+    }
+    this.#requestCount++
+    try {
+      const exchange = await nodes.open(node, request, attemptMs, signal, 200)
+      const decoder = new TextDecoder()
+      let rest = ''
+      for await (const chunk of exchange.chunks()) {
+        const lines = decoder.decode(chunk, { stream: true }).split('\n')
+        lines[0] = rest + (lines[0] as string)
+        rest = lines.pop() as string
+        if (rest.length > ANSWER_BYTES_MAX) throw unexpectedAnswer('a line without an end', 'unknown')
+        const openCount = flight.openCount
+        const failures = this.#answer(lines, calls, flight)
+        if (openCount - flight.openCount > failures.length) {
+          this.#answeredAtMs = nowMs()
+          nodes.succeeded(node)
+        }
+        fail(failures)
+      }
+      if (flight.openCount > 0) throw unreachable(node.url, new Error('its answer is not complete'), true)
+    } catch (cause) {
+      const error = errorOf(cause)
+      fail(calls.filter((call) => call.flight === flight).map((call) => [land(call), error]))
+    } finally {
+      this.#requestCount--
+      this.#flushSoon()
+    }
+  }
+
+  /** Resolves the calls that these lines answer. @returns those that have failed */
+  #answer(lines: readonly string[], calls: readonly Call[], flight: Flight): Array<[Call, GoKeyDbError]> {
+    const failures: Array<[Call, GoKeyDbError]> = []
+    const answers = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
+    // An answer that is not a node's must fail before any call has left the flight.
+    const answered = answers.map((json) => calls[numberIn(json, 'index')])
+    for (const [index, json] of answers.entries()) {
+      const call = answered[index]
+      if (call?.flight !== flight) continue
+      land(call)
+      try {
+        call.resolve(transactionAnswerIn(json))
+        this.#settle(call)
+      } catch (error) {
+        failures.push([call, errorOf(error)])
+      }
+    }
+    return failures
+  }
+
+  /** Calls that have failed together pause together, so that they are joined again. */
+  #retry(failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void {
+    const paused: Call[] = []
+    let shortestMs = Infinity
+    for (const [call, error] of failures) {
+      const pauseMs = call.attempts.failed(error, this.#nodes)
+      if (pauseMs === undefined) this.#giveUp(call, call.attempts.error(this.#nodes.count))
+      else if (pauseMs === 0) this.#laneOf(call).again.push(call)
+      else {
+        paused.push(call)
+        shortestMs = Math.min(shortestMs, pauseMs)
+      }
+    }
+    this.#flushSoon()
+    if (paused.length === 0) return
+    const cancel = after(shortestMs, () => {
+      this.#pauses.delete(cancel)
+      for (const call of paused) this.#laneOf(call).again.push(call)
+      this.#flushSoon()
+    })
+    this.#pauses.add(cancel)
+  }
+
+  /** Whether a call is still wanted. One whose time is over is rejected. */
+  #isLive(call: Call, now: number): boolean {
+    if (!this.#pending.has(call)) return false
+    const { attempts, flight } = call
+    if (call.isPatient && !call.hasBegun)
+      attempts.endMs = Math.max(attempts.endMs, this.#answeredAtMs + attempts.timeoutMs)
+    if (now < attempts.endMs) return true
+    if (flight !== undefined) attempts.note(unreachable(flight.url, new Error('the time is over'), true))
+    this.#giveUp(call, attempts.error(this.#nodes.count))
+    return false
+  }
+
+  #sweepBy(atMs: number): void {
+    if (atMs >= this.#sweepAtMs) return
+    this.#cancelSweep()
+    this.#sweepAtMs = atMs
+    this.#cancelSweep = after(atMs - nowMs(), () => {
+      const now = nowMs()
+      let nextMs = Infinity
+      for (const call of this.#pending) if (this.#isLive(call, now)) nextMs = Math.min(nextMs, call.attempts.endMs)
+      this.#sweepAtMs = Infinity
+      this.#sweepBy(Math.max(nextMs, now + SWEEP_MS_MIN))
+    })
+  }
+
+  #giveUp(call: Call, error: GoKeyDbError): void {
+    const { flight } = call
+    land(call)
+    if (flight?.openCount === 0) flight.abandoned.abort()
+    call.reject(error)
+    this.#settle(call)
+  }
+
+  /** The slot of a write in doubt is free too: under a higher sequence, that write is applied once or refused. */
+  #settle(call: Call): void {
+    if (!this.#pending.delete(call)) return
+    call.stopListening?.()
+    if (call.hasBegun) {
+      this.#begunCount--
+      this.#begunLength -= call.length
+      if (call.isWrite) this.#freeSlots.push(call.slot)
+      this.#flushSoon()
+    }
+    if (this.#pending.size > 0) return
+    // No timer keeps an idle process alive.
+    this.#cancelSweep()
+    this.#sweepAtMs = Infinity
+    for (const cancel of this.#pauses) cancel()
+    this.#pauses.clear()
+  }
+}
+
+/** The call no longer waits for its request. */
+function land(call: Call): Call {
+  if (call.flight !== undefined) call.flight.openCount--
+  call.flight = undefined
+  return call
+}
+
+const errorOf = (error: unknown): GoKeyDbError =>
+  error instanceof GoKeyDbError ? error : unexpectedAnswer(messageOf(error), 'unknown')
+
+/** Escapes can make text six times as long, which no request has space for. Base64 always fits. */
+function jsonOf(transaction: Transaction, mayBeText = true): string {
+  const { database, checks, operations } = transaction
+  const json = JSON.stringify({
+    db: database === 0 ? undefined : database,
+    checks: checks.length === 0 ? undefined : checks.map((check) => stepJson(check, mayBeText)),
+    operations: operations.map((operation) => stepJson(operation, mayBeText))
+  })
+  return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? jsonOf(transaction, false) : json
+}

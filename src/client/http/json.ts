@@ -1,0 +1,136 @@
+/** The forms of keys, values and transactions in JSON and in URLs (`/openapi.json`). */
+import { bytesOf, textOf } from '../database/index.js'
+import type { Bytes, Check, Operation, StoredChange, StoredEntry, TransactionAnswer } from '../database/index.js'
+import { errorIn, isObject, unexpectedAnswer } from './failures.js'
+import type { JsonObject } from './failures.js'
+
+/** Undefined unless the text is a JSON object. */
+export function parseObject(given: Bytes): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(textOf(given) ?? '')
+    return isObject(value) ? value : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** A call takes only so many arguments. */
+const PIECE_BYTES = 8192
+
+/** One character for each byte. */
+function latin1Of(bytes: Uint8Array): string {
+  let text = ''
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES)
+    text += String.fromCharCode.apply(undefined, bytes.subarray(at, at + PIECE_BYTES) as unknown as number[])
+  return text
+}
+
+function fromBase64(base64: string): Uint8Array {
+  const text = atob(base64)
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+  return bytes
+}
+
+/** The fields that can have any bytes, each with the field that says `base64` if they are not UTF-8. */
+const ENCODING_FIELDS = { key: 'keyEncoding', value: 'encoding', previous: 'previousEncoding' } as const
+type BytesField = keyof typeof ENCODING_FIELDS
+
+function putBytes(json: Record<string, unknown>, field: BytesField, bytes: Bytes, mayBeText = true): JsonObject {
+  const text = mayBeText ? textOf(bytes) : undefined
+  json[field] = text ?? btoa(latin1Of(bytesOf(bytes)))
+  if (text === undefined) json[ENCODING_FIELDS[field]] = 'base64'
+  return json
+}
+
+export const bytesJson = (field: BytesField, bytes: Bytes | undefined): JsonObject =>
+  bytes === undefined ? {} : putBytes({}, field, bytes)
+
+export function bytesIn(object: JsonObject, field: BytesField): Bytes | undefined {
+  const text = object[field]
+  if (typeof text !== 'string') return undefined
+  return object[ENCODING_FIELDS[field]] === 'base64' ? fromBase64(text) : text
+}
+
+/** A check or an operation as JSON. `by` is a string, because JSON's numbers are not exact above 2^53. */
+export function stepJson(step: Check | Operation, mayBeText = true): JsonObject {
+  const json: Record<string, unknown> = 'op' in step ? { op: step.op } : { ...step }
+  putBytes(json, 'key', step.key, mayBeText)
+  if ('value' in step) putBytes(json, 'value', step.value, mayBeText)
+  if ('by' in step) json['by'] = String(step.by)
+  const expiry = 'expiry' in step ? step.expiry : undefined
+  if (expiry === 'keep') json['ttl'] = expiry
+  else if (expiry?.kind === 'after') json['ttl'] = expiry.ms / 1000
+  else if (expiry !== undefined) json['expiresAt'] = expiry.ms
+  return json
+}
+
+export const entryJson = ({ key, revision, value, expiresAtMs }: StoredEntry): JsonObject => ({
+  ...bytesJson('key', key),
+  revision,
+  ...bytesJson('value', value),
+  expiresAt: expiresAtMs
+})
+
+export const entryIn = (json: JsonObject): StoredEntry => ({
+  key: bytesIn(json, 'key') ?? '',
+  revision: numberIn(json, 'revision'),
+  value: bytesIn(json, 'value'),
+  expiresAtMs: json['expiresAt'] as number | undefined
+})
+
+export const changeIn = (json: JsonObject): StoredChange => ({
+  ...entryIn(json),
+  kind: json['kind'] as StoredChange['kind'],
+  previous: bytesIn(json, 'previous'),
+  isPreviousOmitted: json['previousOmitted'] === true || undefined,
+  buckets: json['buckets'] as StoredChange['buckets']
+})
+
+/**
+ * The answer of `/v1/batch`, or a line of `/v1/transactions`.
+ * @throws {GoKeyDbError} its error, unless a check failed
+ */
+export function transactionAnswerIn(json: JsonObject): TransactionAnswer {
+  const { error } = json
+  if (isObject(error) && error['code'] === 'condition_failed')
+    return { kind: 'conflict', check: numberIn(json, 'check'), revision: numberIn(json, 'revision') }
+  if (error !== undefined) throw errorIn(json) ?? unexpectedAnswer('its error has no code', 'unknown')
+  const results =
+    json['results'] === undefined
+      ? undefined
+      : objectsIn(json, 'results').map((result) => ({
+          value: bytesIn(result, 'value'),
+          revision: result['revision'] as number | undefined,
+          expiresAtMs: result['expiresAt'] as number | undefined,
+          deleted: result['deleted'] as boolean | undefined
+        }))
+  return { kind: 'committed', revision: numberIn(json, 'revision'), results }
+}
+
+/** @throws {GoKeyDbError} if the field is no number */
+export function numberIn(object: JsonObject | undefined, field: string): number {
+  const value = object?.[field]
+  if (typeof value !== 'number') throw unexpectedAnswer(`it has no "${field}"`, 'unknown')
+  return value
+}
+
+/** @throws {GoKeyDbError} if the field is no list of objects */
+export function objectsIn(object: JsonObject | undefined, field: string): readonly JsonObject[] {
+  const value = object?.[field]
+  if (!Array.isArray(value) || !value.every(isObject)) throw unexpectedAnswer(`it has no "${field}"`, 'unknown')
+  return value
+}
+
+export type QueryField = readonly [name: string, value: Bytes | number | undefined]
+
+/** A query or a form. Fields without a value are left out. */
+export const queryOf = (fields: readonly QueryField[]): string =>
+  fields
+    .flatMap(([name, value]) =>
+      value === undefined ? [] : [`${name}=${typeof value === 'number' ? value : percentEncoded(value)}`]
+    )
+    .join('&')
+
+const percentEncoded = (bytes: Bytes): string =>
+  latin1Of(bytesOf(bytes)).replace(/[^\w.~-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)

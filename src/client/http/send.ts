@@ -1,0 +1,172 @@
+/** The two ways to send one request: `fetch`, and the HTTP modules of Node.js. Neither follows a redirect. */
+import type { Agent } from 'node:http'
+import { abortable, invalidArgument, onAbort } from '../database/index.js'
+import { isObject, tlsProblemOf, unreachable } from './failures.js'
+
+/** What a client presents instead of a token, to nodes with `network.tls.ca`. Both are PEM, not paths. */
+export interface ClientCertificate {
+  /** The client's certificate, followed by those of any intermediate authorities. */
+  readonly cert: string | Uint8Array
+  /** Its private key, without a passphrase. */
+  readonly key: string | Uint8Array
+}
+
+/** The part of the standard `fetch` that the client uses. */
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>
+
+export interface SenderOptions {
+  readonly fetch?: Fetch | undefined
+  readonly certificate?: ClientCertificate | undefined
+  readonly ca?: string | Uint8Array | undefined
+}
+
+export interface Outgoing {
+  readonly method: 'GET' | 'POST' | 'DELETE'
+  /** With the query, if there is one. */
+  readonly path: string
+  readonly headers?: Readonly<Record<string, string>> | undefined
+  readonly body?: string | undefined
+}
+
+/** An answer that has begun. */
+export interface Incoming {
+  readonly status: number
+  /** @param name in lower case */
+  header(name: string): string | undefined
+  readonly body: AsyncIterable<Uint8Array>
+}
+
+export interface Sender {
+  /**
+   * Only the signal ends the wait, for the answer and for its body.
+   * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
+   */
+  send(url: string, request: Outgoing, signal: AbortSignal): Promise<Incoming>
+  /** Closes the connections that it has. */
+  close(): void
+}
+
+/**
+ * Idle connections are closed before a node or a proxy does it, because a write on a closing connection has an unknown
+ * outcome.
+ */
+const IDLE_MS_MAX = 4000
+/** What the `fetch` of Node.js and of Bun say if no connection was made. Browsers do not tell. */
+const UNCONNECTED_CODES = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT', 'ConnectionRefused']
+
+const { process: host } = globalThis as { readonly process?: Partial<NodeJS.Process> }
+const pemOf = (pem: string | Uint8Array): string => (typeof pem === 'string' ? pem : new TextDecoder().decode(pem))
+
+/** @throws {GoKeyDbError} if the options cannot be used here */
+export function senderOf({ fetch: given, certificate, ca }: SenderOptions): Sender {
+  const hasModules = given === undefined && host?.getBuiltinModule !== undefined
+  if (certificate === undefined && ca === undefined) {
+    // Deno and Bun only imitate the modules of Node.js.
+    const isNode = hasModules && host?.versions?.['deno'] === undefined && host?.versions?.['bun'] === undefined
+    return isNode ? moduleSender({}) : fetchSender(given ?? ((url, init) => fetch(url, init)))
+  }
+  if (!hasModules)
+    throw invalidArgument(
+      `options.${certificate === undefined ? 'ca' : 'certificate'}`,
+      given === undefined ? 'needs Node.js 20.16 or later' : 'and options.fetch exclude each other'
+    )
+  const problem = certificate && certificateProblemOf(certificate)
+  if (problem !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${problem}`)
+  if (ca !== undefined && !pemOf(ca).includes('-----BEGIN '))
+    throw invalidArgument('options.ca', 'is not PEM; give the contents of the file, not its path')
+  return moduleSender({
+    ...(certificate && { cert: pemOf(certificate.cert), key: pemOf(certificate.key) }),
+    ...(ca !== undefined && { ca: pemOf(ca) })
+  })
+}
+
+/** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. Needs Node.js. */
+export function certificateProblemOf({ cert, key }: ClientCertificate): string | undefined {
+  const { createPrivateKey, X509Certificate } = process.getBuiltinModule('node:crypto')
+  let problem = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
+  try {
+    // From bytes it would also take DER, which node:tls does not.
+    const certificate = new X509Certificate(pemOf(cert))
+    problem =
+      'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'
+    return certificate.checkPrivateKey(createPrivateKey(pemOf(key)))
+      ? undefined
+      : 'the key does not match the client certificate; give the key that it was made for'
+  } catch {
+    return problem
+  }
+}
+
+function moduleSender(tls: { readonly cert?: string; readonly key?: string; readonly ca?: string }): Sender {
+  const agents: { 'node:http'?: Agent; 'node:https'?: Agent } = {}
+  return {
+    send: (url, { method, path, headers, body }, signal) =>
+      new Promise((resolve, reject) => {
+        const isTls = url.startsWith('https:')
+        const name = isTls ? 'node:https' : 'node:http'
+        const module = process.getBuiltinModule(name)
+        const agent = (agents[name] ??= new module.Agent({ keepAlive: true, timeout: IDLE_MS_MAX, ...(isTls && tls) }))
+        let isConnected = false
+        const sent = module.request(url, { method, path, headers, agent, signal }, (response) => {
+          resolve({
+            status: response.statusCode ?? 0,
+            header: (header) => response.headers[header]?.toString(),
+            body: response
+          })
+        })
+        sent.on('socket', (socket) => {
+          if (socket.connecting)
+            socket.once(isTls ? 'secureConnect' : 'connect', () => {
+              isConnected = true
+            })
+          else isConnected = true
+        })
+        sent.on('error', (error) => {
+          reject(unreachable(url, signal.aborted ? signal.reason : error, isConnected))
+        })
+        sent.end(body)
+      }),
+    close() {
+      for (const agent of Object.values(agents)) agent.destroy()
+    }
+  }
+}
+
+function fetchSender(send: Fetch): Sender {
+  return {
+    async send(url, { method, path, headers = {}, body }, signal) {
+      try {
+        const init = { method, headers, body: body ?? null, signal, redirect: 'manual' } as const
+        // A `fetch` that was passed in may ignore the signal.
+        const response = await abortable(send(`${url}${path}`, init), signal, () => signal.reason as Error)
+        return {
+          status: response.status,
+          header: (name) => response.headers.get(name) ?? undefined,
+          body: chunksOf(response, signal)
+        }
+      } catch (error) {
+        const cause = isObject(error) && isObject(error['cause']) ? error['cause'] : error
+        const { code, message } = isObject(cause) ? cause : {}
+        const isUnconnected =
+          UNCONNECTED_CODES.includes(String(code)) || tlsProblemOf(url, String(code), String(message)) !== undefined
+        throw unreachable(url, cause, !isUnconnected)
+      }
+    },
+    close() {}
+  }
+}
+
+/** Safari cannot iterate a stream. */
+async function* chunksOf({ body }: Response, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
+  if (body === null) return
+  const reader = (body as ReadableStream<Uint8Array>).getReader()
+  const cancel = (): void => void reader.cancel().catch(() => false)
+  const stop = onAbort(signal, cancel)
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value
+    signal.throwIfAborted()
+  } finally {
+    stop()
+    cancel()
+  }
+}
