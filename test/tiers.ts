@@ -9,6 +9,7 @@ const SLOW: readonly string[] = [
   'architecture/runner.',
   'architecture/harness.',
   'client/backup/commands.',
+  'embedded/thread.',
   'cli/process/local.',
   'cli/process/data.',
   'client/lab/process/',
@@ -57,6 +58,8 @@ const SLOW: readonly string[] = [
 /** `npm run suite -- long`, which runs with the rest. */
 const LONG: readonly string[] = [
   'core/cluster-map/founding-exploration.',
+  'embedded/host.',
+  'embedded/members.',
   'node/full-disks.',
   'node/overlay.',
   'node/rebalancer.',

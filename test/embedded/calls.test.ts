@@ -1,0 +1,50 @@
+import { refusal } from '../../src/client/database/index.js'
+import { Calls } from '../../src/embedded/calls.js'
+import type { Call, Command } from '../../src/embedded/index.js'
+import { rejects } from '../client/database/check.js'
+import { expect, suite } from '../harness.js'
+
+const setOf = (value: string): Call => ({
+  method: 'transact',
+  transaction: { database: 0, checks: [], operations: [{ op: 'set', key: 'k', value }] }
+})
+
+/** Calls whose worker has all that it may have: four large writes. */
+function busy(): { calls: Calls; sent: Command[]; first: Array<Promise<unknown>> } {
+  const sent: Command[] = []
+  const calls = new Calls(
+    (command) => sent.push(command),
+    () => {}
+  )
+  return { calls, sent, first: Array.from({ length: 4 }, () => calls.make(setOf('x'.repeat(1 << 20)), {})) }
+}
+
+suite('the calls of a host', ({ test }) => {
+  test('wait in order until the worker has room', async () => {
+    const { calls, sent } = busy()
+    const later = calls.make(setOf('a'), {})
+    expect.is(sent.length, 4)
+    calls.answer(0, undefined)
+    expect.is(sent.length, 5)
+    calls.answer(4, 'done')
+    expect.is(await later, 'done')
+  })
+
+  test('are never sent once they have expired or been aborted in the queue', async () => {
+    const { calls, sent } = busy()
+    const controller = new AbortController()
+    const aborted = calls.make(setOf('a'), { signal: controller.signal })
+    controller.abort()
+    await rejects(aborted, 'aborted')
+    await rejects(calls.make(setOf('b'), { timeoutMs: 1 }), 'overloaded')
+    calls.answer(0, undefined)
+    expect.is(sent.length, 4)
+  })
+
+  test('have an unknown outcome after a crash only if they were sent', async () => {
+    const { calls, first } = busy()
+    const queued = calls.make(setOf('a'), {})
+    calls.failAll(refusal('crashed', 'gone'))
+    await Promise.all([...first.map((each) => rejects(each, 'crashed', /gone/, 'unknown')), rejects(queued, 'crashed')])
+  })
+})
