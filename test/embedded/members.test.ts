@@ -3,31 +3,35 @@ import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 import { eventually, json, temporaryDirectory } from '../process/processes.js'
 
-/** Without a handover, a new master would take longer than any call here waits. */
+/** An election after a timeout would take longer than any call here waits. */
 const tuning = { electionTimeoutMs: 30_000 }
 
 suite('embedded members', ({ test }) => {
-  test('say why they cannot join, hand over at close, and refuse to run alone afterwards', async () => {
-    const path = temporaryDirectory()
-    const first = await open({ path, name: 'first', listen: '127.0.0.1:0', secret: 's', partitions: 2, tuning })
-    const joining = { join: first.multiaddrs, secret: 's', tuning }
-    const others = await Promise.all([
-      open({ ...joining, path: temporaryDirectory(), port: 0 }),
-      open({ ...joining, path: temporaryDirectory(), port: 0 })
-    ])
-    try {
-      const stranger = { ...joining, path: temporaryDirectory(), secret: 'wrong', timeout: 10_000 }
-      await rejects(open(stranger), 'open_failed', /not ready within options\.timeout: .*secret/)
-      for (const { url = '' } of others)
-        await eventually('it has caught up', async () => (await fetch(`${url}/readyz?caught-up`)).ok)
-      const [other] = others
-      expect.match(JSON.stringify(await json(other.url ?? '', '/v1/members')), /"name":"first"/)
-      expect.is((await other.members()).find(({ name }) => name === 'first')?.url, undefined)
-      await first.close()
-      await other.setMany(Array.from({ length: 20 }, (_, index) => [`k${index}`, 'v'] as const))
-      await rejects(open({ path }), 'open_failed', /belongs to a cluster.*listen/)
-    } finally {
-      await Promise.all([first, ...others].map((db) => db.close()))
-    }
-  }, { limitMs: 120_000 })
+  test(
+    'say why they cannot join, hand over at close, and refuse to run alone afterwards',
+    async () => {
+      const path = temporaryDirectory()
+      const first = await open({ path, name: 'first', listen: '127.0.0.1:0', secret: 's', partitions: 2, tuning })
+      const joining = { join: first.multiaddrs, secret: 's', tuning }
+      const others = await Promise.all([
+        open({ ...joining, path: temporaryDirectory(), port: 0 }),
+        open({ ...joining, path: temporaryDirectory(), port: 0 })
+      ])
+      try {
+        const stranger = { ...joining, path: temporaryDirectory(), secret: 'wrong', timeout: 10_000 }
+        await rejects(open(stranger), 'open_failed', /not ready within options\.timeout: .*secret/)
+        for (const { url = '' } of others)
+          await eventually('it has caught up', async () => (await fetch(`${url}/readyz?caught-up`)).ok)
+        const [other] = others
+        expect.match(JSON.stringify(await json(other.url ?? '', '/v1/members')), /"name":"first"/)
+        expect.is((await other.members()).find(({ name }) => name === 'first')?.url, undefined)
+        await first.close()
+        await other.setMany(Array.from({ length: 20 }, (_, index) => [`k${index}`, 'v'] as const))
+        await rejects(open({ path }), 'open_failed', /belongs to a cluster.*listen/)
+      } finally {
+        await Promise.all([first, ...others].map((db) => db.close()))
+      }
+    },
+    { limitMs: 120_000 }
+  )
 })

@@ -23,7 +23,11 @@ suite('a node in a thread', ({ test }) => {
       expect.is(String(await once(socket, 'data')), '$5\r\nhello\r\n')
       socket.destroy()
       expect.equal(db.multiaddrs, [])
-      await rejects(open({ port: Number(new URL(db.url ?? '').port) }), 'open_failed', /another port with options\.port$/)
+      await rejects(
+        open({ port: Number(new URL(db.url ?? '').port) }),
+        'open_failed',
+        /another port with options\.port$/
+      )
     } finally {
       await db.close()
     }
