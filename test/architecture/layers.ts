@@ -42,6 +42,9 @@ const LIBP2P = [
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
 const POLYFILL = 'src/runtime/polyfill.ts'
 
+/** What the package's entries export of `client/database`. */
+const LIBRARY_EXPORTS = 'src/client/database/public.ts'
+
 const PORTABLE_FILES = ['src/base/backoff.ts', 'src/base/closest.ts', 'src/base/errors.ts', 'protocols/kv/limits.ts']
 
 const core: ModuleRules = { modules: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
@@ -271,5 +274,5 @@ export function moduleOf(path: string): string | undefined {
 /** Whether other modules may import this file. */
 export function isDoor(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
-  return path === `src/${moduleOf(path) ?? ''}/index.ts` || path === POLYFILL
+  return path === `src/${moduleOf(path) ?? ''}/index.ts` || path === POLYFILL || path === LIBRARY_EXPORTS
 }
