@@ -103,7 +103,10 @@ export async function openClientPorts(
       lab: settings.lab,
       tls,
       surroundings,
-      newInvite: () => newInvite({ api, signatures, secret: settings.secret })
+      // Nobody can join a node that does not listen.
+      ...(settings.listen.length === 0
+        ? {}
+        : { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
     },
     log,
     middlewareOf(settings, log, gate.log),
