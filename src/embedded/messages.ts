@@ -18,6 +18,8 @@ export interface ThreadData {
   readonly settings: Readonly<Record<string, unknown>>
   readonly hasLogger: boolean
   readonly canBeCut: boolean
+  /** The reading of `OpenOptions.clock`. */
+  readonly testTimeMs: number | undefined
 }
 
 export type Call =
@@ -27,6 +29,7 @@ export type Call =
   | { readonly method: 'count'; readonly database: number }
   | { readonly method: 'members' | 'failureTolerance' }
   | { readonly method: 'setCut'; readonly isCut: boolean }
+  | { readonly method: 'setTestTime'; readonly timeMs: number }
 
 /** A `GoKeyDbError`, whose fields a structured clone would lose. */
 export interface Failure {

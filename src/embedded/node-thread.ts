@@ -18,6 +18,8 @@ import { Calls } from './calls.js'
 import { batching } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 import { checkOpenOptions } from './options.js'
+import { follow } from './test-clock.js'
+import type { TestClock } from './test-clock.js'
 import type { Logger, OpenOptions } from './options.js'
 
 /** A stop's own steps have limits that add up to 9 s. A thread that fails to open and takes longer is terminated. */
@@ -35,11 +37,17 @@ interface Inbox {
  * @throws {GoKeyDbError} as `open` does, once the thread has ended
  */
 export async function startThread(options?: OpenOptions, faults?: { readonly canBeCut: true }): Promise<NodeThread> {
-  const { logger, signal, timeoutMs, resourceLimits, settings } = checkOpenOptions(options)
+  const { logger, signal, clock, timeoutMs, resourceLimits, settings } = checkOpenOptions(options)
   if (signal?.aborted === true) throw abortError(signal, 'unchanged')
-  const data = { settings, hasLogger: logger !== undefined, canBeCut: faults?.canBeCut === true }
+  const data = {
+    settings,
+    hasLogger: logger !== undefined,
+    canBeCut: faults?.canBeCut === true,
+    testTimeMs: clock?.now()
+  }
   const thread = new NodeThread(newWorker(data, resourceLimits), logger)
   await thread.start(timeoutMs, signal)
+  if (clock !== undefined) await thread.followClock(clock)
   return thread
 }
 
@@ -194,6 +202,16 @@ export class NodeThread implements Backend {
   /** How many nodes may fail now, as in `/status`. Undefined while this node does not know. */
   failureTolerance(): Promise<number | undefined> {
     return this.#call({ method: 'failureTolerance' }, {})
+  }
+
+  /** Keeps the store's time at that of the clock, which may have been advanced during the start. */
+  async followClock(clock: TestClock): Promise<void> {
+    const setTime = (timeMs: number): Promise<void> =>
+      this.#call<void>({ method: 'setTestTime', timeMs }, {}).catch((error: unknown) => {
+        if (!this.#isClosing && this.#end === undefined) throw error
+      })
+    void this.#exited.then(follow(clock, setTime))
+    await setTime(clock.now())
   }
 
   #call<Result>(call: Call, options: RequestOptions): Promise<Result> {

@@ -7,6 +7,7 @@ import {
   mustBe,
   TIMER_MS_MAX
 } from '../client/database/index.js'
+import { TestClock } from './test-clock.js'
 
 /**
  * Takes a node's log. `console` and winston fit as they are. pino takes the fields first, so give it
@@ -110,7 +111,8 @@ export interface OpenOptions {
   readonly replicas?: number | undefined
   /**
    * The memory for which caches, buffers and queues are sized: bytes, or a text such as `1GiB`. At least 256 MiB.
-   * Default 512 MiB. For a hard limit see `resourceLimits`.
+   * Default 512 MiB. For a hard limit see `resourceLimits`. A store in memory holds data of up to a quarter of this, or
+   * of the heap's limit if that is lower, and then refuses new values with `disk_full`.
    */
   readonly memory?: number | string | undefined
   /** A port for HTTP and Redis clients, and the web page. 0 picks a free one; see `db.url`. Default: none. */
@@ -152,12 +154,14 @@ export interface OpenOptions {
   readonly signal?: AbortSignal | undefined
   /** How long to wait until the node is ready, in ms, or Infinity. Default 60,000. */
   readonly timeout?: number | undefined
+  /** For tests of a store in memory: a clock from `gokeydb/testing`, by which its keys and locks expire. */
+  readonly clock?: TestClock | undefined
   /** Hard limits of the thread's memory. Default: those of Node.js. */
   readonly resourceLimits?: ResourceLimits | undefined
 }
 
 /** The options that are checked here. The worker checks all others. */
-export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits'] as const
+export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits', 'clock'] as const
 
 const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
 /** Time for the other members of a cluster to be started too, and for a new one to get its copies. */
@@ -166,6 +170,7 @@ const OPEN_TIMEOUT_MS_DEFAULT = 60_000
 interface CheckedOptions {
   readonly logger: Logger | undefined
   readonly signal: AbortSignal | undefined
+  readonly clock: TestClock | undefined
   readonly timeoutMs: number
   readonly resourceLimits: Readonly<Record<string, number>>
   /** A copy of the other options, unchecked. */
@@ -173,7 +178,7 @@ interface CheckedOptions {
 }
 
 export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions {
-  const { logger, signal, timeout, resourceLimits, ...settings } = checkOptions(
+  const { logger, signal, timeout, resourceLimits, clock, ...settings } = checkOptions(
     given,
     Object.keys(given ?? {}) as Array<keyof OpenOptions>
   )
@@ -184,6 +189,7 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
   return {
     logger,
     signal: checkSignal(signal),
+    clock: checkClock(clock, settings.path),
     timeoutMs:
       timeout === Infinity ? timeout : checkMs('options.timeout', timeout ?? OPEN_TIMEOUT_MS_DEFAULT, 1, TIMER_MS_MAX),
     resourceLimits: Object.fromEntries(
@@ -191,6 +197,16 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
     ),
     settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, copyOf(name, value)]))
   }
+}
+
+function checkClock(clock: unknown, path: unknown): TestClock | undefined {
+  if (clock === undefined) return undefined
+  if (!(clock instanceof TestClock)) throw mustBe('options.clock', 'a TestClock from gokeydb/testing', clock)
+  if (path === undefined) return clock
+  throw invalidArgument(
+    'options.clock',
+    'is only for a store in memory, because the time in a directory never goes back; leave out options.path'
+  )
 }
 
 /** V8 aborts the whole process if it cannot set a thread up within its limits. */

@@ -5,6 +5,11 @@ export interface WallClock {
    * the clock is set or drifts.
    */
   offsetMs(): number
+  /**
+   * Only for a lone node in an application's tests: the time of its store, in whole ms since 1970, in place of any
+   * estimate. It stands still until the test advances it.
+   */
+  readonly testTimeMs?: number | undefined
 }
 
 /** A node's one estimate of the time, for all its partitions. `ClusterTime` implements this interface. */

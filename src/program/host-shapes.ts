@@ -70,6 +70,10 @@ export function askNode(
     case 'failureTolerance':
       answer(api.status()?.failureTolerance)
       return
+    case 'setTestTime':
+      node.setTestTime(call.timeMs)
+      answer(undefined)
+      return
     case 'setCut':
       node.setCut(call.isCut)
       answer(undefined)

@@ -32,6 +32,8 @@ export type NodeSettings = StartSettings & {
   readonly hasNoHttpPort?: boolean
   /** For tests: makes `setCut` work. */
   readonly canBeCut?: boolean
+  /** For tests of a store in memory: its time, in ms since 1970, which then changes only by `setTestTime`. */
+  readonly testTimeMs?: number | undefined
 }
 
 /** A running node. */
@@ -58,6 +60,8 @@ export interface RunningNode {
   stop(): Promise<void>
   /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
   setCut(isCut: boolean): void
+  /** Advances `NodeSettings.testTimeMs`. */
+  setTestTime(timeMs: number): void
 }
 
 /**
@@ -183,7 +187,8 @@ async function open(
   const effects = new EffectRunner({ disk, transport }, (result) => {
     started.input(result)
   })
-  const ports = { disk, transport, effects, scheduler, wallClock, stopwatch: nowMs, log, signatures }
+  const clock = { ...wallClock, testTimeMs: settings.testTimeMs }
+  const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures }
   const started: NodeDriver = new NodeDriver(options, boot, { ...ports, ...ends, memory: settings.memory }, nowMs())
   driver = started
   for (const each of early) started.input(each)
@@ -201,6 +206,10 @@ async function open(
     redisUrl: clients.redisUrl,
     multiaddrs: transport.multiaddrs(),
     setCut: (isCut) => cable?.setCut(isCut),
+    setTestTime: (timeMs) => {
+      clock.testTimeMs = timeMs
+      scheduler.requestTurn()
+    },
     drain: () => {
       started.drain()
       clients.drain()

@@ -54,7 +54,7 @@ function writeLine(line: string): void {
 async function start(settings: NodeSettings): Promise<RunningNode> {
   try {
     return await startNode(
-      { ...settings, canBeCut: data.canBeCut },
+      { ...settings, canBeCut: data.canBeCut, testTimeMs: data.testTimeMs },
       createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } }),
       (reason) => exit(refusal('crashed', reason)),
       () => {

@@ -145,7 +145,12 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     pure: false
   },
   // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
-  embedded: { modules: ['client/database'], packages: ['node:fs', 'node:worker_threads'], pure: false },
+  embedded: {
+    modules: ['client/database'],
+    files: ['protocols/kv/limits.ts'],
+    packages: ['node:fs', 'node:worker_threads'],
+    pure: false
+  },
   testing: {
     modules: ['client/database', 'embedded'],
     packages: ['node:fs/promises', 'node:os', 'node:path'],
@@ -221,6 +226,7 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',
   'src/runtime/logger.ts',
+  'src/embedded/test-clock.ts',
   'src/server/http/exchange.ts',
   'src/server/http/fast/answer-text.ts',
   'src/cli/commands/scan.ts',

@@ -94,7 +94,12 @@ export class ClusterTime implements TimeEstimate {
 
   timeMs(nowMs: number): number {
     this.#readOwnClock()
-    return clamp(nowMs + this.#offsetMs)
+    return this.#clock.testTimeMs ?? clamp(nowMs + this.#offsetMs)
+  }
+
+  /** See `WallClock.testTimeMs`. */
+  get testTimeMs(): number | undefined {
+    return this.#clock.testTimeMs
   }
 
   /** The number of peers whose clocks are kept. */
@@ -105,7 +110,7 @@ export class ClusterTime implements TimeEstimate {
   report(nowMs: number): TimeReport {
     const aheadMs = Math.round(this.#ownOffsetMs - this.#offsetMs)
     return {
-      estimateMs: clamp(nowMs + this.#offsetMs),
+      estimateMs: this.#clock.testTimeMs ?? clamp(nowMs + this.#offsetMs),
       source: this.#source,
       clocks: this.#memberOffsets().length,
       ownClockAheadMs: aheadMs,

@@ -82,6 +82,8 @@ export class Reaper {
   readonly #active = new Set<Job>()
   #lookAtMs = 0
   #stepAtMs = 0
+  /** The reading of a test's clock for which all that was due has been logged. Undefined without such a clock. */
+  #lookedAtTestTimeMs: number | undefined
 
   constructor(node: ClusterContext) {
     this.#node = node
@@ -94,12 +96,13 @@ export class Reaper {
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#lookAtMs) this.#look(nowMs)
+    if (nowMs >= this.#lookAtMs || this.#node.time.testTimeMs !== this.#lookedAtTestTimeMs) this.#look(nowMs)
     if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
   }
 
   #look(nowMs: number): void {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS
+    this.#lookedAtTestTimeMs = this.#node.time.testTimeMs
     const before = this.#jobs
     this.#jobs = new Map()
     for (const queue of this.#node.replicas.queues.all()) {
@@ -118,6 +121,7 @@ export class Reaper {
       this.#active.add(job)
       // A master without a quorum gets no new entry every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
+      else if (isDue) this.#lookedAtTestTimeMs = undefined
     }
   }
 

@@ -1,0 +1,77 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { open, TestClock } from '../../src/embedded/index.js'
+import { expect, suite } from '../harness.js'
+
+const START_MS = 1_000_000_000_000
+const YEAR_MS = 365 * 86_400_000
+
+async function askRedis(url: string, line: string): Promise<string> {
+  const socket = connect(Number(new URL(url).port), '127.0.0.1')
+  socket.write(`${line}\r\n`)
+  const reply = String((await once(socket, 'data'))[0])
+  socket.destroy()
+  return reply.trim()
+}
+
+suite('TestClock', ({ test }) => {
+  test('a key expires at exactly its time, for every kind of read and for watches', async () => {
+    const clock = new TestClock(START_MS)
+    const db = await open({ clock, port: 0, redisPort: 0 })
+    try {
+      const events = db.watch({ prefix: '' })[Symbol.asyncIterator]()
+      const first = events.next()
+      await db.get('a') // the watch has begun
+      await db.set('a', '1', { ttl: 1000 })
+      expect.is((await first).value?.type, 'set')
+      expect.is((await db.getEntry('a'))?.expiresAt, START_MS + 1000)
+      const seen = async (): Promise<unknown[]> => {
+        const keys: string[] = []
+        for await (const key of db.keys()) keys.push(key)
+        const { status } = await fetch(`${db.url}/v1/kv/a`, { method: 'HEAD' })
+        return [keys, await db.get('a'), status, await askRedis(db.redisUrl ?? '', 'PTTL a')]
+      }
+      await clock.advance(999)
+      expect.equal(await seen(), [['a'], '1', 200, ':1'])
+      await clock.advance(1)
+      expect.equal(await seen(), [[], undefined, 404, ':-2'])
+      expect.is((await events.next()).value?.type, 'expired')
+
+      // Nothing reads these keys.
+      for (let round = 0; round < 20; round++) {
+        await db.set('b', '1', { ttl: YEAR_MS })
+        await events.next()
+        await clock.advance(YEAR_MS)
+        expect.is((await events.next()).value?.type, 'expired')
+      }
+      expect.is(clock.now(), START_MS + 1000 + 20 * YEAR_MS)
+    } finally {
+      await db.close()
+    }
+  })
+
+  test('one clock serves several stores, also while they open and after one has closed', async () => {
+    const clock = new TestClock(0)
+    const opening = Promise.all([open({ clock }), open({ clock })])
+    await clock.advance(5)
+    const [left, right] = await opening
+    for (const db of [left, right]) {
+      await db.set('a', '1', { ttl: 10 })
+      expect.is((await db.getEntry('a'))?.expiresAt, 15)
+    }
+    await Promise.all([left.close(), clock.advance(10)])
+    expect.is(await right.get('a'), undefined)
+    await right.close()
+    await clock.advance(1)
+  })
+
+  test('a directory, another kind of clock and a step back are refused', async () => {
+    const clock = new TestClock()
+    expect.match(
+      await open({ clock, path: 'unused' }).then(() => '', String),
+      /options.clock is only for a store in memory/
+    )
+    expect.match(await open({ clock: {} as TestClock }).then(() => '', String), /options.clock must be a TestClock/)
+    expect.match(String(await clock.advance(-1).catch(String)), /ms must be a whole number/)
+  })
+})
