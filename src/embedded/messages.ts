@@ -55,6 +55,8 @@ export type Command =
   | { readonly kind: 'logged' }
   /** Stops the node, and ends the thread. A node that is not ready yet says why. */
   | { readonly kind: 'close' }
+  /** Ends the thread at once. */
+  | { readonly kind: 'kill' }
 
 export type Notice =
   | { readonly kind: 'ready'; readonly addresses: Addresses }

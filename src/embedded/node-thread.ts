@@ -191,7 +191,11 @@ export class NodeThread implements Backend {
   async kill(): Promise<void> {
     this.#end ??= this.#crash('it was killed')
     this.#reference()
-    await Promise.all([this.#worker.terminate(), this.#exited])
+    // `terminate` is the last resort (`docs/internals/measured.md`, "A terminated thread can abort the process").
+    this.#send({ kind: 'kill' })
+    const stopTimer = after(GIVE_UP_MS_MAX, () => void this.#worker.terminate())
+    await this.#exited
+    stopTimer()
   }
 
   /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */

@@ -28,6 +28,7 @@ let hasDeparted = false
 parentPort.on('message', (commands: readonly Command[]) => {
   for (const command of commands) {
     if (command.kind === 'close') closing.abort()
+    else if (command.kind === 'kill') process.exit()
     else if (command.kind === 'logged') linesWaiting--
     else if (command.kind === 'call') requests?.call(command)
     else if (command.kind === 'watch') requests?.watch(command.id, command.request)
