@@ -4,6 +4,11 @@ import { eventually } from '../process/processes.js'
 
 const VALUE = 'x'.repeat(500_000)
 
+const isAddonLoaded = (): boolean =>
+  (process.report.getReport() as { sharedObjects: string[] }).sharedObjects.some((path) =>
+    path.includes('classic-level')
+  )
+
 suite('a store in memory', ({ test }) => {
   test('frees what is overwritten, refuses values beyond its budget, and takes them again after deletes', async () => {
     const db = await open({ memory: '256MiB' })
@@ -24,6 +29,7 @@ suite('a store in memory', ({ test }) => {
   })
 
   test('has no address for peers, warns of nothing, and serves its reports', async () => {
+    const wasAddonLoaded = isAddonLoaded() // by another file's tests in this process
     const warnings: string[] = []
     const note = (message: string): unknown => warnings.push(message)
     const db = await open({ port: 0, logLevel: 'warn', logger: { debug: note, info: note, warn: note, error: note } })
@@ -33,8 +39,7 @@ suite('a store in memory', ({ test }) => {
         const response = await fetch(`${db.url}${path}`)
         expect.is(response.status, 200, await response.text())
       }
-      const { sharedObjects } = process.report.getReport() as { sharedObjects: string[] }
-      expect.not.match(sharedObjects.join(), /classic-level/)
+      expect.is(isAddonLoaded(), wasAddonLoaded)
       expect.equal(warnings, [])
     } finally {
       await db.close()

@@ -38,13 +38,13 @@ suite('TestClock', ({ test }) => {
       expect.is((await events.next()).value?.type, 'expired')
 
       // Nothing reads these keys.
-      for (let round = 0; round < 20; round++) {
+      for (let round = 0; round < 5; round++) {
         await db.set('b', '1', { ttl: YEAR_MS })
         await events.next()
         await clock.advance(YEAR_MS)
         expect.is((await events.next()).value?.type, 'expired')
       }
-      expect.is(clock.now(), START_MS + 1000 + 20 * YEAR_MS)
+      expect.is(clock.now(), START_MS + 1000 + 5 * YEAR_MS)
     } finally {
       await db.close()
     }

@@ -51,6 +51,6 @@ async function obey(order: Order): Promise<string> {
 }
 
 parentPort?.on('message', (order: Order) => {
-  void obey(order).then((answer) => parentPort?.postMessage(answer))
+  void obey(order).then((answer) => parentPort?.postMessage(answer, []))
 })
-parentPort?.postMessage('loaded')
+parentPort?.postMessage('loaded', [])

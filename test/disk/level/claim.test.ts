@@ -19,7 +19,7 @@ const REFUSED = /is already open in this process/
 const answerOf = async (worker: Worker): Promise<string> => String((await once(worker, 'message'))[0])
 
 function ask(worker: Worker, order: Order): Promise<string> {
-  worker.postMessage(order)
+  worker.postMessage(order, [])
   return answerOf(worker)
 }
 
@@ -92,15 +92,15 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
       const directory = temporaryDirectory()
       for (let round = 0; round < TERMINATION_COUNT; round++) {
         const worker = await thread(directory)
-        // Termination is kept rare: see "A terminated thread can abort the process" in
-        // measured.md.
+        // Termination is kept rare (`docs/internals/measured.md`,
+        // "A terminated thread can abort the process").
         const order = round % 3 === 0 ? 'write' : 'work'
-        if (round % 3 === 2) worker.postMessage(order)
+        if (round % 3 === 2) worker.postMessage(order, [])
         else expect.is(await ask(worker, order), 'open')
         await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // any moment must do
         const exited = once(worker, 'exit')
         if (order === 'write') void worker.terminate()
-        else worker.postMessage('exit')
+        else worker.postMessage('exit', [])
         const [, disk] = await Promise.all([exited, openWhenFree(directory)])
         if (round === 0) expect.match(inOtherProcess(directory), /^refused locked/)
         await disk.close()
