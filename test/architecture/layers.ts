@@ -130,17 +130,17 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   // the library's interface also runs in browsers, so it takes only files that import nothing
   'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
-  // a client speaks only HTTP, and knows nothing of a node's inside
+  // a client speaks only HTTP, and knows nothing of a node's inside. Of node:http it imports only types
   'client/http': {
-    modules: ['base', 'client/database'],
+    modules: ['client/database'],
     files: PORTABLE_FILES,
-    packages: ['node:', 'eventsource-parser'],
+    packages: ['node:http', 'eventsource-parser'],
     pure: false
   },
-  'client/level': { modules: ['client/http'], packages: ['abstract-level'], pure: false },
+  'client/level': { modules: ['client/database', 'client/http'], packages: ['abstract-level'], pure: false },
   'client/lab': { modules: ['base', 'client/http'], packages: ['node:'], pure: false },
   'client/backup': {
-    modules: ['base', 'protocols', 'core/placement', 'client/http'],
+    modules: ['base', 'protocols', 'core/placement', 'client/database', 'client/http'],
     packages: ['node:'],
     pure: false
   },
@@ -164,6 +164,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'net/certificates',
       'net/sockets',
       'config',
+      'client/database',
       'client/http',
       'overview',
       'client/lab'

@@ -80,7 +80,7 @@ suite('the arguments of the data commands', ({ test }) => {
     expect.equal(commandOf('set --ttl 1.5m -- -key --help').action, {
       key: Buffer.from('-key'),
       value: Buffer.from('--help'),
-      ttl: 90,
+      ttl: { kind: 'after', ms: 90_000 },
       conditions: []
     })
     expect.equal(commandOf('lock k --wait 0 -- ls -la -- -5').action, {

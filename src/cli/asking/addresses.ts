@@ -40,7 +40,7 @@ export const ANY_NODE_FLAGS = {
   data: DATA_FLAG
 } as const satisfies Flags
 
-/** What follows the message of a `ClientError`, if the address may be wrong. */
+/** What follows the message of a `GoKeyDbError`, if the address may be wrong. */
 export const ADDRESS_ADVICE = `; give the HTTP address of a running node with --url or ${URL_VARIABLE}`
 
 /** A URL, or HOST:PORT. A time of day in a file's name has too few digits. */

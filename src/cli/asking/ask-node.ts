@@ -1,7 +1,7 @@
-import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { ClientError, isObject, Nodes, parseObject } from '../../client/http/index.js'
-import type { ClientCertificate, JsonObject } from '../../client/http/index.js'
+import { GoKeyDbError } from '../../client/database/index.js'
+import { isObject, Nodes, parseObject } from '../../client/http/index.js'
+import type { ClientCertificate, Incoming, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
 
 /** Milliseconds to wait for one answer of a node. */
@@ -74,14 +74,15 @@ export class NodeClient {
     signal: AbortSignal,
     method: Method = 'GET',
     body = ''
-  ): Promise<IncomingMessage> {
-    const nodes = new Nodes([this.url], undefined, this.#presented.token, this.#presented.certificate)
+  ): Promise<Incoming> {
+    const { token, certificate } = this.#presented
+    const nodes = new Nodes({ urls: [this.url], token, certificate })
     // No connection is kept, because nothing is sent again if the node closes it at the wrong moment.
     const request = { method, path, body, headers: { ...headers, connection: 'close' } }
     try {
-      return await nodes.sendOnce({ ...request, effect: 'once', deadlineMs: 'none' }, signal)
+      return await nodes.sendOnce(request, signal)
     } catch (error) {
-      throw error instanceof ClientError && error.code === 'unreachable' ? error.cause : error
+      throw error instanceof GoKeyDbError && error.code === 'unreachable' ? error.cause : error
     }
   }
 
@@ -90,7 +91,7 @@ export class NodeClient {
     try {
       return await answerOf(await this.open(path, headers, signal, method, JSON.stringify(json)))
     } catch (error) {
-      if (error instanceof ClientError) throw error
+      if (error instanceof GoKeyDbError) throw error
       const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
       const cause = message === '' ? code : message // there is no message if each of a name's addresses has failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
@@ -119,9 +120,9 @@ export class NodeClient {
   }
 }
 
-export const answerOf = async (response: IncomingMessage): Promise<NodeAnswer> => ({
-  status: response.statusCode ?? 0,
-  body: parseObject(await text(response))
+export const answerOf = async (response: Incoming): Promise<NodeAnswer> => ({
+  status: response.status,
+  body: parseObject(await text(response.body))
 })
 
 export const isLoopback = (url: string): boolean =>

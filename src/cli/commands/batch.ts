@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer'
-import { bytesIn, errorIn, isObject, parseObject, stepJson } from '../../client/http/index.js'
+import { bytesIn, errorIn, isObject, stepJson } from '../../client/http/index.js'
 import type { JsonObject } from '../../client/http/index.js'
 import { defineDataCommand } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import { printWritten, refusal } from '../data/session.js'
 import type { Session } from '../data/session.js'
-import { conflictText, FENCED_FLAG, fenceOf } from '../data/writes.js'
+import { conflictText, FENCED_FLAG, fenceOf, sendBatch } from '../data/writes.js'
 import type { Condition } from '../data/writes.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
 import type { Source } from '../output/streams.js'
@@ -47,11 +47,11 @@ async function batch({ source, conditions }: BatchAction, session: Session): Pro
   const allChecks = [...(checks as unknown[]), ...conditions.map(({ check }) => stepJson(check))]
   const operations = objectsOf(given['operations'])
   const kind = operations.every(({ op }) => op === 'get') ? 'read' : atomic === false ? 'once' : 'atomic'
-  const { status, body } = await session.client.batch(
-    JSON.stringify({ ...given, db, checks: allChecks.length > 0 ? allChecks : undefined }),
+  const { status, answer } = await sendBatch(
+    session,
+    { ...given, db, checks: allChecks.length > 0 ? allChecks : undefined },
     kind
   )
-  const answer = parseObject(body.toString()) ?? {}
   if (status === 412) {
     const check = Number(answer['check'])
     return refusal(
@@ -64,7 +64,7 @@ async function batch({ source, conditions }: BatchAction, session: Session): Pro
   const results = objectsOf(answer['results'])
   const rows = operations.map((operation, index) => [
     String(operation['op']),
-    escapedText(bytesIn(operation, 'key') ?? Buffer.alloc(0)),
+    escapedText(Buffer.from(bytesIn(operation, 'key') ?? '')),
     ...resultCells(results[index], answer)
   ])
   await printWritten(
@@ -105,5 +105,6 @@ function resultCells(result: JsonObject | undefined, answer: JsonObject): [revis
   const error = errorIn(result)
   if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
   if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]
-  return [revisionCell, bytesIn(result, 'value') ?? '(done)']
+  const value = bytesIn(result, 'value')
+  return [revisionCell, value === undefined ? '(done)' : Buffer.from(value)]
 }

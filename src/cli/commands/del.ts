@@ -29,7 +29,7 @@ export const delCommand = defineDataCommand({
   },
   async run({ key, isPrefix, conditions }, session) {
     if (isPrefix) {
-      const deleted = await session.client.clear(session.database, key)
+      const deleted = await session.db.clear({ prefix: key })
       return done(session, `${countText(deleted, 'key')} deleted`, { deleted })
     }
     return write(session, conditions, { op: 'delete', key }, (revision, { deleted }) =>

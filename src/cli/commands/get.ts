@@ -14,11 +14,11 @@ a line break at the end.`,
   wordCountMax: 1,
   parse: (args) => ({ key: keyOf(args, args.words[0]) }),
   async run({ key }, session) {
-    const { client, database, json, streams } = session
-    const entry = await client.get(database, key)
+    const { db, json, streams } = session
+    const entry = await db.bytes().byteKeys().getEntry(key)
     if (entry === undefined) return missing(session, key)
-    const { value } = entry
-    if (json) await streams.print(jsonLine(entryJson(entry)))
+    const value = Buffer.from(entry.value)
+    if (json) await streams.print(jsonLine(entryJson({ ...entry, expiresAtMs: entry.expiresAt })))
     else if (streams.isTerminal)
       await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)
     else await streams.print(value)

@@ -24,7 +24,7 @@ to be repeated.`,
     return { key, by: isWhole ? BigInt(text) : 0n, ttl: ttlOf(args), conditions: conditionsOf(args, key) }
   },
   run: ({ key, by, ttl, conditions }, session) =>
-    write(session, conditions, { op: 'add', key, by, ttl }, (revision, { value, expiresAt }) =>
+    write(session, conditions, { op: 'add', key, by, expiry: ttl }, (revision, { value, expiresAtMs: expiresAt }) =>
       typeof value === 'string'
         ? done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
         : refusal(session, EXIT.done, `${by} was added once, but the answer with the sum was lost`, {

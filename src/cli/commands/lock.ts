@@ -2,8 +2,17 @@ import { spawn } from 'node:child_process'
 import { constants, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { doubling } from '../../base/index.js'
-import { acquireLock, STOP_SHARE } from '../../client/http/index.js'
-import type { Lock } from '../../client/http/index.js'
+import {
+  GoKeyDbError,
+  LOCK_TTL_MS_DEFAULT,
+  LOCK_TTL_MS_MAX,
+  LOCK_TTL_MS_MIN,
+  onAbort,
+  quoted,
+  STOP_SHARE,
+  TIMER_MS_MAX
+} from '../../client/database/index.js'
+import type { Lock } from '../../client/database/index.js'
 import { URL_VARIABLE } from '../asking/addresses.js'
 import { defineDataCommand, keyOf, LOCK_VARIABLES } from '../data/data-command.js'
 import { LOCK_EXIT, LOCK_EXIT_TEXT } from '../data/exit-codes.js'
@@ -40,12 +49,6 @@ const GONE_CHECK_MS_MIN = 16
 const GONE_CHECK_MS_MAX = 512
 
 const exitCodeOf = (signal: NodeJS.Signals): number => LOCK_EXIT.signalBase + constants.signals[signal]
-
-/** A lock must outlast an election of up to 2 s between two renewals. */
-const LOCK_TTL_MS_DEFAULT = 15_000
-const LOCK_TTL_MS_MIN = 500
-/** Well below the 24 days that a timer can wait. */
-const LOCK_TTL_MS_MAX = 86_400_000
 
 export interface LockAction {
   readonly key: string
@@ -91,10 +94,12 @@ A write with --fenced is in the database of the lock; all other commands still n
 })
 
 async function runLocked(action: LockAction, session: Session): Promise<number> {
-  const { client, database, streams } = session
+  const { db, streams } = session
   const { key, ttlMs, waitMs } = action
   const interrupted = new AbortController()
   let onSignal = (signal: NodeJS.Signals): void => {
+    // The first signal leaves time to give up the place in the queue.
+    if (interrupted.signal.aborted) process.exit(exitCodeOf(signal))
     interrupted.abort(signal)
   }
   for (const signal of PASSED_SIGNALS)
@@ -102,29 +107,37 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
       onSignal(signal)
     })
   const signalCode = (): number => exitCodeOf(interrupted.signal.reason as NodeJS.Signals)
-  let lock: Lock | undefined
+  let lock: Lock
   try {
     const onWaiting = (): void => {
       streams.tell(`waiting for the lock "${key}", which another has`)
     }
-    lock = await acquireLock(
-      client,
-      { database, key, holder: `process ${process.pid} on ${hostname()}`, ttlMs, waitMs, onWaiting },
-      interrupted.signal
-    )
+    lock = await db.acquire(key, {
+      holder: `process ${process.pid} on ${hostname()}`,
+      ttl: ttlMs,
+      wait: waitMs > TIMER_MS_MAX ? Infinity : waitMs,
+      onWaiting,
+      signal: interrupted.signal
+    })
   } catch (error) {
     if (interrupted.signal.aborted) return signalCode()
-    streams.tell(`the command was not started: ${messageOf(error)}`)
-    return LOCK_EXIT.failed
-  }
-  if (lock === undefined) {
-    streams.tell(`another has the lock "${key}"; the command was not started`)
-    return LOCK_EXIT.busy
+    const isBusy = error instanceof GoKeyDbError && error.code === 'lock_busy'
+    streams.tell(
+      isBusy
+        ? `another has the lock "${key}"; the command was not started`
+        : `the command was not started: ${messageOf(error)}`
+    )
+    return isBusy ? LOCK_EXIT.busy : LOCK_EXIT.failed
   }
   if (interrupted.signal.aborted) return release(session, lock, signalCode())
   const command = spawnCommand(session, action, lock)
   onSignal = command.signal
-  const lostFor = await Promise.race([lock.lost, command.ended.then(() => undefined)])
+  const lost = new Promise<string>((resolve) => {
+    onAbort(lock.signal, () => {
+      resolve(messageOf(lock.signal.reason).replace(`the lock ${quoted(key)} is lost: `, ''))
+    })
+  })
+  const lostFor = await Promise.race([lost, command.ended.then(() => undefined)])
   if (lostFor !== undefined) {
     streams.tell(`the lock "${key}" is lost, so the command is stopped: ${lostFor}`)
     await command.stop(ttlMs * STOP_SHARE)

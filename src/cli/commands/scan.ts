@@ -1,5 +1,6 @@
+import { Handle } from '../../client/database/index.js'
+import type { ScanRequest, StoredEntry } from '../../client/database/index.js'
 import { entryJson } from '../../client/http/index.js'
-import type { Entry, ScanRequest } from '../../client/http/index.js'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
@@ -50,27 +51,28 @@ function readScan(args: Arguments): ScanAction {
     reverse: args.has('reverse'),
     order: args.has('unordered') ? 'any' : 'bytes',
     withValues: !args.has('keys-only'),
-    limit: args.whole('limit', 1)
+    limit: args.whole('limit', 1) ?? Infinity
   }
 }
 
-async function scan(request: ScanAction, { client, database, json, streams }: Session): Promise<number> {
+async function scan(request: ScanAction, { backend, database, json, streams }: Session): Promise<number> {
   const table = new Table(['KEY', 'REVISION', 'EXPIRES', 'VALUE'])
-  const textOf = (page: readonly Entry[]): string => {
+  const textOf = (page: readonly StoredEntry[]): string => {
     if (json) return page.map((entry) => jsonLine(entryJson(entry))).join('')
-    if (!request.withValues) return page.map(({ key }) => `${escapedText(key)}\n`).join('')
+    if (!request.withValues) return page.map(({ key }) => `${escapedText(Buffer.from(key))}\n`).join('')
     return table.text(
       page.map(({ key, revision, expiresAtMs, value }) => [
-        escapedText(key),
+        escapedText(Buffer.from(key)),
         String(revision),
         timeCell(expiresAtMs),
-        value ?? ''
+        Buffer.from(value ?? '')
       ])
     )
   }
   let isEmpty = true
-  for await (const page of client.scan({ ...request, database })) {
-    isEmpty &&= page.length === 0
+  for await (const page of new Handle(backend).pages({ ...request, database }, {})) {
+    if (page.length === 0) continue
+    isEmpty = false
     if (!(await streams.print(textOf(page)))) break
   }
   if (isEmpty && request.prefix?.toString().includes('*') === true)

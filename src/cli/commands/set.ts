@@ -32,7 +32,7 @@ export const setCommand = defineDataCommand({
   },
   async run({ key, value: given, ttl, conditions }, session) {
     const value = 'file' in given ? await session.streams.read(given, 'the value', VALUE_SIZE_BYTES_MAX) : given
-    return write(session, conditions, { op: 'set', key, value, ttl }, (revision, { expiresAt }) =>
+    return write(session, conditions, { op: 'set', key, value, expiry: ttl }, (revision, { expiresAtMs: expiresAt }) =>
       done(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt })
     )
   }

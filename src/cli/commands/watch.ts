@@ -1,4 +1,7 @@
-import type { Change, JsonObject, WatchEvent, WatchRequest } from '../../client/http/index.js'
+import { followChanges } from '../../client/database/index.js'
+import type { FollowedEvent, StoredChange, WatchRequest } from '../../client/database/index.js'
+import { bytesJson } from '../../client/http/index.js'
+import type { JsonObject } from '../../client/http/index.js'
 import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
@@ -46,22 +49,22 @@ prints "reset" (forget what you know), the present state, and "current". With --
   run: watch
 })
 
-async function watch({ request, limit }: WatchAction, { client, database, json, streams }: Session): Promise<number> {
+async function watch({ request, limit }: WatchAction, { backend, database, json, streams }: Session): Promise<number> {
   const table = new Table(
-    ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious === true ? ['PREVIOUS'] : [])],
+    ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious ? ['PREVIOUS'] : [])],
     [0, 'expired'.length, 16]
   )
-  const rowOf = ({ revision, kind, key, value, previous }: Change): Cell[] => [
+  const rowOf = ({ revision, kind, key, value, previous }: StoredChange): Cell[] => [
     String(revision),
     kind,
-    escapedText(key),
-    ...(request.withPrevious === true ? [value, previous] : [value]).map((bytes) => bytes ?? Buffer.alloc(0))
+    escapedText(Buffer.from(key)),
+    ...(request.withPrevious ? [value, previous] : [value]).map((bytes) => Buffer.from(bytes ?? ''))
   ]
-  const folder = request.keys?.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
+  const folder = request.keys.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
   if (folder !== undefined)
     streams.tell(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
   let left = limit
-  for await (const event of client.watch({ ...request, database })) {
+  for await (const event of followChanges(backend, { ...request, database }, new AbortController().signal)) {
     if (event.kind === 'interrupted') {
       streams.tell(`${event.reason}; the watch goes on from where it was as soon as a node answers`)
       continue
@@ -69,16 +72,28 @@ async function watch({ request, limit }: WatchAction, { client, database, json, 
     const changes = event.kind === 'changes' ? event.changes : []
     const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
     left -= changes.length
-    if (!(await streams.print(json ? eventJson(event).map(jsonLine).join('') : table.text(rows))) || left <= 0) break
+    if (
+      !(await streams.print(json ? eventJson(event, database).map(jsonLine).join('') : table.text(rows))) ||
+      left <= 0
+    )
+      break
   }
   return EXIT.done
 }
 
-/** The position after a transaction comes with its last change. */
-function eventJson(event: WatchEvent): readonly JsonObject[] {
+/** Changes look as a node sends them. The position after a transaction comes with its last change. */
+function eventJson(event: FollowedEvent, database: number): readonly JsonObject[] {
   if (event.kind !== 'changes') return [event]
   return event.changes.map((change, index) => ({
-    ...change.json,
+    ...bytesJson('key', change.key),
+    kind: change.kind,
+    ...bytesJson('value', change.value),
+    revision: change.revision,
+    expiresAt: change.expiresAtMs,
+    ...bytesJson('previous', change.previous),
+    previousOmitted: change.isPreviousOmitted,
+    buckets: change.buckets,
+    db: database === 0 ? undefined : database,
     position: index === event.changes.length - 1 ? event.position : undefined
   }))
 }

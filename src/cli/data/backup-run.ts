@@ -1,7 +1,8 @@
 /** What `backup`, `restore` and `verify` share. Their work is done in `src/client/backup`. */
 import { BackupError, Files } from '../../client/backup/index.js'
 import type { Observer } from '../../client/backup/index.js'
-import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import { GoKeyDbError, TIMEOUT_MS_MAX } from '../../client/database/index.js'
+import { Nodes } from '../../client/http/index.js'
 import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, urlsOf } from '../asking/addresses.js'
 import { TIMEOUT_MS_MIN } from './data-command.js'
 import { EXIT } from './exit-codes.js'
@@ -76,7 +77,7 @@ export class BackupRun {
 
   async connect({ urls, timeoutMs }: ClusterAddress): Promise<Nodes> {
     const { token, certificate } = await this.#context.present()
-    this.#nodes = new Nodes(urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate)
+    this.#nodes = new Nodes({ urls: urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate })
     return this.#nodes
   }
 
@@ -91,7 +92,7 @@ export class BackupRun {
       await work(this)
       return EXIT.done
     } catch (error) {
-      const advice = error instanceof ClientError && error.code === 'unreachable' ? ADDRESS_ADVICE : ''
+      const advice = error instanceof GoKeyDbError && error.code === 'unreachable' ? ADDRESS_ADVICE : ''
       this.say(`${messageOf(error)}${advice}`, 'stderr')
       return error instanceof BackupError && error.hasChangedCluster ? EXIT.unknown : EXIT.failed
     } finally {

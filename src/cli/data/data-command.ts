@@ -1,4 +1,5 @@
-import { Client, ClientError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/http/index.js'
+import { databaseOf, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.js'
+import { HttpBackend } from '../../client/http/index.js'
 import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, urlsOf } from '../asking/addresses.js'
 import { EXIT, EXIT_TEXT } from './exit-codes.js'
 import { refusal } from './session.js'
@@ -66,7 +67,7 @@ export function defineDataCommand<Action, FlagName extends string>(
       }
       const action = command.parse(args)
       const timeoutMs = args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX)
-      return { urls: urlsOf(args), database: databaseOf(args), timeoutMs, json: args.has('json'), action }
+      return { urls: urlsOf(args), database: readDatabase(args), timeoutMs, json: args.has('json'), action }
     },
     run: (line, context) => inSession(line, context, (session) => command.run(line.action, session))
   }
@@ -78,9 +79,11 @@ async function inSession(
   body: (session: Session) => Promise<number>
 ): Promise<number> {
   const urls = given.length > 0 ? given : localUrls()
-  const client = new Client({ urls, timeoutMs, ...(await present()) })
+  const backend = new HttpBackend({ urls, timeoutMs, ...(await present()) })
+  const db = databaseOf(backend).database(database ?? 0)
   const session = {
-    client,
+    backend,
+    db,
     urls,
     database: database ?? 0,
     isDatabaseGiven: database !== undefined,
@@ -90,19 +93,19 @@ async function inSession(
   try {
     return await body(session)
   } catch (error) {
-    const { code, outcome } = error instanceof ClientError ? error : { code: 'command_failed', outcome: 'unchanged' }
+    const { code, outcome } = error instanceof GoKeyDbError ? error : { code: 'command_failed', outcome: 'unchanged' }
     const message = messageOf(error)
     const advice = code === 'unreachable' && outcome === 'unchanged' ? ADDRESS_ADVICE : ''
     return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, {
       error: { code, message, outcome }
     })
   } finally {
-    client.close()
+    await db.close()
   }
 }
 
 /** A fenced write must be in the database of its lock. */
-function databaseOf(args: Arguments): number | undefined {
+function readDatabase(args: Arguments): number | undefined {
   const given = args.whole('db', 0, DATABASE_MAX)
   if (!args.has('fenced')) return given
   const ofLock = Number(args.variable(LOCK_VARIABLES.database) ?? 0)

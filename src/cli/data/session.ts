@@ -1,11 +1,15 @@
-import type { Client, JsonObject } from '../../client/http/index.js'
+import type { Database } from '../../client/database/index.js'
+import type { HttpBackend, JsonObject } from '../../client/http/index.js'
 import { EXIT } from './exit-codes.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
 import type { Streams } from '../output/streams.js'
 
 /** What a running command works with. */
 export interface Session {
-  readonly client: Client
+  /** For output that needs more than `db` tells. */
+  readonly backend: HttpBackend
+  /** A view of `database`. */
+  readonly db: Database
   readonly urls: readonly string[]
   readonly database: number
   readonly isDatabaseGiven: boolean

@@ -1,5 +1,8 @@
 /** What `set`, `del`, `incr` and `batch` share: their conditions, and the write that checks them. */
-import type { Check, JsonObject, Operation } from '../../client/http/index.js'
+import { randomUUID } from 'node:crypto'
+import type { Check, Expiry, Operation, OperationResult } from '../../client/database/index.js'
+import { parseObject, stepJson, transactionAnswerIn } from '../../client/http/index.js'
+import type { JsonObject } from '../../client/http/index.js'
 import { ESCAPED_FLAG, LOCK_VARIABLES } from './data-command.js'
 import { EXIT } from './exit-codes.js'
 import { refusal } from './session.js'
@@ -58,29 +61,50 @@ export function conditionsOf(args: Arguments, key: Buffer): Condition[] {
   return [...fenceOf(args), ...own]
 }
 
-/** `--ttl` in seconds. */
-export function ttlOf(args: Arguments): number | undefined {
+export function ttlOf(args: Arguments): Expiry | undefined {
   const ms = args.ms('ttl', 1)
-  return ms === undefined ? undefined : ms / 1000
+  return ms === undefined ? undefined : { kind: 'after', ms }
+}
+
+/**
+ * `POST /v1/batch`, whose answer `--json` prints as it is. A failed check is an answer, with status 412.
+ * @param kind only a batch that is `atomic` can have an idempotency key, and so be sent again
+ */
+export async function sendBatch(
+  { backend }: Session,
+  batch: JsonObject,
+  kind: 'atomic' | 'read' | 'once'
+): Promise<{ readonly status: number; readonly answer: JsonObject }> {
+  const { status, body } = await backend.nodes.ask({
+    method: 'POST',
+    path: '/v1/batch',
+    headers: { 'content-type': 'application/json', ...(kind === 'atomic' && { 'idempotency-key': randomUUID() }) },
+    body: JSON.stringify(batch),
+    effect: kind === 'atomic' ? 'repeatable' : kind,
+    answerCodes: ['condition_failed']
+  })
+  return { status, answer: parseObject(body) ?? {} }
 }
 
 export async function write(
   session: Session,
   conditions: readonly Condition[],
   operation: Operation,
-  committed: (revision: number, result: JsonObject) => Promise<number>
+  committed: (revision: number, result: OperationResult) => Promise<number>
 ): Promise<number> {
-  const answer = await session.client.transact({
-    database: session.database,
-    checks: conditions.map(({ check }) => check),
-    operations: [operation]
-  })
+  const checks = conditions.map(({ check }) => stepJson(check))
+  const { answer: json } = await sendBatch(
+    session,
+    { db: session.database, checks, operations: [stepJson(operation)] },
+    'atomic'
+  )
+  const answer = transactionAnswerIn(json)
   if (answer.kind === 'committed') return committed(answer.revision, answer.results?.[0] ?? {})
   return refusal(
     session,
     EXIT.conflict,
     conflictText(conditions[answer.check]?.flag ?? 'a condition', answer.revision),
-    answer.answer
+    json
   )
 }
 

@@ -83,11 +83,12 @@ export class Follower {
     }, SILENCE_MS_MAX)
     try {
       const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
-      if (response.statusCode !== 200) throw problemIn(await answerOf(response), node)
+      if (response.status !== 200) throw problemIn(await answerOf(response), node)
       const parser = new ServerEventParser()
-      for await (const text of response.setEncoding('utf8')) {
+      const decoder = new TextDecoder()
+      for await (const chunk of response.body) {
         watchdog.refresh()
-        const events = parser.push(text as string)
+        const events = parser.push(decoder.decode(chunk, { stream: true }))
         const overview = parseObject(events.findLast(({ name }) => name === 'message')?.data ?? '')
         if (isOverview(overview)) this.#update({ url: node.url, overview, trouble: undefined })
         if (events.some(({ name, data }) => name === 'ended' && errorIn(parseObject(data))?.code === 'unauthorized'))

@@ -5,7 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { BUCKET_COUNT } from '../../base/index.js'
-import { ClientError, isTemporary, parseObject, pauseMs } from '../http/index.js'
+import { GoKeyDbError, isTemporary, pauseMs } from '../database/index.js'
+import { parseObject } from '../http/index.js'
 import type { Nodes } from '../http/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
@@ -51,11 +52,11 @@ async function hold(cluster: Cluster, first: number, clusterId: string | undefin
   const { body } = await cluster
     .ask({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read' })
     .catch((cause: unknown) => {
-      if (!(cause instanceof ClientError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
+      if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
         throw cause
       throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
     })
-  const answer = parseObject(body.toString())
+  const answer = parseObject(body)
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
   const exported = shaped<HeldExport>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
     'id',
@@ -90,7 +91,7 @@ async function release(cluster: Cluster, { id }: HeldExport): Promise<void> {
       { timeoutMs: RELEASE_TIMEOUT_MS }
     )
     .catch((error: unknown) => {
-      if (!(error instanceof ClientError)) throw error
+      if (!(error instanceof GoKeyDbError)) throw error
     })
 }
 
@@ -101,13 +102,13 @@ async function readPage(
   signal?: AbortSignal
 ): Promise<{ readonly keys: readonly SavedKey[]; readonly cursor: string }> {
   const path = `/v1/exports?id=${encodeURIComponent(exported.id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
-  const { body, headers } = await cluster.ask(
+  const { body, header } = await cluster.ask(
     { method: 'GET', path, effect: 'read' },
     { timeoutMs: PAGE_TIMEOUT_MS, signal }
   )
-  const next = headers['x-cursor']
-  if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
-    throw new ClientError('a page was changed on its way, or has lost its headers', {
+  const next = header('x-cursor')
+  if (next === undefined || header('x-checksum') !== String(crc32(body))) {
+    throw new GoKeyDbError('a page was changed on its way, or has lost its headers', {
       code: 'export_gone',
       outcome: 'unchanged'
     })
@@ -177,7 +178,7 @@ export async function unfinishedRestoreOf(cluster: Cluster): Promise<string | un
     effect: 'read',
     answerCodes: ['key_missing']
   })
-  return mark.status === 404 ? undefined : mark.body.toString()
+  return mark.status === 404 ? undefined : Buffer.from(mark.body).toString()
 }
 
 /** Reads a cluster, partition by partition, beside the keys of a backup. */
@@ -207,11 +208,11 @@ export async function walk(
     cursor ??= await new KeyCursor(plan.saved()).skipTo(first)
     const exported = await hold(cluster, first, plan.clusterId)
     const endRenewing = keepRenewing(cluster, exported, renewEveryMs)
-    let loss: ClientError | undefined
+    let loss: GoKeyDbError | undefined
     try {
       await plan.visit(exported, { live: keysIn(cluster, exported), saved: cursor.upTo(exported.last) })
     } catch (error) {
-      if (!(error instanceof ClientError && error.code === 'export_gone') && !isTemporary(error)) throw error
+      if (!(error instanceof GoKeyDbError && error.code === 'export_gone') && !isTemporary(error)) throw error
       loss = error
     } finally {
       endRenewing()

@@ -1,4 +1,4 @@
-import { ClientError } from '../http/index.js'
+import { GoKeyDbError } from '../database/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { keysOf, openChain } from './chain.js'
 import type { Backup, Chain } from './chain.js'
@@ -57,7 +57,7 @@ export async function restore(
     await changeMark(cluster, { op: 'delete' })
     return { chain, ...counts }
   } catch (cause) {
-    if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged')
+    if (!isMarked && cause instanceof GoKeyDbError && cause.outcome === 'unchanged')
       throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
     throw new BackupError(
       `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`,

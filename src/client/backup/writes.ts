@@ -37,7 +37,7 @@ interface Conflict {
   readonly revision: number
 }
 
-/** Sends a transaction. @returns undefined if it is committed @throws {ClientError} */
+/** Sends a transaction. @returns undefined if it is committed @throws {GoKeyDbError} */
 export async function post(cluster: Cluster, json: string): Promise<Conflict | undefined> {
   const { status, body } = await cluster.ask({
     method: 'POST',
@@ -48,7 +48,7 @@ export async function post(cluster: Cluster, json: string): Promise<Conflict | u
     answerCodes: ['condition_failed']
   })
   if (status !== 412) return undefined
-  const conflict = shaped<Conflict>(parseObject(body.toString()), ['check', 'revision'])
+  const conflict = shaped<Conflict>(parseObject(body), ['check', 'revision'])
   if (conflict === undefined) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
   return conflict
 }
@@ -98,7 +98,7 @@ export class Writes {
   readonly #mayExist: boolean
   #count = 0
   #sizeBytes = 0
-  /** Never a `ClientError`, which a walk would take for a lost export, and begin again although the time is over. */
+  /** Never a `GoKeyDbError`, which a walk would take for a lost export, and begin again although the time is over. */
   #failure: BackupError | undefined
   #wake = (): void => {}
 

@@ -10,8 +10,8 @@ import type {
   TransactionAnswer,
   WatchRequest
 } from '../database/index.js'
-import { Nodes } from './cluster.js'
-import type { NodesOptions, Request } from './cluster.js'
+import { Nodes } from './nodes.js'
+import type { NodesOptions, Request } from './nodes.js'
 import { errorIn } from './failures.js'
 import type { JsonObject } from './failures.js'
 import { Joiner } from './joiner.js'

@@ -13,7 +13,7 @@ import {
   randomId
 } from '../database/index.js'
 import type { RequestOptions, Transaction, TransactionAnswer } from '../database/index.js'
-import type { Nodes } from './cluster.js'
+import type { Nodes } from './nodes.js'
 import { ANSWER_BYTES_MAX } from './exchange.js'
 import { Attempts, unexpectedAnswer, unreachable } from './failures.js'
 import { numberIn, parseObject, stepJson, transactionAnswerIn } from './json.js'
@@ -79,7 +79,8 @@ export class Joiner {
   #requestCount = 0
   #begunCount = 0
   #begunLength = 0
-  #answeredAtMs = -Infinity
+  /** When the queue last moved. Infinity until the tick of its first call is over, however long that takes. */
+  #movedAtMs = Infinity
   #isFlushDue = false
   #sweepAtMs = Infinity
   #cancelSweep = (): void => {}
@@ -109,6 +110,7 @@ export class Joiner {
         slot: -1,
         flight: undefined
       }
+      if (this.#pending.size === 0) this.#movedAtMs = Infinity
       this.#pending.add(call)
       this.#sweepBy(attempts.endMs)
       this.#laneOf(call).fresh.push(call)
@@ -131,6 +133,7 @@ export class Joiner {
     this.#isFlushDue = true
     afterTick(() => {
       this.#isFlushDue = false
+      this.#movedAtMs = Math.min(this.#movedAtMs, nowMs())
       for (const [key, lane] of [...this.#lanes].sort(([one], [other]) => one - other)) {
         while (this.#requestCount < REQUEST_COUNT_MAX) {
           const calls = this.#take(lane)
@@ -196,6 +199,7 @@ export class Joiner {
       if (temporary !== undefined) nodes.failed(node, temporary[1])
       this.#retry(failures)
     }
+    const sentMs = nowMs()
     this.#requestCount++
     try {
       const exchange = await nodes.open(node, request, attemptMs, signal, 200)
@@ -209,13 +213,15 @@ export class Joiner {
         const openCount = flight.openCount
         const failures = this.#answer(lines, calls, flight)
         if (openCount - flight.openCount > failures.length) {
-          this.#answeredAtMs = nowMs()
+          this.#movedAtMs = nowMs()
           nodes.succeeded(node)
         }
         fail(failures)
       }
+      if (rest !== '' && !rest.startsWith('{')) throw unexpectedAnswer('it is not JSON', 'unknown')
       if (flight.openCount > 0) throw unreachable(node.url, new Error('its answer is not complete'), true)
     } catch (cause) {
+      if (signal.aborted) nodes.abandoned(node, sentMs)
       const error = errorOf(cause)
       fail(calls.filter((call) => call.flight === flight).map((call) => [land(call), error]))
     } finally {
@@ -272,7 +278,7 @@ export class Joiner {
     if (!this.#pending.has(call)) return false
     const { attempts, flight } = call
     if (call.isPatient && !call.hasBegun)
-      attempts.endMs = Math.max(attempts.endMs, this.#answeredAtMs + attempts.timeoutMs)
+      attempts.endMs = Math.max(attempts.endMs, Math.min(this.#movedAtMs, now) + attempts.timeoutMs)
     if (now < attempts.endMs) return true
     if (flight !== undefined) attempts.note(unreachable(flight.url, new Error('the time is over'), true))
     this.#giveUp(call, attempts.error(this.#nodes.count))

@@ -1,57 +1,51 @@
-import { Agent, request as httpRequest } from 'node:http'
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { Agent as TlsAgent, request as httpsRequest } from 'node:https'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { doubling, jittered } from '../../base/index.js'
-import { certificateProblemOf } from './certificate.js'
-import type { ClientCertificate } from './certificate.js'
-import { ClientError, errorIn, isTemporary, parseObject, tlsProblemOf, unexpectedAnswer } from './errors.js'
+import { Backoff, doubling } from '../../base/backoff.js'
+import {
+  GoKeyDbError,
+  invalidArgument,
+  isTemporary,
+  messageOf,
+  nowMs,
+  sleep,
+  TIMEOUT_MS_DEFAULT
+} from '../database/index.js'
+import type { RequestOptions } from '../database/index.js'
+import { isAdmitted, learnedUrls, originOf } from './discovery.js'
+import { Exchange } from './exchange.js'
+import type { Answer } from './exchange.js'
+import { Attempts, unreachable } from './failures.js'
+import type { Effect, JsonObject } from './failures.js'
+import { objectsIn, parseObject } from './json.js'
+import { senderOf } from './send.js'
+import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
-/** The default of `timeoutMs`: three attempts with the nodes' own default deadline. */
-export const TIMEOUT_MS_DEFAULT = 15_000
-/**
- * Half of the ten minutes for which the cluster remembers an idempotency key. A later retry could be applied a second
- * time.
- */
-export const TIMEOUT_MS_MAX = 300_000
-/** A node gets a third of the time, and at most this, so that a frozen node leaves time for others. */
-const ATTEMPT_MS_MAX = 5000
 /** A node answers at its deadline. If it is silent for this many times as long, it is given up. */
 const SILENCE_FACTOR = 1.2
+/** A shorter silence, in ms, shows only that the caller was in a hurry. */
+const FROZEN_MS_MIN = 1000
+/** A request that its caller gives up after fewer ms says nothing about its node. */
+const SLOW_MS_MIN = 50
+/** For how long a node that did not answer is passed over, in ms. */
+const avoidances = doubling(2000, 60_000)
 /**
- * The pause after each node has failed once doubles from the first to the second of these. An election takes 0.1 to 2
- * s.
+ * The members are read again with the first request after this many ms, and after the second of these if a node fails.
  */
-const PAUSE_MS_MIN = 50
-const PAUSE_MS_MAX = 1000
-/** The largest answer is a page of a few MiB, which JSON's escapes can make six times as long. */
-export const ANSWER_BYTES_MAX = 64 * 1024 * 1024
-/**
- * Idle connections are closed before a node or a proxy does it, because a write on a closing connection has an unknown
- * outcome.
- */
-const IDLE_MS_MAX = 4000
-/** What a proxy answers if it cannot reach a node. */
-const PROXY_STATUSES: readonly number[] = [502, 503, 504]
+const LEARN_EVERY_MS = 30_000
+const LEARN_EVERY_MS_MIN = 1000
+const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
 
-export interface CallOptions {
-  /** For how long a request is tried, in ms, up to `TIMEOUT_MS_MAX`. */
+export interface NodesOptions extends SenderOptions {
+  /** At least one `http://HOST:PORT` or `https://HOST:PORT`, of nodes of one cluster. */
+  readonly urls: readonly string[]
+  /** A function is asked before each request. */
+  readonly token?: string | (() => string | Promise<string>) | undefined
+  /** For how long a request is tried by default, in ms. */
   readonly timeoutMs?: number | undefined
-  /** Ends the call with the signal's reason. A write may take effect all the same. */
-  readonly signal?: AbortSignal | undefined
+  /** Whether the addresses of the other members are learned. Default: false. */
+  readonly discover?: boolean | undefined
 }
 
-export interface Request {
-  readonly method: 'GET' | 'POST' | 'DELETE'
-  /** With the query, if there is one. */
-  readonly path: string
-  readonly headers?: Readonly<Record<string, string>>
-  readonly body?: string
-  /**
-   * `repeatable`: a write that does no harm if it arrives twice. A write that is `once` is only sent again if it has
-   * certainly changed nothing.
-   */
-  readonly effect: 'read' | 'repeatable' | 'once'
+export interface Request extends Outgoing {
+  readonly effect: Effect
   /** The codes of errors that are returned as answers, not thrown. */
   readonly answerCodes?: readonly string[]
   /** For how long the node may hold the request back on purpose, in ms. */
@@ -60,204 +54,273 @@ export interface Request {
   readonly deadlineMs?: number | 'none'
 }
 
-export interface Answer {
-  readonly status: number
-  readonly headers: IncomingHttpHeaders
-  readonly body: Buffer
+export interface Node {
+  readonly url: string
+  readonly avoidance: Backoff
+  /** Its watches, which are ended when another request finds it frozen. */
+  readonly streams: Set<Exchange>
+  /** When it last listed the members, which for a learned address also shows that it leads to this cluster. */
+  learnedAtMs: number
+  learning: Promise<void> | undefined
 }
 
-/** The nodes of one cluster. A request goes to the node that answered last, and to the others in turn if that fails. */
+const nodeAt = (url: string): Node => ({
+  url,
+  avoidance: new Backoff(avoidances),
+  streams: new Set(),
+  learnedAtMs: -Infinity,
+  learning: undefined
+})
+
+/** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not avoided. */
 export class Nodes {
-  readonly #urls: readonly string[]
-  readonly #timeoutMs: number
-  readonly #token: (() => string) | undefined
-  readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS_MAX })
-  readonly #tlsAgent: TlsAgent
-  #current = 0
+  readonly timeoutMs: number
+  readonly #given: readonly string[]
+  readonly #token: NodesOptions['token']
+  readonly #discovers: boolean
+  readonly #sender: Sender
+  /** The given ones, then the learned ones. */
+  #nodes: readonly Node[]
+  #current: Node
+  /** The peer ids of the members. */
+  #peers: ReadonlySet<unknown> = new Set()
+  /** How many nodes have failed since the last success. */
+  #failureCount = 0
+  #succeededAtMs = -Infinity
   #hasAnswered = false
+  #closing = new AbortController()
 
-  /** @param urls at least one `http://HOST:PORT` or `https://HOST:PORT` */
-  constructor(
-    urls: readonly string[],
-    timeoutMs = TIMEOUT_MS_DEFAULT,
-    token?: string | (() => string),
-    certificate?: ClientCertificate
-  ) {
-    if (urls.length === 0) throw new TypeError('the address of at least one node is needed')
-    this.#urls = urls.map((url) => new URL(url).origin)
-    if (typeof token === 'string' && !/^[!-~]+$/.test(token))
-      throw new TypeError('the token is empty, or has spaces or other characters that no token has')
-    const problem = certificate === undefined ? undefined : certificateProblemOf(certificate)
-    if (problem !== undefined) throw new TypeError(problem)
-    this.#tlsAgent = new TlsAgent({
-      keepAlive: true,
-      timeout: IDLE_MS_MAX,
-      cert: certificate?.cert,
-      key: certificate?.key
+  /** @throws {GoKeyDbError} if an option is wrong */
+  constructor({ urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, discover = false, ...options }: NodesOptions) {
+    if (urls.length === 0) throw invalidArgument('urls', 'must have the address of at least one node')
+    const origins = urls.map((url, index) => {
+      // The address is not quoted, because it may have a password.
+      const origin = originOf(url)
+      if (origin !== undefined) return origin
+      throw invalidArgument(`urls[${index}]`, 'must be http://HOST:PORT or https://HOST:PORT, without a path or a user')
     })
-    this.#timeoutMs = timeoutMs
-    this.#token = typeof token === 'string' ? () => token : token
+    this.#given = [...new Set(origins)]
+    this.#nodes = this.#given.map(nodeAt)
+    this.#current = this.#nodes[0] as Node
+    this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
+    this.timeoutMs = timeoutMs
+    this.#discovers = discover
+    this.#sender = senderOf(options)
+  }
+
+  get count(): number {
+    return this.#nodes.length
+  }
+
+  get hasAnswered(): boolean {
+    return this.#hasAnswered
+  }
+
+  /** The node for the next request. */
+  get current(): Node {
+    return this.#current
   }
 
   /**
-   * @throws {ClientError} if the request is refused, if the time is over, or at once if no node has ever been reached
+   * @throws {GoKeyDbError} if the request is refused, if the time is over, or at once if no node has ever been reached
    */
-  ask(request: Request, options: CallOptions = {}): Promise<Answer> {
-    return this.#failOver(request, options, async (response, url) => await readAnswer(response, url, request))
+  ask(request: Request, options: RequestOptions = {}): Promise<Answer> {
+    return this.#failOver(request, options, async (node, attemptMs) =>
+      (await this.open(node, request, attemptMs, options.signal)).read(request.answerCodes)
+    )
+  }
+
+  /** The entries of `/v1/members`. */
+  members(options: RequestOptions): Promise<readonly JsonObject[]> {
+    return this.#failOver(MEMBERS, options, (node, attemptMs) => this.#members(node, attemptMs, options.signal))
   }
 
   /**
-   * Like `ask`, but returns as soon as an answer with status 200 begins. Its stream fails if the node is silent for
-   * `silenceMs`.
+   * Like `ask`, for an answer without an end. It fails if the node is silent for `silenceMs`. If the node ends it, the
+   * next request goes to another.
    */
-  stream(request: Request, silenceMs: number, options: CallOptions = {}): Promise<IncomingMessage> {
-    return this.#failOver(request, options, async (response, url) => {
-      if (response.statusCode === 200) return response.setTimeout(silenceMs)
-      throw unexpectedAnswer(`HTTP ${(await readAnswer(response, url, request)).status} from ${url}`, 'unchanged')
+  async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
+    const [node, exchange] = await this.#failOver(request, { signal }, async (each, attemptMs) => {
+      return [each, await this.open(each, request, attemptMs, signal, 200)] as const
     })
+    exchange.silenceMsMax = silenceMs
+    node.streams.add(exchange)
+    try {
+      yield* exchange.chunks()
+      this.#moveOn(node)
+    } catch (error) {
+      if (!signal.aborted && isTemporary(error)) this.failed(node, error)
+      throw error
+    } finally {
+      node.streams.delete(exchange)
+    }
   }
 
   /**
    * Sends a request once, to the current node, and returns as soon as an answer with any status begins. Only `signal`
    * ends the wait.
-   * @throws {ClientError} `unreachable` or `tls_failed`, with the system's error as its cause
+   * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
-  sendOnce(request: Request, signal: AbortSignal): Promise<IncomingMessage> {
-    return this.#send(this.#urls[this.#current] as string, request, TIMEOUT_MS_MAX, signal)
+  async sendOnce(request: Outgoing, signal: AbortSignal): Promise<Incoming> {
+    return this.#sender.send(this.#current.url, { ...request, headers: await this.#headersOf(request) }, signal)
   }
 
-  /** Lets the next request begin at another node. */
-  skip(): void {
-    this.#current = (this.#current + 1) % this.#urls.length
+  /**
+   * One attempt, until its answer begins. Tell `succeeded` or `failed` how it ends.
+   * @param status if the answer has another, its error is thrown
+   */
+  async open(
+    node: Node,
+    request: Request,
+    attemptMs: number,
+    signal?: AbortSignal,
+    status?: number
+  ): Promise<Exchange> {
+    if (this.#discovers && nowMs() > node.learnedAtMs + LEARN_EVERY_MS) {
+      node.learning ??= this.#learn(node, attemptMs)
+      if (this.#given.includes(node.url)) node.learning.catch(() => false)
+      else await node.learning
+    }
+    return this.#send(node, request, attemptMs, signal, status)
   }
 
-  /** Closes all connections, also those in use. */
+  succeeded(node: Node): void {
+    this.#failureCount = 0
+    this.#succeededAtMs = nowMs()
+    node.avoidance.reset()
+  }
+
+  /** @param error a temporary one */
+  failed(node: Node, error: GoKeyDbError): void {
+    const now = nowMs()
+    const isMute = error.code === 'unreachable' || error.code === 'tls_failed'
+    // Requests that fail together count once.
+    if (isMute && now >= node.avoidance.untilMs) node.avoidance.failed(now)
+    if (isMute && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another may get its address
+    this.#moveOn(node)
+  }
+
+  /**
+   * A caller has given up a request. Callers who always do so before the silence is noticed must leave a frozen node
+   * too.
+   */
+  abandoned(node: Node, sentMs: number): void {
+    if (this.#succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
+  }
+
+  /** Lets the next request begin at another node, if this is the current one. */
+  #moveOn(node: Node): void {
+    if (node !== this.#current) return
+    const now = nowMs()
+    const at = this.#nodes.indexOf(node)
+    const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
+    // Once all others have failed too, an avoided node is the best hope.
+    const isChoosy = ++this.#failureCount <= this.#nodes.length
+    const next = others.find(({ avoidance }) => !isChoosy || now >= avoidance.untilMs) ?? others[0] ?? node
+    if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
+    this.#current = next
+  }
+
+  /** Closes all connections. Later requests open new ones. */
   close(): void {
-    this.#agent.destroy()
-    this.#tlsAgent.destroy()
+    this.#closing.abort()
+    this.#closing = new AbortController()
+    this.#sender.close()
   }
 
   async #failOver<Result>(
-    request: Request,
-    options: CallOptions,
-    read: (response: IncomingMessage, url: string) => Promise<Result>
+    { effect, waitMs = 0 }: Request,
+    { signal, timeoutMs = this.timeoutMs }: RequestOptions,
+    attempt: (node: Node, attemptMs: number) => Promise<Result>
   ): Promise<Result> {
-    const { signal } = options
-    const timeoutMs = Math.min(options.timeoutMs ?? this.#timeoutMs, TIMEOUT_MS_MAX)
-    const endMs = performance.now() + timeoutMs + (request.waitMs ?? 0)
-    const attemptMs = Math.ceil(Math.min(timeoutMs / 3, ATTEMPT_MS_MAX))
-    const first = this.#current
-    let isInDoubt = false
-    let reason: ClientError | undefined
-    for (let tries = 1; ; tries++) {
-      const index = (first + tries - 1) % this.#urls.length
-      const url = this.#urls[index] as string
+    const attempts = new Attempts(effect, timeoutMs)
+    attempts.endMs += waitMs
+    for (;;) {
+      signal?.throwIfAborted()
+      const node = this.#current
+      const sentMs = nowMs()
       try {
-        const result = await read(await this.#send(url, request, attemptMs, signal), url)
-        this.#current = index
+        const result = await attempt(node, attempts.attemptMs)
+        this.succeeded(node)
         return result
       } catch (error) {
+        if (signal?.aborted === true) this.abandoned(node, sentMs)
         signal?.throwIfAborted()
-        if (!(error instanceof ClientError)) throw error
-        const raisesDoubt = error.outcome === 'unknown' && request.effect !== 'read'
-        isInDoubt ||= raisesDoubt
-        // A node's refusal says more than a failed connection.
-        if (reason === undefined || raisesDoubt || error.code !== 'unreachable') reason = error
-        if (isTemporary(error) && this.#current === index) this.skip()
-        const isRoundOver = tries % this.#urls.length === 0
-        const isHopeless =
-          !isTemporary(error) ||
-          (isInDoubt && request.effect === 'once') ||
-          (isRoundOver && !this.#hasAnswered && !isInDoubt)
-        if (isHopeless || performance.now() >= endMs) throw finalError(reason, isInDoubt, this.#urls.length)
-        if (isRoundOver) await sleep(pauseMs(tries / this.#urls.length), undefined, { signal })
+        if (!(error instanceof GoKeyDbError)) throw error
+        if (isTemporary(error)) this.failed(node, error)
+        const pauseMs = attempts.failed(error, this)
+        if (pauseMs === undefined) throw attempts.error(this.count)
+        if (pauseMs > 0) await sleep(pauseMs, signal)
       }
     }
   }
 
-  #send(url: string, request: Request, attemptMs: number, signal: AbortSignal | undefined): Promise<IncomingMessage> {
-    const { method, path, body, waitMs = 0, deadlineMs = attemptMs } = request
-    const headers =
-      this.#token === undefined ? request.headers : { ...request.headers, authorization: `Bearer ${this.#token()}` }
-    return new Promise((resolve, reject) => {
-      let isConnected = false
-      const isTls = url.startsWith('https:')
-      const sent = (isTls ? httpsRequest : httpRequest)(
-        url,
-        {
-          method,
-          headers,
-          signal,
-          agent: isTls ? this.#tlsAgent : this.#agent,
-          path: deadlineMs === 'none' ? path : `${path}${path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`,
-          timeout: waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
-        },
-        (response) => {
-          this.#hasAnswered = true
-          resolve(response)
-        }
-      )
-      sent.on('socket', (socket) => {
-        if (socket.connecting)
-          socket.once(isTls ? 'secureConnect' : 'connect', () => {
-            isConnected = true
-          })
-        else isConnected = true
-      })
-      sent.on('timeout', () => {
-        sent.destroy(new Error('it is silent'))
-      })
-      sent.on('error', (error) => {
-        reject(unreachable(url, error, isConnected))
-      })
-      sent.end(body)
+  async #send(
+    node: Node,
+    request: Request,
+    attemptMs: number,
+    signal?: AbortSignal,
+    status?: number
+  ): Promise<Exchange> {
+    const { method, body, waitMs = 0, deadlineMs = attemptMs } = request
+    const query = deadlineMs === 'none' ? '' : `${request.path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`
+    const headers = await this.#headersOf(request)
+    signal?.throwIfAborted()
+    const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
+    const exchange = new Exchange(node.url, silenceMs, () => {
+      if (silenceMs >= FROZEN_MS_MIN) for (const stream of node.streams) stream.abort('it is silent')
     })
+    const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body }, signal)
+    this.#hasAnswered = true
+    return status === undefined || found === status ? exchange : exchange.refuse()
   }
-}
 
-/** The pause after a number of failed rounds, in ms. It is partly random, so that clients do not come back together. */
-export const pauseMs = (rounds: number): number => jittered(doubling(PAUSE_MS_MIN, PAUSE_MS_MAX)(rounds), Math.random())
-
-function unreachable(url: string, cause: unknown, wasConnected: boolean): ClientError {
-  const tlsProblem = wasConnected ? undefined : tlsProblemOf(url, cause)
-  if (tlsProblem !== undefined) return new ClientError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
-  const { code, message } = cause as NodeJS.ErrnoException
-  return new ClientError(`no answer from ${url} (${code ?? message})`, {
-    code: 'unreachable',
-    outcome: wasConnected ? 'unknown' : 'unchanged',
-    cause
-  })
-}
-
-function finalError(reason: ClientError, isInDoubt: boolean, nodeCount: number): ClientError {
-  const others = reason.code === 'unreachable' && nodeCount > 1 && !isInDoubt ? ', nor from the other nodes' : ''
-  const doubt =
-    isInDoubt && reason.code !== 'write_unknown' ? 'the write may or may not take effect; an attempt ended with: ' : ''
-  return new ClientError(`${doubt}${reason.message}${others}`, {
-    code: reason.code,
-    outcome: isInDoubt ? 'unknown' : 'unchanged',
-    cause: reason.cause
-  })
-}
-
-async function readAnswer(response: IncomingMessage, url: string, { answerCodes = [] }: Request): Promise<Answer> {
-  const chunks: Buffer[] = []
-  let sizeBytes = 0
-  try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      sizeBytes += chunk.length
-      if (sizeBytes > ANSWER_BYTES_MAX) break
-      chunks.push(chunk)
+  async #headersOf({ headers }: Outgoing): Promise<Outgoing['headers']> {
+    let token: unknown = this.#token
+    if (token === undefined) return headers
+    try {
+      if (typeof this.#token === 'function') token = await this.#token.call(undefined)
+    } catch (error) {
+      throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
     }
-  } catch (error) {
-    throw unreachable(url, error, true)
+    return { ...headers, authorization: `Bearer ${checkToken(token)}` }
   }
-  if (sizeBytes > ANSWER_BYTES_MAX) throw unexpectedAnswer(`more than ${ANSWER_BYTES_MAX} bytes from ${url}`, 'unknown')
-  const answer = { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) }
-  if (answer.status < 300 || answer.status === 304) return answer
-  const error = errorIn(parseObject(answer.body.toString()))
-  if (error !== undefined && answerCodes.includes(error.code)) return answer
-  if (error !== undefined) throw error
-  if (PROXY_STATUSES.includes(answer.status)) throw unreachable(url, new Error(`HTTP ${answer.status}`), true)
-  throw unexpectedAnswer(`HTTP ${answer.status} from ${url}`, answer.status < 500 ? 'unchanged' : 'unknown')
+
+  async #learn(node: Node, attemptMs: number): Promise<void> {
+    try {
+      if (this.#given.includes(node.url)) node.learnedAtMs = nowMs() // also if it fails
+      await this.#members(node, attemptMs, this.#closing.signal)
+    } finally {
+      node.learning = undefined
+    }
+  }
+
+  /** Whatever goes wrong at a learned address makes it `unreachable`: it may lead anywhere. */
+  async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
+    const isGiven = this.#given.includes(node.url)
+    try {
+      const { body } = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
+      const members = objectsIn(parseObject(body), 'members')
+      const self = members.find((member) => member['self'] === true && isAdmitted(member))
+      if (!isGiven && (self === undefined || !this.#peers.has(self['peer'])))
+        throw new Error('another node has this address, which is no member of this cluster')
+      node.learnedAtMs = nowMs()
+      if (this.#discovers && self !== undefined) {
+        const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given)])
+        const known = new Map(this.#nodes.map((each) => [each.url, each]))
+        this.#nodes = [...urls].map((url) => known.get(url) ?? nodeAt(url))
+        this.#peers = new Set(members.filter(isAdmitted).map(({ peer }) => peer))
+      }
+      return members
+    } catch (error) {
+      if (isGiven) throw error
+      const isMute = error instanceof GoKeyDbError && error.code === 'unreachable'
+      throw unreachable(node.url, isMute ? error.cause : new Error(messageOf(error), { cause: error }), false)
+    }
+  }
+}
+
+function checkToken(token: unknown): string {
+  if (typeof token === 'string' && /^[!-~]+$/.test(token)) return token
+  throw invalidArgument('options.token', 'is no string, is empty, or has spaces or other characters that no token has')
 }

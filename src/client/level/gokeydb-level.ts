@@ -1,12 +1,19 @@
 import { AbstractLevel } from 'abstract-level'
 import type { AbstractDatabaseOptions } from 'abstract-level'
-import { bytesIn, Client, ClientError } from '../http/index.js'
-import type { ClientOptions, Operation } from '../http/index.js'
-import { storedKeyOf } from './keys.js'
-import { RangeIterator, scanOf } from './range-iterator.js'
+import { GoKeyDbError } from '../database/index.js'
+import type { Operation } from '../database/index.js'
+import { HttpBackend } from '../http/index.js'
+import type { ConnectOptions } from '../http/index.js'
+import { bufferOf, storedKeyOf } from './keys.js'
+import { pagesOf, RangeIterator, scanOf } from './range-iterator.js'
 import type { RangeOptions } from './range-iterator.js'
 
-export interface GoKeyDbLevelOptions<K, V> extends AbstractDatabaseOptions<K, V>, ClientOptions {
+export interface GoKeyDbLevelOptions<K, V>
+  extends AbstractDatabaseOptions<K, V>, Pick<ConnectOptions, 'token' | 'certificate' | 'ca'> {
+  /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. No others are used. */
+  readonly urls: readonly string[]
+  /** For how long each request is tried, in ms. Default 15 s. */
+  readonly timeoutMs?: number | undefined
   /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
   /**
@@ -39,32 +46,32 @@ const MANIFEST = {
 /**
  * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to
  * 1,024 bytes and values up to 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no
- * snapshots. A failure of the cluster is a `ClientError`, whose `outcome` says whether a write may have taken effect.
+ * snapshots. A failure of the cluster is a `GoKeyDbError`, whose `outcome` says whether a write may have taken effect.
  */
 export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {
   readonly database: number
-  readonly #client: Client
+  readonly #backend: HttpBackend
   readonly #splits: boolean
   /** The requests that `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
 
-  /** @throws {TypeError} if `urls`, `database`, `token` or `certificate` is wrong */
+  /** @throws {TypeError} if `database` is wrong, and a `GoKeyDbError` if `urls`, `token`, `certificate` or `ca` is */
   constructor({
     urls,
     token,
     certificate,
     timeoutMs,
-    idempotencyKeys,
+    ca,
     database,
     largeBatches,
     ...options
   }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX)
       throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
-    const client = new Client({ urls, token, certificate, timeoutMs, idempotencyKeys })
+    const backend = new HttpBackend({ urls, token, certificate, ca, timeoutMs })
     super(MANIFEST, options)
     this.database = database
-    this.#client = client
+    this.#backend = backend
     this.#splits = largeBatches === 'split'
   }
 
@@ -75,11 +82,11 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 
   async _close(): Promise<void> {
     await Promise.allSettled(this.#running)
-    this.#client.close()
+    await this.#backend.close()
   }
 
   async _get(key: Buffer): Promise<Buffer | undefined> {
-    return (await this.#track(this.#client.get(this.database, storedKeyOf(key))))?.value
+    return (await this.#track(this.#read([key])))[0]
   }
 
   _getMany(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
@@ -108,7 +115,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   }
 
   _iterator(options: RangeOptions): RangeIterator<this> {
-    return new RangeIterator(this, options, this.#client, this.database)
+    return new RangeIterator(this, options, this.#backend, this.database)
   }
 
   _clear(options: RangeOptions): Promise<void> {
@@ -121,10 +128,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
         each.type === 'put' ? { op: 'set', key: each.key, value: each.value } : { op: 'delete', key: each.key }
       )
       try {
-        await this.#client.transact({ database: this.database, operations })
+        await this.#backend.transact({ database: this.database, checks: [], operations })
       } catch (error) {
-        if (index === 0 || !(error instanceof ClientError)) throw error
-        throw new ClientError(`${index} of the batch's ${parts.length} parts were written, then: ${error.message}`, {
+        if (index === 0 || !(error instanceof GoKeyDbError)) throw error
+        throw new GoKeyDbError(`${index} of the batch's ${parts.length} parts were written, then: ${error.message}`, {
           code: error.code,
           outcome: 'unknown',
           cause: error
@@ -143,15 +150,16 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   /** Reads keys in one transaction, or in halves if their values are too large for one answer. */
   async #read(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
     try {
-      const answer = await this.#client.transact({
+      const answer = await this.#backend.transact({
         database: this.database,
+        checks: [],
         operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
       })
       if (answer.kind === 'committed' && answer.results?.length === keys.length)
-        return answer.results.map((result) => bytesIn(result, 'value'))
-      throw new ClientError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
+        return answer.results.map(({ value }) => bufferOf(value))
+      throw new GoKeyDbError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
     } catch (error) {
-      if (!(error instanceof ClientError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
+      if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
       const half = keys.length >> 1
       return [...(await this.#read(keys.slice(0, half))), ...(await this.#read(keys.slice(half)))]
     }
@@ -159,16 +167,12 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 
   async #deleteRange(options: RangeOptions): Promise<void> {
     const scan = scanOf(this.database, options)
-    if (scan.lower === undefined && scan.upper === undefined && scan.limit === undefined) {
-      await this.#client.clear(this.database, '')
+    if (scan.lower === undefined && scan.upper === undefined && scan.limit === Infinity) {
+      await this.#backend.clear(this.database, '')
       return
     }
-    for await (const page of this.#client.scan({ ...scan, withValues: false, pageKeyCount: OPERATION_COUNT_MAX })) {
-      await this.#client.transact({
-        database: this.database,
-        operations: page.map(({ key }) => ({ op: 'delete', key }))
-      })
-    }
+    for await (const page of pagesOf(this.#backend, { ...scan, withValues: false }))
+      await this.#write(partsOf(page.map(({ key }) => ({ type: 'del', key: Buffer.from(key) }))))
   }
 
   async #track<Result>(request: Promise<Result>): Promise<Result> {

@@ -1,3 +1,8 @@
+import type { Bytes } from '../database/index.js'
+
+export const bufferOf = (bytes: Bytes | undefined): Buffer | undefined =>
+  bytes === undefined ? undefined : Buffer.from(bytes)
+
 /**
  * abstract-level has an empty key, and the store has none. So a key that consists only of zero bytes, the empty one
  * included, is stored with one more. These are the smallest keys, so the order stays, and all other keys are stored as

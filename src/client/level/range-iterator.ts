@@ -1,6 +1,7 @@
 import { AbstractIterator } from 'abstract-level'
-import type { Bound, Client, Entry, ScanRequest } from '../http/index.js'
-import { levelKeyOf, storedKeyOf } from './keys.js'
+import { Handle } from '../database/index.js'
+import type { Backend, Bound, ScanRequest, StoredEntry } from '../database/index.js'
+import { bufferOf, levelKeyOf, storedKeyOf } from './keys.js'
 
 /** What abstract-level passes to `_iterator` and `_clear`. A `limit` of -1 means none. */
 export interface RangeOptions {
@@ -31,27 +32,40 @@ export function scanOf(
   const [lower, upper] = [bound(gte, gt), bound(lte, lt)]
   // The store would refuse this range.
   const isEmpty = lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0
-  return { database, lower, upper, reverse, withValues: values, limit: isEmpty ? 0 : limit < 0 ? undefined : limit }
+  return {
+    database,
+    lower,
+    upper,
+    reverse,
+    order: 'bytes',
+    withValues: values,
+    limit: isEmpty ? 0 : limit < 0 ? Infinity : limit
+  }
+}
+
+/** The pages of a scan, of which none is empty. */
+export async function* pagesOf(backend: Backend, scan: ScanRequest): AsyncGenerator<readonly StoredEntry[], void> {
+  for await (const page of new Handle(backend).pages(scan, {})) if (page.length > 0) yield page
 }
 
 /** Reads a range page by page. It has no snapshot: each page shows the database as it is then. */
 export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, Buffer> {
-  readonly #client: Client
+  readonly #backend: Backend
   readonly #scan: ScanRequest
   readonly #withKeys: boolean
   /** Undefined after a seek to a key outside the range. */
-  #pages: AsyncGenerator<readonly Entry[], void> | undefined
-  #page: readonly Entry[] = []
+  #pages: AsyncGenerator<readonly StoredEntry[], void> | undefined
+  #page: readonly StoredEntry[] = []
   #index = 0
   /** Once a page has failed, so do all later ones. Otherwise the failure would look like the end of the range. */
   #failure: { readonly error: unknown } | undefined
 
-  constructor(db: Database, options: RangeOptions, client: Client, database: number) {
+  constructor(db: Database, options: RangeOptions, backend: Backend, database: number) {
     super(db, options)
-    this.#client = client
+    this.#backend = backend
     this.#scan = scanOf(database, options)
     this.#withKeys = options.keys !== false
-    this.#pages = client.scan(this.#scan)
+    this.#pages = pagesOf(backend, this.#scan)
   }
 
   async _next(): Promise<Pair | undefined> {
@@ -62,7 +76,7 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
     if (this.#index === this.#page.length) await this.#turnPage()
     const entries = this.#page.slice(this.#index, this.#index + count)
     this.#index += entries.length
-    return entries.map(({ key, value }) => [this.#withKeys ? levelKeyOf(key) : undefined, value])
+    return entries.map(({ key, value }) => [this.#withKeys ? levelKeyOf(Buffer.from(key)) : undefined, bufferOf(value)])
   }
 
   _seek(target: Buffer): void {
@@ -75,7 +89,7 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
     const isOutside = isBeyond(lower, -1) || isBeyond(upper, 1)
     this.#pages = isOutside
       ? undefined
-      : this.#client.scan({ ...this.#scan, [reverse === true ? 'upper' : 'lower']: { key, isIncluded: true } })
+      : pagesOf(this.#backend, { ...this.#scan, [reverse ? 'upper' : 'lower']: { key, isIncluded: true } })
     this.#page = []
     this.#index = 0
     this.#failure = undefined

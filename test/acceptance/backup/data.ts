@@ -1,6 +1,6 @@
 /** Keys for the checks, and a hash of a cluster's contents that uses nothing of `src/client/backup`. */
 import { createHash } from 'node:crypto'
-import type { Client } from '../../../src/client/http/index.js'
+import type { Client } from '../../client/http/test-client.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { each } from '../../process/processes.js'
 import { batch, scanLines } from '../../client/backup/helpers.js'

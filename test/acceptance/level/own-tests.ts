@@ -1,4 +1,4 @@
-import type { ClientError, GoKeyDbLevel } from '../../../src/client/level/index.js'
+import type { GoKeyDbError, GoKeyDbLevel } from '../../../src/client/level/index.js'
 import type { Cluster } from '../store/cluster.js'
 
 export type Test = (
@@ -27,7 +27,7 @@ export function ownTests(test: Test, factory: Factory, cluster: Cluster): void {
   test('a batch that is too large is refused whole', async (t) => {
     const db = factory()
     t.same(
-      await db.batch(puts(numbered(129))).catch((error: unknown) => (error as ClientError).code),
+      await db.batch(puts(numbered(129))).catch((error: unknown) => (error as GoKeyDbError).code),
       'batch_too_large'
     )
     t.same(await db.keys().all(), [])

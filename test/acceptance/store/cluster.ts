@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Client } from '../../../src/client/http/index.js'
+import { Client } from '../../client/http/test-client.js'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 const CHECK_EVERY_MS = 200

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { Client } from '../../../src/client/http/index.js'
+import { Client } from '../../client/http/test-client.js'
 import { expect } from '../../harness.js'
 import { each, eventually } from '../../process/processes.js'
 import { pause } from '../../waiting.js'

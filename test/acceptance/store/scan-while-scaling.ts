@@ -1,4 +1,4 @@
-import type { Client } from '../../../src/client/http/index.js'
+import type { Client } from '../../client/http/test-client.js'
 import { expect } from '../../harness.js'
 import { each, eventually, json, NodeProcess } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
@@ -27,7 +27,7 @@ async function fill(cluster: Cluster, keyCount: number): Promise<void> {
       }))
       await eventually(
         `the keys from ${keyOf(first)} on are set`,
-        async () => (await client.batch(JSON.stringify({ atomic: false, operations }), 'repeatable')).status === 200
+        async () => (await client.batch({ atomic: false, operations })) === 200
       )
     }
   )
@@ -57,9 +57,9 @@ export function scanWhileScaling(keyCount: number): Promise<string> {
     const scan = async (order: 'bytes' | 'any', client: Client): Promise<void> => {
       const counts = new Uint8Array(keyCount)
       let seenCount = 0
-      for await (const page of client.scan({ database: 0, prefix: 'key:', order, withValues: true, pageKeyCount })) {
+      for await (const page of client.scan({ database: 0, prefix: 'key:', order, limit: pageKeyCount })) {
         for (const { key, value } of page) {
-          const index = Number(value?.toString())
+          const index = Number(value.toString())
           if (key.toString() !== keyOf(index) || (order === 'bytes' && index !== seenCount))
             throw new Error(`order=${order}: ${key.toString()}=${index} came as number ${seenCount}`)
           counts[index] = (counts[index] ?? 0) + 1

@@ -22,7 +22,8 @@ import { survey, walk } from '../../../src/client/backup/cluster.js'
 import { noKeys } from '../../../src/client/backup/key-streams.js'
 import { runCommandLine } from '../../../src/cli/index.js'
 import { hostOf } from '../../cli/in-process.js'
-import { Client, ClientError } from '../../../src/client/http/index.js'
+import { GoKeyDbError } from '../../../src/client/database/index.js'
+import { Client } from '../http/test-client.js'
 import type { RunningNode } from '../../../src/program/start-node.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from '../../server/http/real-node.js'
@@ -262,7 +263,7 @@ suite('backups of a node', ({ test, before, after }) => {
     let laterCount = 0
     const retried = await backUpWith(
       async (request, send) => {
-        const isLast = isPage(request) && (await send()).headers['x-cursor'] === 'end' && isLaterPage(request)
+        const isLast = isPage(request) && (await send()).header('x-cursor') === 'end' && isLaterPage(request)
         const fault = isLast ? ++laterCount : 0
         if (fault === 1) await fetch(`${source.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
         const answer = await send()
@@ -406,7 +407,7 @@ suite('backups of a node', ({ test, before, after }) => {
       failure(
         restoreWith(async (request, send) => {
           if (`${request.path}${request.body}`.includes(part))
-            throw new ClientError('full', { code: 'disk_full', outcome: 'unchanged' })
+            throw new GoKeyDbError('full', { code: 'disk_full', outcome: 'unchanged' })
           return await send()
         })
       )
@@ -520,7 +521,14 @@ suite('backups of a node', ({ test, before, after }) => {
       async (request, send) => {
         const answer = await send()
         return request.path.includes('bucket=')
-          ? { ...answer, body: Buffer.from(answer.body.toString().replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)) }
+          ? {
+              ...answer,
+              body: Buffer.from(
+                Buffer.from(answer.body)
+                  .toString()
+                  .replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)
+              )
+            }
           : answer
       },
       (cluster, files, observer) => restore(cluster, files, { paths: [at('brief')], replace: true }, observer)
@@ -562,7 +570,11 @@ suite('backups of a node', ({ test, before, after }) => {
           ? {
               ...answer,
               body: Buffer.from(
-                JSON.stringify({ ...JSON.parse(answer.body.toString()), timeMs, aheadMs: timeMs - clocksMs })
+                JSON.stringify({
+                  ...JSON.parse(Buffer.from(answer.body).toString()),
+                  timeMs,
+                  aheadMs: timeMs - clocksMs
+                })
               )
             }
           : answer

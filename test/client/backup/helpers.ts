@@ -1,7 +1,7 @@
 import { Files } from '../../../src/client/backup/index.js'
 import type { Cluster, Observer } from '../../../src/client/backup/index.js'
 import { Nodes } from '../../../src/client/http/index.js'
-import type { Client } from '../../../src/client/http/index.js'
+import type { Client } from '../http/test-client.js'
 
 type Request = Parameters<Cluster['ask']>[0]
 type Answer = Awaited<ReturnType<Cluster['ask']>>
@@ -18,7 +18,7 @@ export async function meddled<Result>(
   run: (cluster: Cluster, files: Files, observer: Observer) => Promise<Result>,
   notes: string[] = []
 ): Promise<Result> {
-  const [nodes, files] = [new Nodes(urls, 120_000), new Files()]
+  const [nodes, files] = [new Nodes({ urls, timeoutMs: 120_000 }), new Files()]
   try {
     return await run({ ask: (request, options) => meddler(request, () => nodes.ask(request, options)) }, files, {
       progress: () => {},
@@ -42,16 +42,16 @@ export async function scanLines(
   use: (line: string) => void
 ): Promise<void> {
   for (const database of databases) {
-    for await (const page of client.scan({ database, withValues: true, order: 'any', pageKeyCount: 5000 })) {
+    for await (const page of client.scan({ database, order: 'any', limit: 5000 })) {
       for (const { key, value, expiresAtMs } of page)
-        use(`${database} ${key.toString('latin1')} ${expiresAtMs ?? 'never'} ${value?.toString('latin1')}`)
+        use(`${database} ${key.toString('latin1')} ${expiresAtMs ?? 'never'} ${value.toString('latin1')}`)
     }
   }
 }
 
 /**
- * An atomic batch, which must succeed. Unlike `Client.transact`, it takes `expiresAt`, and operations as JSON has them.
+ * An atomic batch, which must succeed. Unlike `Client.transact`, it takes operations as JSON has them.
  */
 export async function batch(client: Client, db: number, operations: readonly object[]): Promise<void> {
-  await client.batch(JSON.stringify({ db, operations }), 'repeatable')
+  await client.batch({ db, operations })
 }

@@ -1,20 +1,21 @@
-import { Client, ClientError } from '../../../src/client/http/index.js'
-import type { Operation } from '../../../src/client/http/index.js'
+import { GoKeyDbError } from '../../../src/client/database/index.js'
+import type { Operation } from '../../../src/client/database/index.js'
 import { expect, suite } from '../../harness.js'
-import { hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+import { answer, hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+import { Client } from './test-client.js'
 
-const COMMITTED = reply(200, { revision: 7, results: [{}] })
+const COMMITTED = answer({ revision: 7, results: [{}] })
 const SET: Operation = { op: 'set', key: 'k', value: 'v' }
 
 /** How a write ends, in a few words. */
 const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> =>
   client.transact({ database, operations: [operation] }).then(
     ({ kind }) => kind,
-    (error: unknown) => (error instanceof ClientError ? `${error.code} ${error.outcome}` : String(error))
+    (error: unknown) => (error instanceof GoKeyDbError ? `${error.code} ${error.outcome}` : String(error))
   )
 
 suite('a write of the client', ({ test }) => {
-  test('goes from node to node with one idempotency key, and the next one begins where it was answered, with another', async () => {
+  test('goes from node to node with one slot and sequence, and the next one begins where it was answered, with a higher sequence', async () => {
     await withFakeNodes(
       4,
       [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
@@ -26,10 +27,8 @@ suite('a write of the client', ({ test }) => {
           [0, 1, 2, 3, 3]
         )
         expect.equal(
-          received.map(
-            ({ idempotencyKey }) => idempotencyKey !== undefined && idempotencyKey === received[0]?.idempotencyKey
-          ),
-          [true, true, true, true, false]
+          received.map(({ body }) => /"slot":\d+,"sequence":\d+/.exec(body)?.[0]),
+          [1, 1, 1, 1, 2].map((sequence) => `"slot":0,"sequence":${sequence}`)
         )
       }
     )
@@ -41,22 +40,15 @@ suite('a write of the client', ({ test }) => {
     })
   })
 
-  test('without a key is sent again only while it has certainly changed nothing', async () => {
-    await withFakeNodes(3, [refuse(503, 'no_quorum'), hangUp, COMMITTED], async (urls, received) => {
-      expect.is(await outcomeOf(new Client({ urls: [NOBODY, ...urls], idempotencyKeys: false })), 'unreachable unknown')
-      expect.equal(
-        received.map(({ node, idempotencyKey }) => [node, idempotencyKey]),
-        [
-          [0, undefined],
-          [1, undefined]
-        ]
-      )
+  test('that clears is sent again while it has certainly changed nothing', async () => {
+    await withFakeNodes(2, [refuse(503, 'no_quorum'), reply(200, { deleted: 1 })], async (urls) => {
+      expect.is(await new Client({ urls: [NOBODY, ...urls] }).clear(1, ''), 1)
     })
   })
 
   test('that clears is not sent again once it may have been made, because that would delete what others have written since', async () => {
     await withFakeNodes(2, [hangUp, reply(200, { deleted: 1 })], async (urls, received) => {
-      const outcome = await new Client({ urls }).clear(1, '').catch((error: unknown) => (error as ClientError).outcome)
+      const outcome = await new Client({ urls }).clear(1, '').catch((error: unknown) => (error as GoKeyDbError).outcome)
       expect.equal([outcome, received.length], ['unknown', 1])
     })
   })
@@ -69,7 +61,7 @@ suite('a write of the client', ({ test }) => {
     ] as const) {
       await withFakeNodes(2, [hangUp, later], async (urls, received) => {
         expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
-        expect.ok(received.every(({ path }) => path === '/v1/batch'))
+        expect.ok(received.every(({ path }) => path === '/v1/transactions'))
       })
     }
   })

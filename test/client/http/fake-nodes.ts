@@ -8,7 +8,6 @@ export interface Received {
   readonly method: string
   readonly path: string
   readonly query: URLSearchParams
-  readonly idempotencyKey: string | undefined
   readonly body: string
 }
 
@@ -22,6 +21,9 @@ export const reply =
   }
 export const refuse = (status: number, code: string, outcome = 'unchanged'): Reply =>
   reply(status, { error: { code, message: code, outcome } })
+/** The lines of `/v1/transactions`, for the first transactions of a request. */
+export const answer = (...lines: object[]): Reply =>
+  reply(200, lines.map((line, index) => `${JSON.stringify({ index, ...line })}\n`).join(''))
 export const hangUp: Reply = (response) => {
   response.socket?.destroy()
 }
@@ -45,14 +47,7 @@ export async function withFakeNodes(
           const server = createServer((request, response) => {
             void text(request).then((body) => {
               const { pathname: path, searchParams: query } = new URL(request.url ?? '', 'http://node')
-              received.push({
-                node,
-                method: request.method ?? '',
-                path,
-                query,
-                idempotencyKey: request.headers['idempotency-key'] as string | undefined,
-                body
-              })
+              received.push({ node, method: request.method ?? '', path, query, body })
               replies[Math.min(received.length, replies.length) - 1]?.(response)
             })
           }).listen(0, '127.0.0.1', () => {

@@ -1,20 +1,20 @@
 /** What `gokeydb/level` makes of a cluster that fails. abstract-level's own suite (`main.ts`) meets no failure. */
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
-import type { ClientError } from '../../../src/client/level/index.js'
-import { refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
+import type { GoKeyDbError } from '../../../src/client/level/index.js'
+import { answer, refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
 import type { Received, Reply } from '../http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 
-const COMMITTED = reply(200, { revision: 1, results: [] })
+const COMMITTED = answer({ revision: 1, results: [{}] })
 const DISK_FULL = refuse(507, 'disk_full')
 const page = (key: string, cursor?: string): Reply => reply(200, { keys: [{ key, revision: 1 }], cursor })
-const failureOf = (error: unknown): string => `${(error as ClientError).code} ${(error as ClientError).outcome}`
+const failureOf = (error: unknown): string => `${(error as GoKeyDbError).code} ${(error as GoKeyDbError).outcome}`
 
 function withLevel(
   replies: readonly Reply[],
   use: (db: GoKeyDbLevel, received: readonly Received[]) => Promise<void>
 ): Promise<void> {
-  return withFakeNodes(1, [refuse(404, 'key_missing'), ...replies], async (urls, received) => {
+  return withFakeNodes(1, [COMMITTED, ...replies], async (urls, received) => {
     const db = new GoKeyDbLevel({ urls, database: 1, largeBatches: 'split' })
     await db.open()
     await use(db, received)

@@ -1,0 +1,86 @@
+import { followChanges } from '../../../src/client/database/index.js'
+import type {
+  Bytes,
+  Check,
+  FollowedEvent,
+  Operation,
+  StoredEntry,
+  TransactionAnswer
+} from '../../../src/client/database/index.js'
+import { HttpBackend } from '../../../src/client/http/index.js'
+
+interface Entry extends StoredEntry {
+  readonly key: Buffer
+  readonly value: Buffer
+}
+
+const entryOf = (entry: StoredEntry): Entry => ({
+  ...entry,
+  key: Buffer.from(entry.key),
+  value: Buffer.from(entry.value ?? '')
+})
+
+/** The backend of `connect`, for tests that look at more than a `Database` shows. It uses only the given nodes. */
+export class Client {
+  readonly #backend: HttpBackend
+
+  constructor(options: ConstructorParameters<typeof HttpBackend>[0]) {
+    this.#backend = new HttpBackend(options)
+  }
+
+  transact(transaction: {
+    database: number
+    checks?: readonly Check[]
+    operations: readonly Operation[]
+  }): Promise<TransactionAnswer> {
+    return this.#backend.transact({ checks: [], ...transaction })
+  }
+
+  async get(database: number, key: Bytes): Promise<Entry | undefined> {
+    const answer = await this.transact({ database, operations: [{ op: 'get', key }] })
+    const found = answer.kind === 'committed' ? answer.results?.[0] : undefined
+    return found?.revision === undefined ? undefined : entryOf({ ...found, key, revision: found.revision })
+  }
+
+  /** `POST /v1/batch` with JSON that does no harm if it arrives twice. @returns the status */
+  async batch(json: object): Promise<number> {
+    const headers = { 'content-type': 'application/json' }
+    const body = JSON.stringify(json)
+    return (await this.#backend.nodes.ask({ method: 'POST', path: '/v1/batch', headers, body, effect: 'repeatable' }))
+      .status
+  }
+
+  /** @param request its `limit` is that of one page */
+  async *scan(request: {
+    database: number
+    prefix?: Bytes
+    order: 'bytes' | 'any'
+    limit: number
+  }): AsyncGenerator<readonly Entry[], void> {
+    let cursor: string | undefined
+    do {
+      const page = await this.#backend.scan({ ...request, reverse: false, withValues: true, cursor })
+      yield page.entries.map(entryOf)
+      cursor = page.cursor
+    } while (cursor !== undefined)
+  }
+
+  clear(database: number, prefix: Bytes): Promise<number> {
+    return this.#backend.clear(database, prefix)
+  }
+
+  watch(
+    { database, keys = [] }: { database: number; keys?: readonly Bytes[] },
+    signal = new AbortController().signal
+  ): AsyncGenerator<FollowedEvent, void> {
+    return followChanges(
+      this.#backend,
+      { database, keys, prefixes: [], withPrevious: false, latestOnly: false },
+      signal
+    )
+  }
+
+  close(): void {
+    this.#backend.nodes.close()
+  }
+}
