@@ -15,7 +15,8 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   counters: ['counters'],
   locks: ['locks'],
   upgrade: ['upgrade', 'expiry', 'counters'],
-  backups: ['backups', 'transactions', 'expiry']
+  backups: ['backups', 'transactions', 'expiry'],
+  slots: ['slots']
 }
 
 /** How wrong a wall clock is set: from a little to a month. */
@@ -39,6 +40,7 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
     'watches',
     'counters',
     'locks',
+    'slots',
     ...pick<Workload[]>(random, [[], ['upgrade'], ['clears']])
   ]
   const workloads = kind === undefined ? mixed : WORKLOADS_BY_KIND[kind]

@@ -126,7 +126,8 @@ export const WORKLOADS = [
   'counters',
   'locks',
   'upgrade',
-  'backups'
+  'backups',
+  'slots'
 ] as const
 export type Workload = (typeof WORKLOADS)[number]
 

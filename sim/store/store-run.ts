@@ -25,6 +25,7 @@ import { runLocks } from './workloads/locks.js'
 import type { Lock } from './workloads/locks.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
+import { runSlots } from './workloads/slots.js'
 import { runClears, runTransactions } from './workloads/transactions.js'
 import { runWatches } from './workloads/watches.js'
 import type { StoreWatcher } from './workloads/watches.js'
@@ -118,6 +119,7 @@ export class StoreRun {
       })
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
+    if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
     if (this.#has('locks')) this.#locks = runLocks(stage)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)

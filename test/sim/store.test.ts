@@ -21,6 +21,7 @@ const MUST_HAPPEN = [
   'watches: changes',
   'watches: resumes',
   'counters: increments',
+  'slots: late copies refused',
   'locks: writes',
   'disks: replicas compared with the model'
 ]

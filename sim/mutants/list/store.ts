@@ -117,6 +117,54 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'slot-repeats-its-newest',
+    area: 'store',
+    about: 'A transaction with the newest sequence number of its slot is applied again.',
+    breaks: 'counter: a counter raised N times shows N',
+    file: 'src/core/kv/idempotency.ts',
+    find: 'if (sequence > newest) return undefined',
+    replace: 'if (sequence > 0 && sequence >= newest) return undefined',
+    scenario: 'store-slots',
+    scenarioKind: 'store=slots',
+    seedsMax: 20
+  },
+  {
+    id: 'slot-takes-late-copy',
+    area: 'store',
+    about: 'A transaction with a lower sequence number than the newest of its slot is applied.',
+    breaks: 'counter: a counter raised N times shows N',
+    file: 'src/core/kv/idempotency.ts',
+    find: "if (sequence < newest) return { kind: 'refused', reason: 'superseded' }",
+    replace: 'if (sequence < newest) return undefined',
+    scenario: 'store-slots',
+    scenarioKind: 'store=slots',
+    seedsMax: 20
+  },
+  {
+    id: 'slot-not-overwritten',
+    area: 'store',
+    about: 'A write of a slot is dropped if its record keeps its size and expiry.',
+    breaks: 'counter: a counter raised N times shows N',
+    file: 'src/core/kv/records.ts',
+    find: 'this.writes.push({ bucket, key: record, text, value: after })\n      return',
+    replace: 'return',
+    scenario: 'store-slots',
+    scenarioKind: 'store=slots',
+    seedsMax: 20
+  },
+  {
+    id: 'slot-expires-early',
+    area: 'store',
+    about: 'The record of a slot is kept for a tenth of a second.',
+    breaks: 'counter: a counter raised N times shows N',
+    file: 'src/core/kv/idempotency.ts',
+    find: 'neededMs + (isSlot ? SLOT_EXTRA_MS : 0)',
+    replace: 'isSlot ? timeMs + SLOT_EXTRA_MS / 600 : neededMs',
+    scenario: 'store-slots',
+    scenarioKind: 'store=slots',
+    seedsMax: 20
+  },
+  {
     id: 'old-token-accepted',
     area: 'store',
     about: 'The check of a revision also holds if the key has a newer one.',

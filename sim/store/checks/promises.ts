@@ -9,11 +9,14 @@ import type { Lock } from '../workloads/locks.js'
 /** The values that were read at the end of a run, by `nameOf`. */
 export type FinalValues = ReadonlyMap<string, string>
 
-export function counterProblem({ database, key, raisedCount }: Counter, values: FinalValues): string | undefined {
+export function counterProblem(
+  { database, key, raisedCount, unknownCount }: Counter,
+  values: FinalValues
+): string | undefined {
   const shown = values.get(nameOf(database, textOf(key))) ?? '0'
-  return shown === String(raisedCount)
+  return Number(shown) >= raisedCount && Number(shown) <= raisedCount + unknownCount
     ? undefined
-    : `${show(key)} in database ${database} was raised ${raisedCount} times, but shows ${shown}`
+    : `${show(key)} in database ${database} was raised ${raisedCount} times, and perhaps ${unknownCount} more, but shows ${shown}`
 }
 
 /**

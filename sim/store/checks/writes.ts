@@ -128,6 +128,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
       return false
     if (
       database !== request.database ||
+      transaction.idempotencySequence !== request.idempotencySequence ||
       bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))
     )
       return false

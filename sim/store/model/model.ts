@@ -83,7 +83,12 @@ export class Model {
   readonly #applied = new Set<string>()
   readonly #firstResults = new Map<
     string,
-    { readonly request: string; readonly result: TransactionResult; readonly untilMs: number }
+    {
+      readonly request: string
+      readonly sequence: number
+      readonly result: TransactionResult
+      readonly untilMs: number
+    }
   >()
   /** How often each database was emptied in each bucket, by `nameOf`. Removals name it. */
   readonly #generations = new Map<string, number>()
@@ -208,21 +213,27 @@ export class Model {
       write.op === 'transaction'
         ? write.transaction
         : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
-    const { database, checks, operations, idempotencyKey } = transaction
+    const { database, checks, operations, idempotencyKey, idempotencySequence: sequence = 0 } = transaction
     const bucket = bucketOf([...checks, ...operations][0]?.key ?? bytesOf(''), database)
     if (!partition.holds(bucket)) return false
     const moment = this.#step(partition)
-    const name = idempotencyKey === undefined ? undefined : `${bucket} ${nameOf(database, textOf(idempotencyKey))}`
+    const name =
+      idempotencyKey === undefined
+        ? undefined
+        : `${bucket} ${sequence > 0 ? 'slot' : 'key'} ${nameOf(database, textOf(idempotencyKey))}`
     const first = name === undefined ? undefined : this.#firstResults.get(name)
-    const isRepetition = first !== undefined && first.untilMs > partition.timeMs
+    const isRepetition = first !== undefined && first.untilMs > partition.timeMs && sequence <= first.sequence
     const result: TransactionResult = !isRepetition
       ? this.#transact(partition, moment, { transaction, bucket, aheadMs })
       : first.request === canonical(transaction)
         ? first.result
-        : { kind: 'refused', reason: 'idempotency_key_reused' }
+        : { kind: 'refused', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
+    if (result.kind === 'refused' && result.reason === 'superseded') this.#totals.add('slots: late copies refused')
+    // A slot may be kept up to a minute longer, but no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {
         request: canonical(transaction),
+        sequence,
         result,
         untilMs: partition.timeMs + IDEMPOTENCY_MS
       })

@@ -12,6 +12,8 @@ export interface Counter {
   readonly key: Buffer
   /** How many increments were committed, each counted once however often it was sent. */
   raisedCount: number
+  /** How many more may have been, because their clients have given them up. */
+  unknownCount: number
 }
 
 const CLIENT_COUNT = 3
@@ -21,7 +23,12 @@ export function runCounters(stage: Stage): readonly Counter[] {
     [0, 'counter-a'],
     [0, '{c}counter'],
     [7, 'counter']
-  ].map(([database, key]) => ({ database: Number(database), key: bytesOf(String(key)), raisedCount: 0 }))
+  ].map(([database, key]) => ({
+    database: Number(database),
+    key: bytesOf(String(key)),
+    raisedCount: 0,
+    unknownCount: 0
+  }))
   for (let client = 0; client < CLIENT_COUNT; client++) {
     const actor = new Actor(stage, `counter${client}`)
     actor.loop(1 / 15, (again) => {

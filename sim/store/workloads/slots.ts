@@ -1,0 +1,60 @@
+/**
+ * The workload `slots`: each client raises counters through one slot. It repeats an increment through other nodes, or
+ * gives it up and uses the slot for the next one. Copies of old increments arrive late.
+ */
+import type { Transaction } from '../../../protocols/kv/index.js'
+import type { TransactionCall } from '../clients.js'
+import { bytesOf } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import type { Counter } from './counters.js'
+
+const CLIENT_COUNT = 3
+
+export function runSlots(stage: Stage): readonly Counter[] {
+  const counters = [0, 0, 8].map((database, at): Counter => ({
+    database,
+    key: bytesOf(`slotted${at}`),
+    raisedCount: 0,
+    unknownCount: 0
+  }))
+  for (let client = 0; client < CLIENT_COUNT; client++) {
+    const actor = new Actor(stage, `slot${client}`)
+    const { random } = actor
+    let idempotencySequence = 0
+    actor.loop(1 / 10, (again) => {
+      const counter = actor.pick(counters)
+      const { database, key } = counter
+      idempotencySequence += random.between(1, 2)
+      const increment: Transaction = {
+        database,
+        checks: [],
+        operations: [{ op: 'add', key, by: 1n }],
+        onFailure: 'abort',
+        idempotencyKey: bytesOf(actor.name),
+        idempotencySequence
+      }
+      let isCounted = false
+      const count = ({ answer }: TransactionCall): void => {
+        if (isCounted || answer?.kind !== 'committed') return
+        isCounted = true
+        counter.unknownCount--
+        counter.raisedCount++
+      }
+      counter.unknownCount++
+      if (random.chance(1, 3))
+        actor.after(actor.pick([1000, 100_000, 1_000_000]), () => {
+          if (!stage.isClosing) actor.transact(increment, count)
+        })
+      if (random.chance(1, 5)) {
+        actor.transact(increment, count)
+        again()
+      } else
+        actor.insist(increment, (call) => {
+          count(call)
+          again()
+        })
+    })
+  }
+  return counters
+}
