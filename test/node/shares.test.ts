@@ -82,7 +82,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
     const world = await grown('idempotency', 'ab', 1, { replicas: 1 })
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(60_000) }])
     let count = 0
-    const write = async (at: string, name: string, key = `${count++}`): Promise<string> => {
+    const write = async (at: string, name: string, key = `${count++}`, slot = {}): Promise<string> => {
       const transaction = {
         database: 0,
         checks: [],
@@ -91,7 +91,8 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
           { op: 'persist', key: KEY }
         ],
         onFailure: 'abort',
-        idempotencyKey: Buffer.from(key)
+        idempotencyKey: Buffer.from(key),
+        ...slot
       } as const
       const answer = await called<Parameters<Ended>[0]>(world, at, (store, ended) => {
         store.transact(transaction, optionsOf(name), ended)
@@ -103,6 +104,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
       while ((await write(taken % 2 === 0 ? 'a' : 'b', name)) === 'committed') taken++
       return taken
     }
+    await write('a', 'first', 'slot', { idempotencySequence: 1 })
     const counts = [await takes('first'), await takes('second'), await takes('third'), await takes('admin')]
     expect.equal(
       counts.map((each) => Math.floor((each * 60_000) / 2 ** 20)),
@@ -112,6 +114,14 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
     expect.equal(
       [await write('a', 'first'), await write('b', 'first'), await write('b', 'first', '0')],
       ['overloaded', 'overloaded', 'committed']
+    )
+    expect.equal(
+      [
+        await write('a', 'first', 'slot', { idempotencySequence: 2 }),
+        await write('a', 'first', 'new', { idempotencySequence: 1 })
+      ],
+      ['committed', 'overloaded'],
+      'a slot that has a record takes nothing more'
     )
   })
 })

@@ -116,6 +116,27 @@ suite('transactions in a cluster', ({ test }) => {
       [first, deleted]
     )
   })
+
+  test('with a slot can delete on a full disk, also a key that is absent', async () => {
+    const world = await grown('full', 'a', 1)
+    const run = async (slot: string, idempotencySequence: number, operation: Operation): Promise<string> => {
+      const answer = await transact(world, 'a', [operation], { idempotencyKey: bytes(slot), idempotencySequence })
+      return answer.kind === 'failed' ? answer.detail.code : answer.kind
+    }
+    await run('used', 1, add('n'))
+    world.node('a').disk.availableBytes = -1
+    await world.run(5000)
+    const remove: Operation = { op: 'delete', key: bytes('n') }
+    expect.equal(
+      [
+        await run('used', 1, add('n')),
+        await run('used', 2, add('n')),
+        await run('used', 3, remove),
+        await run('new', 1, remove)
+      ],
+      ['committed', 'disk_full', 'committed', 'committed']
+    )
+  })
 })
 
 suite('expiry in a cluster', ({ test }) => {

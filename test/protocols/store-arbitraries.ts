@@ -59,7 +59,7 @@ const operation: fc.Arbitrary<Operation> = oneof(
   record({ op: constant('expire'), key: anyKey, expiry })
 )
 
-const transaction: fc.Arbitrary<Transaction> = record(
+const withoutSlot: fc.Arbitrary<Transaction> = record(
   {
     database,
     checks: fc.array(check, { maxLength: 2 }),
@@ -69,6 +69,11 @@ const transaction: fc.Arbitrary<Transaction> = record(
   },
   'idempotencyKey'
 )
+const transaction: fc.Arbitrary<Transaction> = fc
+  .tuple(withoutSlot, fc.option(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { freq: 2 }))
+  .map(([drawn, idempotencySequence]) =>
+    drawn.idempotencyKey === undefined || idempotencySequence === null ? drawn : { ...drawn, idempotencySequence }
+  )
 
 /** The writes other than a plain set or delete. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
@@ -95,7 +100,10 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
   }),
   record({ kind: constant('conflict'), check: fc.nat(127), revision }),
   record({ kind: constant('invalid'), operation: fc.nat(127), reason }),
-  record({ kind: constant('refused'), reason: constantFrom('idempotency_key_reused', 'idempotency_full') }),
+  record({
+    kind: constant('refused'),
+    reason: constantFrom('idempotency_key_reused', 'idempotency_full', 'superseded')
+  }),
   record({ kind: constant('cleared'), revision, keyCount: fc.maxSafeNat(), last: anyBucket }),
   record({ kind: constant('time-logged') })
 )

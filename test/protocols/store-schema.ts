@@ -79,7 +79,7 @@ export function storeResultPlain(result: StoreResult): Plain {
     case 'invalid':
       return { kind: 3, number: result.operation, detail: numberIn(REASONS, result.reason) }
     case 'refused':
-      return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full'], result.reason) }
+      return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full', 'superseded'], result.reason) }
     case 'cleared':
       return { kind: 5, revision: result.revision, number: result.keyCount, detail: result.last }
     case 'time-logged':

@@ -257,6 +257,60 @@ suite('a transaction', ({ test }) => {
   })
 })
 
+suite('a slot', ({ test }) => {
+  const inSlot = (
+    store: Store,
+    idempotencySequence: number,
+    timeMs = 0,
+    operation = add('n', 1n),
+    name = 's'
+  ): string => store.run([operation], { idempotencyKey: key(name), idempotencySequence, timeMs })
+
+  test('applies a higher sequence number, repeats the answer to the same, and refuses a lower one', () => {
+    const store = new Store()
+    expect.equal(
+      [1, 1, 3, 2, 1, 3].map((sequence) => inSlot(store, sequence)),
+      ['r1: add 1', 'r1: add 1', 'r2: add 2', 'refused superseded', 'refused superseded', 'r2: add 2']
+    )
+    expect.is(inSlot(store, 3, 0, add('n', 2n)), 'refused idempotency_key_reused')
+  })
+
+  test('is apart from the idempotency key of the same bytes', () => {
+    const store = new Store()
+    const plain = (): string => store.run([add('n', 1n)], { idempotencyKey: key('s') })
+    expect.equal(
+      [inSlot(store, 1), plain(), inSlot(store, 2), plain()],
+      ['r1: add 1', 'r2: add 2', 'r3: add 3', 'r2: add 2']
+    )
+  })
+
+  test('is kept for ten minutes after each write, but changes its expiry only once a minute', () => {
+    const store = new Store()
+    const expiries = [0, 1, 60_000, 60_001, 120_000].map((timeMs, at) => {
+      inSlot(store, at + 1, timeMs)
+      return store.records.get(recordText(toBucket(0), idempotencyRecordKey(0, key('s'), true)))?.value?.expiresAtMs
+    })
+    expect.equal(expiries, [660_000, 660_000, 660_000, 720_001, 720_001])
+    expect.is(inSlot(store, 5, 720_000), 'r5: add 5')
+    store.apply({ timeMs: 720_001 })
+    store.removeAll()
+    expect.equal([store.records.size, store.state.counts.idempotencyBytes, store.state.counts.expiryBytes], [1, 0, 0])
+  })
+
+  test('is used again when the partition takes no new one, but then keeps no larger result', () => {
+    const store = new Store(50)
+    store.run([set('large', 'x'.repeat(100))])
+    expect.equal(
+      [inSlot(store, 1), inSlot(store, 1, 0, add('n', 1n), 'other'), inSlot(store, 2), inSlot(store, 2)],
+      ['r2: add 1', 'refused idempotency_full', 'r3: add 2', 'r3: add 2']
+    )
+    const read = (): string =>
+      store.run([add('n', 1n), get('large')], { idempotencyKey: key('s'), idempotencySequence: 3 })
+    expect.match(read(), /^r4: add 3, value x/)
+    expect.is(read(), 'r4: answer lost')
+  })
+})
+
 suite('expiry', ({ test }) => {
   test('a key is gone when the logged time reaches its end, and an older time does not bring it back', () => {
     const store = new Store()
@@ -407,7 +461,8 @@ suite('databases', ({ test }) => {
             store.run([set(name, 'v'.repeat(size), what < 2 ? after(size) : undefined)], {
               database,
               timeMs,
-              ...(what === 4 && { idempotencyKey: key(`${timeMs}`) })
+              ...(what === 4 && { idempotencyKey: key(`${timeMs}`) }),
+              ...(what === 3 && { idempotencyKey: key('slot'), idempotencySequence: store.sequence + 1 })
             })
           else if (what === 5) store.run([{ op: 'delete', key: key(name) }], { database, timeMs })
           else if (what === 6) store.write({ op: 'clear', database: size === 0 ? 'all' : database, buckets: ALL })

@@ -34,6 +34,19 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await add(grant('other', { write: ['a*', 'c*'], read: ['x'] }), 'a'), /^200.*"value":"2"/)
     }))
 
+  test('each joined transaction needs its own rights, and a slot is shared only by tokens with the same rights', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const add = (token: string, ...keys: string[]): Promise<string> => {
+        const transactions = keys.map((key, slot) => ({ slot, sequence: 1, db: 1, operations: [{ op: 'add', key }] }))
+        return send('POST /v1/transactions', token, JSON.stringify({ session: 'the-same-session', transactions }))
+      }
+      const lines = await add(grant('a', { write: ['a*'] }), 'a', 'b')
+      expect.match(lines, /"index":0,[^\n]*"value":"1"/)
+      expect.match(lines, /"index":1,"error":{"code":"forbidden"/)
+      expect.match(await add(grant('successor', { write: ['a*'] }), 'a'), /"value":"1"/)
+      expect.match(await add(grant('other', { write: ['a*', 'b*'] }), 'a'), /"value":"2"/)
+    }))
+
   test('neither bounds nor an edited cursor lead a scan out of its prefix', () =>
     withGuarded({}, async ({ grant, send }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { read: ['{m}*'] })]
