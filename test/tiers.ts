@@ -52,6 +52,7 @@ const SLOW: readonly string[] = [
   'sim/run.',
   'sim/shrink.',
   'sim/linearizability-histories.',
+  'testing/process/cluster.',
   'net/transport/dialing.',
   'net/transport/strangers.'
 ]
@@ -74,7 +75,8 @@ const LONG: readonly string[] = [
   'sim/lying-membership.',
   'sim/membership-interval.',
   'sim/membership-threshold.',
-  'sim/scenarios-'
+  'sim/scenarios-',
+  'testing/process/examples.'
 ]
 
 /**
