@@ -83,6 +83,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
+  embedded: row(
+    'rest',
+    15,
+    acceptance('embedded/main'),
+    'applications with `open` and `connect` that are killed, blocked and frozen'
+  ),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
   recipes: row(
     'rest',

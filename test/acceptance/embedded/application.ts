@@ -1,0 +1,26 @@
+/**
+ * An application with a node inside, which `applications.ts` forks. It counts when it is told to, and writes down each
+ * call before it makes it and as soon as it has its answer, so that the record survives a SIGKILL.
+ */
+import { openSync, writeSync } from 'node:fs'
+import { open } from '../../../src/index.js'
+import type { OpenOptions } from '../../../src/index.js'
+import { Counting } from './counting.js'
+
+export type Order = 'count' | 'rest' | { readonly blockMs: number }
+
+const [recordPath = '', options = ''] = process.argv.slice(2)
+const record = openSync(recordPath, 'a')
+const db = await open(JSON.parse(options) as OpenOptions)
+let counting: Counting | undefined
+
+async function obey(order: Order): Promise<void> {
+  if (order === 'count') counting = new Counting(db, (note) => writeSync(record, `${JSON.stringify(note)}\n`))
+  else if (order === 'rest') await counting?.stop()
+  else for (const endMs = performance.now() + order.blockMs; performance.now() < endMs;);
+  process.send?.('done')
+}
+
+process.on('message', (order: Order) => void obey(order))
+process.on('disconnect', () => process.exit(1))
+process.send?.('done')

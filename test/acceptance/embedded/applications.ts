@@ -1,0 +1,172 @@
+/** Three applications that are a cluster, each in a process of its own. */
+import { fork } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from '../../../src/index.js'
+import type { OpenOptions } from '../../../src/index.js'
+import { expect } from '../../harness.js'
+import { endWithTests, eventually, freePorts, json, temporaryDirectory } from '../../process/processes.js'
+import type { Order } from './application.js'
+import { expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
+import type { Note } from './counting.js'
+import { samplesOf, sumOf } from './metrics.js'
+
+const PARTITION_COUNT = 4
+const BLOCK_MS = 5000
+/** The record of about 500 increments. */
+const ROUND_BYTES = 64 * 1024
+
+class Application {
+  readonly url: string
+  readonly #options: OpenOptions
+  readonly #recordPath = join(temporaryDirectory(), 'record')
+  #child: ChildProcess | undefined
+
+  constructor(options: OpenOptions) {
+    this.#options = options
+    this.url = `http://127.0.0.1:${options.port}`
+  }
+
+  get notes(): Note[] {
+    const lines = readFileSync(this.#recordPath, 'utf8').split('\n').slice(0, -1)
+    return lines.map((line) => JSON.parse(line) as Note)
+  }
+
+  async start(): Promise<void> {
+    this.#child = fork(new URL('application.js', import.meta.url), [this.#recordPath, JSON.stringify(this.#options)])
+    endWithTests(this.#child)
+    await this.#done()
+  }
+
+  async tell(order: Order): Promise<void> {
+    this.#child?.send(order)
+    await this.#done()
+  }
+
+  /** Waits until it has made some hundred more increments. */
+  async progress(): Promise<void> {
+    const sizeBytes = statSync(this.#recordPath).size + ROUND_BYTES
+    await eventually(`${this.#options.name} counts`, () => statSync(this.#recordPath).size >= sizeBytes)
+  }
+
+  async kill(): Promise<void> {
+    if (this.#child?.kill('SIGKILL') === true) await once(this.#child, 'exit')
+  }
+
+  #done(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const onExit = (code: number | null): void => {
+        reject(new Error(`${this.#options.name} has exited with ${code}`))
+      }
+      this.#child?.once('exit', onExit).once('message', () => {
+        this.#child?.off('exit', onExit)
+        resolve()
+      })
+    })
+  }
+}
+
+const all = (applications: readonly Application[], step: (each: Application) => Promise<void>): Promise<unknown> =>
+  Promise.all(applications.map(step))
+
+const tolerant = (applications: readonly Application[]): Promise<unknown> =>
+  all(applications, ({ url }) =>
+    eventually(
+      'the cluster may lose a node',
+      async () => ((await json(url, '/status')) as { failureTolerance: number }).failureTolerance > 0,
+      120_000,
+      200
+    )
+  )
+
+/** Runs `disturb` while three applications count, and then checks the counters. */
+async function whileCounting(disturb: (applications: readonly Application[]) => Promise<string>): Promise<string> {
+  const port = await freePorts(6)
+  const applications = [0, 1, 2].map(
+    (index) =>
+      new Application({
+        name: `application${index + 1}`,
+        path: temporaryDirectory(),
+        port: port + index,
+        listen: `/ip4/127.0.0.1/tcp/${port + 3 + index}`,
+        secret: 'the secret of three applications in a test',
+        ...(index === 0 ? { partitions: PARTITION_COUNT } : { join: `127.0.0.1:${port + 3}` })
+      })
+  )
+  try {
+    await all(applications, (each) => each.start())
+    await tolerant(applications)
+    await all(applications, (each) => each.tell('count'))
+    await all(applications, (each) => each.progress())
+    const report = await disturb(applications)
+    await all(applications, (each) => each.tell('rest'))
+    const db = await connect(applications.map(({ url }) => url))
+    const notes = applications.flatMap((each) => each.notes)
+    const figures = await expectExactlyOnce(db, notes)
+    await db.close()
+    return `${report}; ${figures}`
+  } finally {
+    await all(applications, (each) => each.kill())
+  }
+}
+
+export const countThroughKills = (killCount: number): Promise<string> =>
+  whileCounting(async (applications) => {
+    for (let round = 0; round < killCount; round++) {
+      const victim = applications[round % applications.length]!
+      await victim.kill()
+      await all(
+        applications.filter((each) => each !== victim),
+        (each) => each.progress()
+      )
+      await victim.start()
+      await victim.tell('count')
+      await victim.progress()
+      await tolerant(applications)
+    }
+    return `${killCount} kills`
+  })
+
+export const countThroughBlock = (): Promise<string> =>
+  whileCounting(async (applications) => {
+    const masterCounts = (): Promise<number[]> =>
+      Promise.all(applications.map(({ url }) => sumOf(url, /^gokeydb_replicas\{.*role="master"/)))
+    // The elections include those of the system partition, which has no term among the metrics.
+    const terms = (): Promise<string[][]> =>
+      Promise.all(applications.map(({ url }) => samplesOf(url, /^gokeydb_(partition_term|elections_won_total)/)))
+    // A new cluster hands masterships over by itself, until they are spread evenly.
+    const isEven = (counts: number[]): boolean => Math.max(...counts) - Math.min(...counts) <= 1
+    const hasPreferredMasters = async ({ url }: Application): Promise<boolean> => {
+      const { partitions } = (await json(url, '/v1/partitions')) as { partitions: Array<Record<string, unknown>> }
+      return partitions.every(({ master, preferred }) => master === preferred)
+    }
+    await eventually(
+      'the masters are spread',
+      async () =>
+        isEven(await masterCounts()) && (await Promise.all(applications.map(hasPreferredMasters))).every(Boolean),
+      120_000,
+      500
+    )
+    await all(applications, (each) => each.progress())
+
+    const counts = await masterCounts()
+    const blocked = applications[counts.indexOf(Math.max(...counts))]!
+    const others = applications.filter((each) => each !== blocked)
+    const before = await terms()
+    expect.ok(before.flat().length >= 3 * PARTITION_COUNT, 'the metrics have the terms')
+    const noteCounts = others.map((each) => each.notes.length)
+    await blocked.tell({ blockMs: BLOCK_MS })
+    await all(applications, (each) => each.progress())
+    const notes = others.flatMap((each, index) => each.notes.slice(noteCounts[index]))
+    const changed = (await terms()).flatMap((now, index) =>
+      now.filter((line) => before[index]?.includes(line) !== true)
+    )
+    expect.equal(changed, [], `masters have changed: ${changed.join(', ')}; before: ${before.join('; ')}`)
+    expectNoFailure(notes)
+    const slowestMs = slowestMsOf(notes)
+    // A busy machine may miss the aim of a second. A request that has waited for the block is a fault on any.
+    expect.ok(slowestMs < BLOCK_MS / 2, `a request of the others took ${slowestMs} ms`)
+    return `it was the master of ${Math.max(...counts)} partitions; the slowest request of the others took ${slowestMs} ms (the aim is below 1000)`
+  })

@@ -1,0 +1,86 @@
+/** A load of increments, and the proof that each has counted once. */
+import type { Database, GoKeyDbError } from '../../../src/index.js'
+import { expect } from '../../harness.js'
+import { pause } from '../../waiting.js'
+
+/** Enough keys that every partition has some, so that each lost master is one that the load needs. */
+const KEYS = Array.from({ length: 16 }, (_, index) => `counter:${index}`)
+
+/** What became of a call. `atMs` is the time of day, which all processes share. */
+export type Note = { readonly key: string } & (
+  | { readonly kind: 'sent' }
+  | { readonly kind: 'acknowledged'; readonly sum: number; readonly tookMs: number; readonly atMs: number }
+  | { readonly kind: 'failed'; readonly outcome: string; readonly message: string }
+)
+
+/** Keeps one increment of each key in flight. */
+export class Counting {
+  #isStopped = false
+  readonly #loops: ReadonlyArray<Promise<void>>
+
+  constructor(db: Database, note: (note: Note) => void) {
+    this.#loops = KEYS.map(async (key) => {
+      while (!this.#isStopped) {
+        note({ kind: 'sent', key })
+        const sentMs = performance.now()
+        try {
+          const sum = await db.incr(key)
+          note({ kind: 'acknowledged', key, sum, tookMs: performance.now() - sentMs, atMs: Date.now() })
+        } catch (error) {
+          const { outcome, message } = error as GoKeyDbError
+          note({ kind: 'failed', key, outcome, message })
+          await pause(10)
+        }
+      }
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await Promise.all(this.#loops)
+  }
+}
+
+const acknowledgedOf = (notes: readonly Note[]): Array<Extract<Note, { kind: 'acknowledged' }>> =>
+  notes.filter((note) => note.kind === 'acknowledged')
+
+const failuresOf = (notes: readonly Note[]): string[] =>
+  notes.flatMap((note) => (note.kind === 'failed' ? [note.message] : []))
+
+export function expectNoFailure(notes: readonly Note[]): void {
+  const failures = failuresOf(notes)
+  expect.is(failures.length, 0, `${failures.length} calls have failed, the first with: ${failures[0]}`)
+}
+
+export const slowestMsOf = (notes: readonly Note[]): number =>
+  Math.round(acknowledgedOf(notes).reduce((slowest, { tookMs }) => Math.max(slowest, tookMs), 0))
+
+/**
+ * Fails unless the acknowledged sums of each key differ, and its value lies between the number of acknowledged
+ * increments and that plus those with an unknown outcome.
+ * @returns the figures
+ */
+export async function expectExactlyOnce(db: Database, notes: readonly Note[]): Promise<string> {
+  const total = { acknowledged: 0, unknown: 0, value: 0, pauseMs: 0 }
+  for (const key of KEYS) {
+    const own = notes.filter((note) => note.key === key)
+    const acknowledged = acknowledgedOf(own)
+    const refusedCount = own.filter((note) => note.kind === 'failed' && note.outcome === 'unchanged').length
+    const unknownCount = own.filter(({ kind }) => kind === 'sent').length - acknowledged.length - refusedCount
+    const value = Number(await db.get(key))
+    expect.is(new Set(acknowledged.map(({ sum }) => sum)).size, acknowledged.length, `${key}: a sum came twice`)
+    expect.ok(
+      acknowledged.every(({ sum }) => sum <= value) && value <= acknowledged.length + unknownCount,
+      `${key} is ${value} after ${acknowledged.length} acknowledged and ${unknownCount} unknown increments`
+    )
+    const times = acknowledged.map(({ atMs }) => atMs).sort((a, b) => a - b)
+    total.pauseMs = times.reduce((longest, ms, at) => Math.max(longest, ms - (times[at - 1] ?? ms)), total.pauseMs)
+    total.acknowledged += acknowledged.length
+    total.unknown += unknownCount
+    total.value += value
+  }
+  return (
+    `${total.acknowledged} acknowledged, ${total.unknown} unknown, ${total.value} counted; ` +
+    `${failuresOf(notes).length} calls failed; the longest pause of a counter was ${total.pauseMs} ms`
+  )
+}
