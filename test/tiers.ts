@@ -9,6 +9,7 @@ const SLOW: readonly string[] = [
   'architecture/runner.',
   'architecture/harness.',
   'client/backup/commands.',
+  'client/database/conformance.',
   'embedded/thread.',
   'cli/process/local.',
   'cli/process/data.',

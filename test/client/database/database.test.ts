@@ -1,0 +1,101 @@
+import { databaseOf } from '../../../src/client/database/index.js'
+import type { Backend, Database } from '../../../src/client/database/index.js'
+import { startThread } from '../../../src/embedded/index.js'
+import type { NodeThread } from '../../../src/embedded/index.js'
+import { expect, suite } from '../../harness.js'
+import { gate, range, rejects, take } from './check.js'
+
+suite('databases that share a node', ({ test, before, after }) => {
+  let node: NodeThread
+  let requestCount = 0
+  const counted = <Result>(result: Result): Result => {
+    requestCount++
+    return result
+  }
+  /** Closing it leaves the node running. */
+  const client = (changed: Partial<Backend> = {}): Database =>
+    databaseOf({
+      transact: (...args) => counted(node.transact(...args)),
+      scan: (...args) => counted(node.scan(...args)),
+      watch: (...args) => counted(node.watch(...args)),
+      clear: (...args) => node.clear(...args),
+      count: (...args) => node.count(...args),
+      members: (...args) => node.members(...args),
+      close: () => Promise.resolve(),
+      ...changed
+    })
+  before(async () => {
+    node = await startThread()
+  })
+  after(() => node.close())
+
+  test('take a lock one at a time, with about a dozen requests each, however many wait', async () => {
+    // So long that no renewal is counted, even on a slow machine.
+    const ttl = 3_600_000
+    const first = await client().acquire('busy', { ttl })
+    const queued = range(150).map(() => gate())
+    let holderCount = 0
+    requestCount = 0
+    const work = async (): Promise<void> => {
+      expect.is(++holderCount, 1)
+      await node.count(0, {})
+      holderCount--
+    }
+    const waiters = queued.map(({ open }) => client().lock('busy', work, { ttl, onWaiting: open }))
+    await Promise.all(queued.map(({ opened }) => opened))
+    await first.release()
+    await Promise.all(waiters)
+    expect.ok(requestCount / 150 < 20, `${requestCount / 150} requests for each acquisition`)
+  })
+
+  test('get a lock whose holder and first waiter have died', async () => {
+    let isDead = false
+    const dying = client({ transact: (...args) => (isDead ? new Promise(() => {}) : node.transact(...args)) })
+    const held = await dying.acquire('orphan', { ttl: 1000 })
+    const queued = gate()
+    dying.acquire('orphan', { ttl: 1000, onWaiting: queued.open }).catch(() => {})
+    await queued.opened
+    isDead = true
+    await client().lock('orphan', ({ token }) => {
+      expect.ok(token > held.token && held.signal.aborted)
+    })
+  })
+
+  test('finish pending calls when they close, end all waiting, and refuse the rest', async () => {
+    const [db, other] = [client(), client()]
+    const [holding, queued] = [gate(), gate()]
+    const held = db.lock('closing', async ({ signal }) => {
+      holding.open()
+      await new Promise((resolve) => signal.addEventListener('abort', resolve))
+      return 'stopped'
+    })
+    await holding.opened
+    const waiting = rejects(
+      db.lock('closing', () => 0, { onWaiting: queued.open }),
+      'closed'
+    )
+    await queued.opened
+    const watched = take(db.watch({ key: 'unchanged' }))
+    const followed = take(db.watchMembers())
+    const written = db.update('pending', () => 'written')
+    await db.json().close()
+    expect.equal([await held, await watched, await written], ['stopped', [], 'written'])
+    await Promise.all([waiting, followed, db.close()])
+    expect.equal([await other.get('pending'), await take(other.keys({ prefix: 'closing' }))], ['written', []])
+    const calls = [db.get('a'), db.atomic().commit(), take(db.list()), take(db.watch()), db.acquire('a')]
+    await Promise.all(calls.map((call) => rejects(call, 'closed')))
+  })
+
+  test('do not release a lock under a holder that goes on while they close', async () => {
+    let isReleased = false
+    const watched = client({
+      transact: (transaction, options) => {
+        isReleased ||= transaction.operations.some(({ op }) => op === 'delete')
+        return node.transact(transaction, options)
+      }
+    })
+    const lock = await watched.acquire('stubborn', { ttl: 1000 })
+    await watched.close()
+    expect.equal([lock.signal.aborted, await lock.release(), isReleased], [true, false, false])
+  })
+})
