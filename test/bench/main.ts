@@ -6,6 +6,7 @@ import { measureFigures } from './figures/measure-figures.js'
 import { measureFront } from './front.js'
 import { measureGrowth } from './growth/measure-growth.js'
 import { reportIdle } from './idle.js'
+import { measureLibrary } from './library/measure-library.js'
 import { measureMemory } from './memory.js'
 import { reportMoves } from './moves.js'
 import { measureOps } from './ops/measure-ops.js'
@@ -38,6 +39,8 @@ npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
+npm run bench -- library [import] [open] [sets]    the import beside ioredis, open() beside PGlite, connect() beside fetch and etcd3
+  --rounds 7  --seconds 3  --warm-up 8  --via master|other
 npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
 npm run bench -- token  the same with a token and without
   --seconds 70  --slice-ms 100  --warm-up 10  --connections 64  --partitions 4  --via master|other
@@ -71,6 +74,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   front: () => measureFront(options, say),
   ops: () => measureOps(options, say),
   redis: () => measureRedis(options, say),
+  library: () => measureLibrary(options, say),
   tls: () => measureTls(options, say),
   token: () => measureToken(options, say),
   watching: () => measureWatching(options, say),
