@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
 import { Terminal } from './followed-page.js'
 
-const PAGES = ['README.md', 'docs/how-to/in-place-of-leveldb.md']
+const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/in-place-of-leveldb.md']
 
 suite('the JavaScript examples that need only a node', ({ test }) => {
   test('print what their comments say', async () => {
@@ -15,7 +15,9 @@ suite('the JavaScript examples that need only a node', ({ test }) => {
         { commands: 'curl -s localhost:8080/v1/databases/0', prints: '{"db":0,…' }
       )
       for (const page of PAGES) {
-        const code = /^```js\n(.*?)^```$/ms.exec(readFileSync(page, 'utf8'))?.[1] ?? ''
+        const code = [...readFileSync(page, 'utf8').matchAll(/^```js\n(.*?)^```$/gms)]
+          .map(([, block]) => block)
+          .join('')
         const promised = [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line]) => line)
         // It runs in the checkout, where the package can import itself by its name.
         const { stdout } = await promisify(execFile)(process.execPath, [
