@@ -3,8 +3,9 @@
  * same results.
  */
 export { balance, type BalanceInput } from './balance.js'
-export { bucketOf, bucketRange, databaseBucket, partitionOf, tagBucket, tagOf } from './buckets.js'
+export { bucketRange, partitionOf } from './buckets.js'
 export { placeGroups, type PlacementGroup } from './groups.js'
+export { bucketOf, databaseBucket, tagBucket, tagOf } from './key-bucket.js'
 export { MoveBudget, type MoveLimits } from './move-budget.js'
 export { nextMoves, type Move, type MovesInput } from './moves.js'
 export { murmur3_32 } from './murmur3.js'
