@@ -133,7 +133,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // a client speaks only HTTP, and knows nothing of a node's inside. Of node:http it imports only types
   'client/http': {
     modules: ['client/database'],
-    files: PORTABLE_FILES,
+    files: [...PORTABLE_FILES, 'src/core/placement/key-bucket.ts'],
     packages: ['node:http', 'eventsource-parser'],
     pure: false
   },

@@ -1,9 +1,11 @@
 /** Joins transactions into requests to `/v1/transactions` (`DESIGN.md`, "Joined calls"). */
 import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
 import {
   abortError,
   after,
   afterTick,
+  bytesOf,
   GoKeyDbError,
   isTemporary,
   isWrite,
@@ -35,7 +37,8 @@ interface Call {
   /** Once a write has begun, with its slot and sequence. */
   json: string
   readonly length: number
-  readonly isWrite: boolean
+  /** Those of its bucket. Undefined for a read. */
+  readonly slots: Slots | undefined
   readonly attempts: Attempts
   /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
   readonly lane: number
@@ -48,6 +51,12 @@ interface Call {
   slot: number
   /** The request that it waits for. */
   flight: Flight | undefined
+}
+
+/** The one that was freed last is taken first, so that the cluster has few slots to remember. */
+interface Slots {
+  readonly free: number[]
+  count: number
 }
 
 interface Flight {
@@ -72,9 +81,7 @@ export class Joiner {
   readonly #session = randomId()
   readonly #pending = new Set<Call>()
   readonly #lanes = new Map<number, Lane>()
-  /** The one that was freed last is taken first, so that the cluster has few slots to remember. */
-  readonly #freeSlots: number[] = []
-  #slotCount = 0
+  readonly #slotsByBucket: Slots[] = []
   #sequence = 0
   #requestCount = 0
   #begunCount = 0
@@ -99,7 +106,7 @@ export class Joiner {
       const call: Call = {
         json,
         length: json.length,
-        isWrite: writes,
+        slots: writes ? this.#slotsOf(transaction) : undefined,
         attempts,
         lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
         isPatient: timeoutMs === undefined,
@@ -120,6 +127,11 @@ export class Joiner {
           this.#giveUp(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
         })
     })
+  }
+
+  #slotsOf({ database, operations: [first] }: Transaction): Slots {
+    const bucket = database === 0 ? bucketOf(bytesOf(first?.key ?? '')) : databaseBucket(database)
+    return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
 
   #laneOf({ lane: key }: Call): Lane {
@@ -170,8 +182,8 @@ export class Joiner {
     this.#begunCount++
     this.#begunLength += call.length
     call.hasBegun = true
-    if (call.isWrite) {
-      call.slot = this.#freeSlots.pop() ?? this.#slotCount++
+    if (call.slots !== undefined) {
+      call.slot = call.slots.free.pop() ?? call.slots.count++
       call.json = `{"slot":${call.slot},"sequence":${++this.#sequence},${call.json.slice(1)}`
     }
     return true
@@ -313,7 +325,7 @@ export class Joiner {
     if (call.hasBegun) {
       this.#begunCount--
       this.#begunLength -= call.length
-      if (call.isWrite) this.#freeSlots.push(call.slot)
+      call.slots?.free.push(call.slot)
       this.#flushSoon()
     }
     if (this.#pending.size > 0) return

@@ -7,6 +7,7 @@ import { eventually } from '../../process/processes.js'
 interface Sent {
   readonly slot?: number
   readonly sequence?: number
+  readonly sequence?: number
   readonly operations: ReadonlyArray<{ readonly key: string }>
 }
 interface Request {
@@ -79,10 +80,10 @@ suite('connect', ({ test }) => {
 })
 
 suite('joined calls', ({ test }) => {
-  test('of one tick share a request, unless they are local reads, and use freed slots again', async () => {
+  test('of one tick share a request, unless they are local reads, and use the freed slots of their bucket again', async () => {
     const { db, requests } = await fakeCluster(commit)
-    await Promise.all([db.set('a', ''), db.get('b'), db.get('c', { consistency: 'local' }), db.set('d', '')])
-    await db.set('e', '')
+    await Promise.all([db.set('a', ''), db.get('b'), db.get('c', { consistency: 'local' }), db.set('{a}', '')])
+    await Promise.all([db.set('a', ''), db.set('e', '')])
     expect.equal(
       requests.map((request) => [
         keysOf(request),
@@ -90,9 +91,9 @@ suite('joined calls', ({ test }) => {
         request.sent.map(({ slot }) => slot)
       ]),
       [
-        ['abd', false, [0, undefined, 1]],
+        ['ab{a}', false, [0, undefined, 1]],
         ['c', true, [undefined]],
-        ['e', false, [1]]
+        ['ae', false, [1, 0]]
       ]
     )
   })
@@ -106,7 +107,7 @@ suite('joined calls', ({ test }) => {
     expect.equal(outcomes, ['forbidden unchanged', 'done', 'done', 'done'])
     const again = requests.slice(1).flatMap(({ sent }) => sent)
     expect.equal(
-      again.sort((one, other) => one.slot! - other.slot!),
+      again.sort((one, other) => one.sequence! - other.sequence!),
       requests[0]?.sent.slice(1, 3)
     )
     expect.is(requests[1]?.host, 'b')
