@@ -1,0 +1,34 @@
+/**
+ * Packages that only one suite needs, and that `npm ci` therefore leaves out. They are listed and locked in the suite's
+ * folder `packages`, and installed into a copy of it.
+ */
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { run } from './redis/programs.js'
+
+/**
+ * What a suite fetches is kept here for its next run. Below `test`, the compiler, the linter and the architecture tests
+ * would meet it.
+ */
+export const cacheOf = (suite: string): string => resolve(`node_modules/.cache/gokeydb-${suite}`)
+
+const installed = new Map<string, Promise<string>>()
+
+async function install(suite: string): Promise<string> {
+  const source = resolve('test/acceptance', suite, 'packages')
+  const copy = join(cacheOf(suite), 'packages')
+  const mark = join(copy, 'node_modules/.installed-from')
+  const lock = readFileSync(join(source, 'package-lock.json'), 'utf8')
+  cpSync(source, copy, { recursive: true })
+  if (existsSync(mark) && readFileSync(mark, 'utf8') === lock) return copy
+  await run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--prefix', copy], { cwd: copy })
+  writeFileSync(mark, lock)
+  return copy
+}
+
+/** The folder in which a suite's packages can be imported. The first call installs them. */
+export function packagesOf(suite: string): Promise<string> {
+  const folder = installed.get(suite) ?? install(suite)
+  installed.set(suite, folder)
+  return folder
+}
