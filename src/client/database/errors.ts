@@ -28,10 +28,14 @@ export type Outcome = 'unchanged' | 'unknown' | 'committed'
 
 /** The error with which every call rejects. */
 export class GoKeyDbError extends Error {
+  /** Also tells this error from others if a program has two copies of the package. */
   override readonly name = 'GoKeyDbError'
+  /** Why the call has failed. Codes are stable; messages are not. */
   readonly code: ErrorCode
+  /** Whether the call has changed anything. */
   readonly outcome: Outcome
 
+  /** For tests that imitate a failure. */
   constructor(
     message: string,
     { code, outcome, cause }: { readonly code: ErrorCode; readonly outcome: Outcome; readonly cause?: unknown }

@@ -36,7 +36,9 @@ export interface LockOptions {
  * with `{ fence: lock }`, or to a system that checks `token`, are safe.
  */
 export class Lock implements AsyncDisposable {
+  /** The lock's key, as it was given. */
   readonly key: KeyInput
+  /** The number of the database that has the key. */
   readonly database: number
   /** The fencing token, which is greater for each new holder. It is the revision of the lock's key. */
   readonly token: number

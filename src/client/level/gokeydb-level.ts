@@ -8,6 +8,7 @@ import { bufferOf, storedKeyOf } from './keys.js'
 import { pagesOf, RangeIterator, scanOf } from './range-iterator.js'
 import type { RangeOptions } from './range-iterator.js'
 
+/** Which database of which cluster to use, besides the options of abstract-level. */
 export interface GoKeyDbLevelOptions<K, V>
   extends AbstractDatabaseOptions<K, V>, Pick<ConnectOptions, 'token' | 'certificate' | 'ca'> {
   /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. No others are used. */
@@ -49,6 +50,7 @@ const MANIFEST = {
  * snapshots. A failure of the cluster is a `GoKeyDbError`, whose `outcome` says whether a write may have taken effect.
  */
 export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {
+  /** The number of the database. */
   readonly database: number
   readonly #backend: HttpBackend
   readonly #splits: boolean
