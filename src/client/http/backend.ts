@@ -1,3 +1,4 @@
+import { onAbort, refusal } from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -26,6 +27,15 @@ const MARK_MS_MAX = 10_000
 const SILENCE_MS_MAX = 2.5 * MARK_MS_MAX
 /** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
 const QUERY_BYTES_MAX = 4096
+
+/**
+ * Without HTTP/2, which needs https, a browser opens at most six connections to a host. Watches must leave one free, or
+ * no call gets through, not even the release of the lock for which they wait.
+ */
+const BROWSER_WATCH_COUNT_MAX = 5
+const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
+/** The watches of all databases of this page. */
+const browserWatches = new Set<WatchRequest>()
 
 /** A cluster, over HTTP (`DESIGN.md`). It connects with its first request, and again after `close`. */
 export class HttpBackend implements Backend {
@@ -76,6 +86,24 @@ export class HttpBackend implements Backend {
   }
 
   async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    const isCounted = IS_BROWSER && this.nodes.current.url.startsWith('http:')
+    if (isCounted && browserWatches.size >= BROWSER_WATCH_COUNT_MAX)
+      throw refusal(
+        'client_limited',
+        `a browser has connections for only ${BROWSER_WATCH_COUNT_MAX} watches; give one watch several keys or prefixes`
+      )
+    if (isCounted) browserWatches.add(request)
+    // A watch that nobody reads never gets to `finally`.
+    const stop = onAbort(signal, () => browserWatches.delete(request))
+    try {
+      yield* this.#events(request, signal)
+    } finally {
+      stop()
+      browserWatches.delete(request)
+    }
+  }
+
+  async *#events(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
     const decoder = new TextDecoder()
     const parser = new ServerEventParser()
     let position = request.since
