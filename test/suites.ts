@@ -61,9 +61,14 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('redis/main'),
     "Redis' own tests, its clients and tools, and our examples (needs redis-tools, tcl)"
   ),
-  page: row('ci', 15, acceptance('page/main'), 'the web page (needs chromium)'),
+  page: row('ci', 15, acceptance('page/main'), 'the web page, and gokeydb/client in a browser (needs chromium)'),
   monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
-  package: row('ci', 10, acceptance('package/main'), 'the packed archive on Node.js 20, 22 and 24'),
+  package: row(
+    'ci',
+    10,
+    acceptance('package/main'),
+    'the packed archive on Node.js 20, 22 and 24, and the API reference'
+  ),
   node24: row('ci', 6, `npx -y -p node@24 node dist/test/run.js ${NODE24_TESTS}`, 'some test files on Node.js 24'),
   long: row(
     'rest',
@@ -90,6 +95,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'applications with `open` and `connect` that are killed, blocked and frozen'
   ),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
+  runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno and Bun'),
   recipes: row(
     'rest',
     60,
@@ -110,5 +116,6 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'node dist/test/protocols/generator/main.js',
     'generates types and codecs from the .proto files'
   ),
+  api: row('tool', 5, acceptance('package/write-reference'), 'generates the API reference from the docstrings'),
   screenshots: row('tool', 10, acceptance('page/screenshots'), 'takes the pictures of the page again')
 }

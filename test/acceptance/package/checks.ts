@@ -10,28 +10,12 @@ import { differences, installedVersions, lockedVersions } from './versions.js'
 /** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */
 export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 
-const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
-  readonly version: string
-  readonly exports: object
-}
+const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string }
 const NODE_NAMES = ['node1', 'node2', 'node3']
 /**
  * This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time.
  */
 const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
-
-/**
- * A program that embeds a node. Unlike the `gokeydb` command, it loads the dependencies from `node_modules` and not
- * from `dist/bundle`.
- */
-const EMBEDDING = `
-  const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
-  const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
-  const node = await startNode(resolveStart(options).settings, silentLogger, (reason) => { throw new Error(reason) })
-  const script = await fetch(node.http + '/page.js')
-  if (!script.ok || (await script.text()) === '') throw new Error('an embedded node does not serve the page')
-  await node.stop()
-  console.log('stopped')`
 
 const packageOf = (stranger: Stranger): string => join(stranger.directory, 'node_modules/gokeydb')
 
@@ -138,26 +122,15 @@ async function checkSimulator(stranger: Stranger): Promise<void> {
   expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
 }
 
-async function checkExports(stranger: Stranger): Promise<void> {
-  const evaluate = (code: string): Promise<string> => stranger.run('node', '--input-type=module', '-e', code)
-  for (const path of Object.keys(MANIFEST.exports)) {
-    const attributes = path.endsWith('.json') ? "{ with: { type: 'json' } }" : '{}'
-    const code = `console.log(Object.keys(await import('${join('gokeydb', path)}', ${attributes})).join())`
-    expect.is(await evaluate(code), await outputOf(start([process.execPath, '--input-type=module', '-e', code], ROOT)))
-  }
-  expect.is(await evaluate(EMBEDDING), 'stopped')
-}
+/** By what they show. A check that fails throws an error. */
+export type Checks = Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>>
 
-/**
- * The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. A check that
- * fails throws an error.
- */
-export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>> = {
+/** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. */
+export const CHECKS: Checks = {
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,
   'gokeydb --version': checkCommand,
   'three nodes serve a set, a get and the page, and stop without a warning': checkCluster,
   'npx gokeydb starts a node, with its page and its metrics': checkNpx,
-  'gokeydb sim runs a seed exactly as the checkout does': checkSimulator,
-  'all exports load, and an embedded node starts and stops': checkExports
+  'gokeydb sim runs a seed exactly as the checkout does': checkSimulator
 }

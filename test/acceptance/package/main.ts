@@ -8,6 +8,7 @@ import { lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { temporaryDirectory } from '../../process/processes.js'
 import { CHECKS, ROOT } from './checks.js'
+import { LIBRARY_CHECKS, TOOL_CHECKS } from './library.js'
 import { outputOf, start, Stranger } from './stranger.js'
 import type { Setup } from './stranger.js'
 
@@ -62,13 +63,20 @@ async function install(setup: Setup, archive: string): Promise<Stranger> {
 const [given] = process.argv.slice(2)
 const archive = given === undefined ? await step('npm pack', pack) : resolve(given)
 if (archive !== undefined) {
-  for (const setup of SETUPS) {
-    console.log(`Node.js ${setup.node}, npm ${setup.npm}`)
-    const stranger = await step(`npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
-      install(setup, archive)
+  const titleOf = ({ node, npm }: Setup): string => `Node.js ${node}, npm ${npm}`
+  const strangers = await Promise.all(
+    SETUPS.map((setup) =>
+      step(`${titleOf(setup)}: npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
+        install(setup, archive)
+      )
     )
+  )
+  for (const [index, setup] of SETUPS.entries()) {
+    const stranger = strangers[index]
     if (stranger === undefined) continue
-    for (const [name, check] of Object.entries(CHECKS)) await step(name, () => check(stranger))
+    console.log(titleOf(setup))
+    const checks = { ...CHECKS, ...LIBRARY_CHECKS, ...(setup === SETUPS.at(-1) ? TOOL_CHECKS : {}) }
+    for (const [name, check] of Object.entries(checks)) await step(name, () => check(stranger))
   }
 }
 console.log(`${passed} passed, ${failed} failed`)
