@@ -23,13 +23,19 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
-    for (const file of ['src/page/main.tsx', 'src/page/index.html', 'src/program/start-node.ts', 'test/a.ts'])
+    for (const file of [
+      'src/page/main.tsx',
+      'src/page/index.html',
+      'src/program/start-node.ts',
+      'src/program/worker.ts',
+      'test/a.ts'
+    ])
       write(file, '')
     write('src/program/program.ts', program('first'))
   })
 
   test('says what it does, and does nothing the second time', () => {
-    expect.is(node('build.js'), 'compiling 5 files\nbundling the web page\nbundling the program')
+    expect.is(node('build.js'), 'compiling 6 files\nbundling the web page\nbundling the program')
     expect.is(node('build.js'), '')
   })
 

@@ -7,7 +7,6 @@ import { eventually } from '../../process/processes.js'
 interface Sent {
   readonly slot?: number
   readonly sequence?: number
-  readonly sequence?: number
   readonly operations: ReadonlyArray<{ readonly key: string }>
 }
 interface Request {
