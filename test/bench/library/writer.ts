@@ -26,7 +26,8 @@ async function setterOf(): Promise<(key: string) => PromiseLike<unknown>> {
     return (key) => db.set(key, VALUE)
   }
   if (name === 'etcd3') {
-    const etcd = new (createRequire(`${project}/`)('etcd3') as Etcd3Package).Etcd3({ hosts: url })
+    const { Etcd3 } = createRequire(`${project}/`)('etcd3') as Etcd3Package
+    const etcd = new Etcd3({ hosts: url })
     return (key) => etcd.put(key).value(VALUE)
   }
   return async (key) => {
