@@ -17,3 +17,6 @@ export async function until(what: string | (() => string), condition: () => bool
     await pause(CHECK_EVERY_MS)
   }
 }
+
+/** Blocks the event loop, as a long computation does, but without using the CPU. */
+export const block = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)

@@ -1,7 +1,6 @@
 import {
   abortError,
-  after,
-  afterTick,
+  afterInput,
   GoKeyDbError,
   isWrite,
   nowMs,
@@ -141,7 +140,6 @@ export class Calls {
 
   #expireLater(pending: PendingCall): void {
     const look = (): void => {
-      if (pending.isSent || !this.#pending.has(pending.id)) return
       if (this.#leftMs(pending) > 0) this.#expireLater(pending)
       else
         this.fail(
@@ -149,11 +147,7 @@ export class Calls {
           refusal('overloaded', 'the call waited behind earlier ones until its timeout; nothing was changed')
         )
     }
-    // After the host was blocked, timers come before the answers that have arrived meanwhile.
-    if (pending.waiting !== undefined)
-      pending.waiting.stopTimer = after(this.#leftMs(pending), () => {
-        afterTick(look)
-      })
+    if (pending.waiting !== undefined) pending.waiting.stopTimer = afterInput(this.#leftMs(pending), look)
   }
 }
 

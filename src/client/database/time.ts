@@ -26,6 +26,23 @@ export function afterTick(body: () => void): void {
   else setImmediate(body)
 }
 
+/**
+ * Like `after`, for a timeout on an answer. After the event loop was blocked, timers run before the answers that have
+ * arrived meanwhile are read, so this lets those come first.
+ */
+export function afterInput(ms: number, body: () => void): () => void {
+  let isCancelled = false
+  const cancel = after(ms, () => {
+    afterTick(() => {
+      if (!isCancelled) body()
+    })
+  })
+  return () => {
+    isCancelled = true
+    cancel()
+  }
+}
+
 const listeners = new WeakMap<AbortSignal, Set<() => void>>()
 
 /**

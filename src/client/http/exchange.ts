@@ -1,4 +1,4 @@
-import { after, nowMs, onAbort } from '../database/index.js'
+import { afterInput, nowMs, onAbort } from '../database/index.js'
 import { errorIn, retryAfterMs, unexpectedAnswer, unreachable } from './failures.js'
 import { parseObject } from './json.js'
 import type { Incoming, Outgoing, Sender } from './send.js'
@@ -103,7 +103,7 @@ export class Exchange {
   #checkSilence(): void {
     const leftMs = this.silenceMsMax - (this.#waitingSinceMs === undefined ? 0 : nowMs() - this.#waitingSinceMs)
     if (leftMs > 0) {
-      this.#cancelTimer = after(leftMs, () => {
+      this.#cancelTimer = afterInput(leftMs, () => {
         this.#checkSilence()
       })
       return

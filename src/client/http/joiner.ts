@@ -4,6 +4,7 @@ import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
 import {
   abortError,
   after,
+  afterInput,
   afterTick,
   bytesOf,
   GoKeyDbError,
@@ -301,7 +302,7 @@ export class Joiner {
     if (atMs >= this.#sweepAtMs) return
     this.#cancelSweep()
     this.#sweepAtMs = atMs
-    this.#cancelSweep = after(atMs - nowMs(), () => {
+    this.#cancelSweep = afterInput(atMs - nowMs(), () => {
       const now = nowMs()
       let nextMs = Infinity
       for (const call of this.#pending) if (this.#isLive(call, now)) nextMs = Math.min(nextMs, call.attempts.endMs)

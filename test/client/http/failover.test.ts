@@ -1,7 +1,9 @@
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { Operation } from '../../../src/client/database/index.js'
 import { expect, suite } from '../../harness.js'
+import { block } from '../../waiting.js'
 import { answer, hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+import type { Reply } from './fake-nodes.js'
 import { Client } from './test-client.js'
 
 const COMMITTED = answer({ revision: 7, results: [{}] })
@@ -36,6 +38,16 @@ suite('a write of the client', ({ test }) => {
 
   test('leaves a frozen node in time to ask another', async () => {
     await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => {
+      expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed')
+    })
+  })
+
+  test('gets the answer that arrived while the event loop was blocked beyond its timeout', async () => {
+    const thenBlock: Reply = (response) => {
+      COMMITTED(response)
+      setImmediate(block, 1500)
+    }
+    await withFakeNodes(1, [thenBlock], async (urls) => {
       expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed')
     })
   })
