@@ -63,6 +63,8 @@ export class Lease {
   readonly #request: LeaseRequest
   readonly #lost = new AbortController()
   readonly #ended = new AbortController()
+  /** When the holder must stop unless it is renewed, by `nowMs`. */
+  #deadlineMs = Infinity
   #cancelDeadline = (): void => {}
   #lastFailure = 'no answer has come, or this process was paused'
 
@@ -88,13 +90,17 @@ export class Lease {
   async release(): Promise<boolean> {
     this.drop()
     const { key, ttlMs } = this.#request
+    // A holder that has blocked the event loop gets here before the timer of its deadline.
+    const isOverdue = nowMs() > this.#deadlineMs
     const answer = await transact(
       this.#request,
       { key, revision: this.revision },
       { op: 'delete', key },
       { timeoutMs: Math.min(ttlMs, TIMEOUT_MS_DEFAULT) }
-    )
-    return answer.kind === 'committed'
+    ).catch((error: unknown) => {
+      if (!isOverdue) throw error
+    })
+    return answer?.kind === 'committed'
   }
 
   /** Stops renewing, and lets the key expire. */
@@ -108,7 +114,8 @@ export class Lease {
     const { signal } = this.#ended
     for (let sentMs = firstSentMs; !signal.aborted;) {
       this.#cancelDeadline()
-      this.#cancelDeadline = after(sentMs + ttlMs * (1 - STOP_SHARE) - nowMs(), () => {
+      this.#deadlineMs = sentMs + ttlMs * (1 - STOP_SHARE)
+      this.#cancelDeadline = after(this.#deadlineMs - nowMs(), () => {
         this.#lose(`it could not be renewed in time: ${this.#lastFailure}`)
       })
       await sleep(sentMs + ttlMs * RENEW_SHARE - nowMs(), signal)

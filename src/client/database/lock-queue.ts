@@ -41,14 +41,16 @@ export async function takeInTurn(request: LockRequest): Promise<Lease | undefine
       const place = await takeLease({ ...request, key: joined(prefix, randomId()) })
       if (!(place instanceof Lease)) continue
       const turn = following(waiting.signal, place.lost)
+      let lease: Lease | undefined
       try {
         onWaiting?.()
-        const lease = await awaitTurn({ ...request, signal: turn.signal }, prefix, place.revision)
-        if (lease !== undefined) return lease
+        lease = await awaitTurn({ ...request, signal: turn.signal }, prefix, place.revision)
       } finally {
         turn.abort()
         await place.release().catch(() => false) // it then expires
       }
+      // That release may take a whole ttl, and no work may begin under a lock that was lost meanwhile.
+      if (lease?.lost.aborted === false) return lease
     }
     return undefined
   } finally {

@@ -1,9 +1,11 @@
 import { once } from 'node:events'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
-import type { Transaction, TransactionAnswer } from '../../../src/client/database/index.js'
+import type { Backend, Transaction, TransactionAnswer } from '../../../src/client/database/index.js'
 import { Lease, takeLease } from '../../../src/client/database/lease.js'
+import { takeInTurn } from '../../../src/client/database/lock-queue.js'
 import { expect, suite } from '../../harness.js'
-import { pause } from '../../waiting.js'
+import { block, pause } from '../../waiting.js'
+import { gate } from './check.js'
 
 type Step = () => Promise<TransactionAnswer>
 const committed =
@@ -16,6 +18,7 @@ const conflict =
   (revision: number): Step =>
   () =>
     Promise.resolve({ kind: 'conflict', check: 0, revision })
+const atOnce: Step = () => Promise.resolve({ kind: 'committed', revision: 7, results: [] })
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new GoKeyDbError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
@@ -39,6 +42,26 @@ suite('a lease', ({ test }) => {
     const lease = await take(600_000, [committed(7), conflict(9)], asked)
     expect.equal([lease?.revision, await lease?.release()], [7, false])
     expect.equal(asked, ['set if absent', 'delete if 7'])
+  })
+
+  test('is not lost by a renewal that finds it released', async () => {
+    const [renewing, released] = [gate(), gate()]
+    const renewal: Step = () => {
+      renewing.open()
+      return released.opened.then(conflict(0))
+    }
+    const lease = await take(1500, [atOnce, renewal, committed(8)])
+    await renewing.opened
+    await lease?.release()
+    released.open()
+    await pause(0)
+    expect.is(lease?.lost.aborted, false)
+  })
+
+  test('does not count as held if its holder was blocked beyond its ttl, and its release fails', async () => {
+    const lease = await take(900, [atOnce, failure])
+    block(900)
+    expect.is(await lease?.release(), false)
   })
 
   test('is not taken if its key exists', async () => {
@@ -77,5 +100,41 @@ suite('a lease', ({ test }) => {
     const asked: string[] = []
     expect.is(await take(300, [committed(7, 150), conflict(9)], asked), undefined)
     expect.equal(asked, ['set if absent', 'expire if 7'])
+  })
+})
+
+suite('a waiter for a lock', ({ test }) => {
+  test('queues behind others, and again if it loses the lock before it has left the queue', async () => {
+    const lost = gate()
+    const waiters = [{ key: 'another', revision: 1 }]
+    const taken: string[] = []
+    let hasLost = false
+    const backend: Pick<Backend, 'transact' | 'scan' | 'watch'> = {
+      scan: () => Promise.resolve({ entries: waiters.splice(0), cursor: undefined }),
+      watch: () => {
+        throw new Error('there is nobody to wait for')
+      },
+      async transact({ operations: [operation] }) {
+        const name = operation?.key === 'lock' ? 'lock' : 'place'
+        if (operation?.op === 'set') taken.push(name)
+        if (operation?.op === 'delete') await lost.opened
+        if (operation?.op !== 'expire' || name === 'place' || hasLost) return committed(7)()
+        hasLost = true
+        lost.open()
+        return conflict(0)()
+      }
+    }
+    const { signal } = new AbortController()
+    const lease = await takeInTurn({
+      backend,
+      database: 0,
+      key: 'lock',
+      value: '',
+      ttlMs: 900,
+      waitMs: Infinity,
+      signal
+    })
+    lease?.drop()
+    expect.equal([taken[0], lease?.lost.aborted], ['place', false])
   })
 })
