@@ -92,7 +92,7 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
       const directory = temporaryDirectory()
       for (let round = 0; round < TERMINATION_COUNT; round++) {
         const worker = await thread(directory)
-        // Termination is kept rare (`docs/internals/measured.md`,
+        // The other threads are asked to exit, as a node's is (`docs/internals/measured.md`,
         // "A terminated thread can abort the process").
         const order = round % 3 === 0 ? 'write' : 'work'
         if (round % 3 === 2) worker.postMessage(order, [])
