@@ -1,6 +1,8 @@
 import { refusal } from '../../src/client/database/index.js'
 import { Calls } from '../../src/embedded/calls.js'
 import type { Call, Command } from '../../src/embedded/index.js'
+import { HostRequests } from '../../src/program/host-requests.js'
+import type { RunningNode } from '../../src/program/start-node.js'
 import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 
@@ -39,6 +41,29 @@ suite('the calls of a host', ({ test }) => {
     await rejects(calls.make(setOf('b'), { timeoutMs: 1 }), 'overloaded')
     calls.answer(0, undefined)
     expect.is(sent.length, 4)
+  })
+
+  test('are cancelled in the worker if they are aborted after they were sent', async () => {
+    const { calls, sent } = busy()
+    const controller = new AbortController()
+    const aborted = calls.make(setOf('a'), { signal: controller.signal })
+    calls.answer(0, undefined)
+    controller.abort()
+    await rejects(aborted, 'aborted', /./, 'unknown')
+    expect.equal(sent.at(-1), { kind: 'cancel', id: 4 })
+  })
+
+  test('are repeated by the worker only while they have certainly changed nothing', async () => {
+    const codes = ['no_quorum', 'write_unknown', 'forbidden']
+    const clear = (_request: unknown, _options: unknown, answer: (found: object) => void): void => {
+      answer({ kind: 'failed', detail: { code: codes.shift() } })
+    }
+    const node = { api: { store: { clear } } } as unknown as RunningNode
+    const call: Call = { method: 'clear', database: 0, prefix: '' }
+    await new Promise((resolve) => {
+      new HostRequests(node, resolve).call({ kind: 'call', id: 0, call, timeoutMs: 600_000, consistency: undefined })
+    })
+    expect.equal(codes, ['forbidden'])
   })
 
   test('have an unknown outcome after a crash only if they were sent', async () => {

@@ -1,7 +1,10 @@
+import { databaseOf } from '../../../src/client/database/index.js'
+import type { Backend } from '../../../src/client/database/index.js'
 import { expect, suite } from '../../harness.js'
 import { refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
 import type { Reply } from '../http/fake-nodes.js'
 import { Client } from '../http/test-client.js'
+import { take } from './check.js'
 
 const named = (name: string, position: string): string =>
   `event: ${name}\nid: ${position}\ndata: {"position":"${position}"}\n\n`
@@ -85,6 +88,20 @@ suite('a watch of the client', ({ test }) => {
       events(named('reset', 'start'), named('current', 'Q'), change('a', 1))
     ]
     expect.equal(await watched(replies), ['mark a1 | reset current a1 |', '- P Q'])
+  })
+
+  test('gives a position only to the last change of a transaction', async () => {
+    const changes = ['a', 'b'].map((key) => ({ kind: 'delete', key, revision: 1 }) as const)
+    const backend: Pick<Backend, 'watch'> = {
+      async *watch() {
+        yield await Promise.resolve({ kind: 'changes', changes, position: 'Q' } as const)
+      }
+    }
+    const taken = await take(databaseOf(backend as Backend).watch({ since: 'P' }), 2)
+    expect.equal(
+      taken.map(({ position }) => position),
+      [undefined, 'Q']
+    )
   })
 
   test('begins a state again that was interrupted, and drops nothing of it', async () => {

@@ -192,5 +192,6 @@ suite('the other nodes', ({ test }) => {
       'https://c',
       'http://b https://c http://127.0.0.1:1 http://[::1]:1'
     ])
+    expect.equal(learnedUrls(members, 'http://a', ['http://a', 'https://f']), ['https://c'])
   })
 })
