@@ -315,6 +315,12 @@ export class VirtualTransport implements Transport, EndOwner {
    * As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer
    * knows its current addresses.
    */
+  useRelays(_peers: readonly PeerId[]): void {}
+
+  relayOf(_peer: PeerId): PeerId | undefined {
+    return undefined
+  }
+
   findAddresses(peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)
     if (found === undefined) return

@@ -147,6 +147,14 @@ export class ProcessTransport implements Transport {
     this.#transport.trust(peer, isMember)
   }
 
+  useRelays(peers: readonly PeerId[]): void {
+    this.#transport.useRelays(peers)
+  }
+
+  relayOf(peer: PeerId): PeerId | undefined {
+    return this.#transport.relayOf(peer)
+  }
+
   findAddresses(peer: PeerId): void {
     this.#transport.findAddresses(peer)
   }

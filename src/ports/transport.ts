@@ -14,9 +14,17 @@ export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 
 export const WRONG_SECRET =
   "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/the-secret.md"
 
+/** A node keeps reservations at no more than this many relays (`Transport.useRelays`). */
+export const RELAYS_MAX = 3
+/** How many members besides its own relays a node asks in one dial. The peer may have chosen other relays. */
+export const OTHER_RELAYS_MAX = 2
+
 /** What the transport reports to the node. */
 export type TransportInput =
-  /** A connection to the peer is open. Its frames are only reported after this. */
+  /**
+   * A connection to the peer is open. Its frames are only reported after this. If it is relayed, `remote` is
+   * `…/p2p/RELAY/p2p-circuit/p2p/PEER`.
+   */
   | { readonly kind: 'peer-connected'; readonly peer: PeerId; readonly remote: Multiaddr }
   /** The last connection to the peer is closed. Frames that were queued for it are dropped. */
   | { readonly kind: 'peer-disconnected'; readonly peer: PeerId; readonly reason: string }
@@ -33,7 +41,8 @@ export type TransportInput =
     }
   /**
    * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host
-   * refused the connection, which shows that the peer's process is not running there.
+   * refused the connection, which shows that the peer's process is not running there. What a relay answers
+   * never makes it true, and it is false for a peer whose last connection was relayed.
    */
   | {
       readonly kind: 'dial-failed'
@@ -89,6 +98,20 @@ export interface Transport {
    * dropped. So do the frames that wait to be sent to them. Default: true
    */
   trust(peer: PeerId, isMember?: boolean): void
+  /**
+   * Replaces the members at which this node keeps a reservation, so that others can reach it through them. Only the
+   * first `RELAYS_MAX` count. A reservation is made, renewed and made again whenever the relay is connected directly,
+   * and each of the two trusts the other as a member. A relay is not dialled for it.
+   *
+   * Every transport is a relay for the members that are connected to it directly. Relayed addresses are never
+   * announced: if a dial for `send` fails at the peer's own addresses, the transport asks its relays in this order, and
+   * then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. One that holds a reservation of
+   * the peer connects the two. A relayed peer is dialled directly now and then. Once either side succeeds, the direct
+   * connection replaces the relayed one, and nothing is reported.
+   */
+  useRelays(peers: readonly PeerId[]): void
+  /** The member through which a peer is connected. Undefined if it is connected directly, or not at all. */
+  relayOf(peer: PeerId): PeerId | undefined
   /** Searches the DHT for a peer's addresses. */
   findAddresses(peer: PeerId): void
   /**

@@ -16,6 +16,8 @@ export const loneTransport = (self: PeerId): Omit<Libp2pTransport, 'remembered'>
   dial: nothing,
   hangUp: nothing,
   trust: nothing,
+  useRelays: nothing,
+  relayOf: () => undefined,
   findAddresses: nothing,
   discover: nothing,
   sendSnapshot: (_peer, _frames, done) => {

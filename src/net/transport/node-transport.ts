@@ -209,6 +209,12 @@ export class NodeTransport implements Libp2pTransport {
     this.#links.get(peer)?.trust(isMember)
   }
 
+  useRelays(_peers: readonly PeerId[]): void {}
+
+  relayOf(_peer: PeerId): PeerId | undefined {
+    return undefined
+  }
+
   findAddresses(peer: PeerId): void {
     if (this.#stopped === undefined && peer !== this.self) this.#discovery.findAddresses(peer)
   }
