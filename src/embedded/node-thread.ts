@@ -51,13 +51,25 @@ export async function startThread(options?: OpenOptions, faults?: { readonly can
   return thread
 }
 
+/** The bundle comes first, as in `src/main.ts`. In an application's CommonJS bundle, `import.meta` has no `url`. */
+function workerFile(): URL {
+  for (const path of ['../../bundle/worker.js', '../program/worker.js']) {
+    const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
+    if (file?.protocol === 'file:' && existsSync(file)) return file
+  }
+  throw refusal(
+    'open_failed',
+    'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
+      '(for esbuild: --external:gokeydb), and install it where the application runs'
+  )
+}
+
 function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
-  // As in `src/main.ts`.
-  const bundle = new URL('../../bundle/worker.js', import.meta.url)
+  const file = workerFile()
   try {
     // The host's flags and NODE_OPTIONS are meant for its own code: `--input-type` would stop the worker, and loaders
     // would slow it down. Its output is not passed on.
-    return new Worker(existsSync(bundle) ? bundle : new URL('../program/worker.js', import.meta.url), {
+    return new Worker(file, {
       name: 'gokeydb',
       workerData,
       resourceLimits,

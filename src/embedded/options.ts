@@ -178,6 +178,7 @@ interface CheckedOptions {
 }
 
 export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions {
+  if (typeof given === 'string') throw mustBe('options', 'an object', given, '; a directory is given as { path }')
   const { logger, signal, timeout, resourceLimits, clock, ...settings } = checkOptions(
     given,
     Object.keys(given ?? {}) as Array<keyof OpenOptions>

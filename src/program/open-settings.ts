@@ -108,6 +108,8 @@ function overridesOf(name: string, key: string, value: unknown): KeyOverride[] {
   if (value === undefined || items.length === 0) return []
   const texts = items.map((item) => {
     if (typeof item === 'string') return name === 'listen' || name === 'announce' ? multiaddrOf(item) : item
+    if (typeof item === 'number' && name === 'listen')
+      throw mustBe(source, `HOST:PORT, such as "127.0.0.1:${item}", or a multiaddr`, item)
     if (typeof item === 'number' && name === 'drain') return `${item}ms`
     if (typeof item === 'number' && name === 'memory')
       return item === Infinity ? 'unlimited' : `${Math.floor(item / MIB)}MiB`

@@ -1,9 +1,13 @@
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { build } from 'esbuild'
 import { open } from '../../src/index.js'
 import type { OpenOptions } from '../../src/index.js'
 import { openSettings, OPTION_NAMES } from '../../src/program/open-settings.js'
 import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
+import { temporaryDirectory } from '../process/processes.js'
 
 const SOURCE = readFileSync(new URL('../../../src/embedded/options.ts', import.meta.url), 'utf8')
 
@@ -26,6 +30,7 @@ const WRONG: ReadonlyArray<readonly [Record<string, unknown>, RegExp]> = [
   [{ join: '127.0.0.1:1' }, /^options\.join needs options\.path/],
   [{ listen: ['127.0.0.1:0'] }, /^options\.listen needs options\.path/],
   [{ path: 'd', listen: 'nowhere' }, /^options\.listen must be a multiaddr/],
+  [{ path: 'd', listen: 9081 }, /^options\.listen must be HOST:PORT, such as "127.0.0.1:9081"/],
   [{ announce: '10.0.0.1:1' }, /^options\.announce needs options\.listen/],
   [{ tls: {} }, /^options\.tls needs both cert and key/],
   [{ secret: 'a', secretFile: 'b' }, /options\.secret and options\.secretFile are both given/],
@@ -80,11 +85,29 @@ suite('the options of open', ({ test }) => {
   test('of the thread are checked before it is started', async () => {
     const refuses = (options: unknown, message: RegExp): Promise<unknown> =>
       rejects(open(options as OpenOptions), 'invalid_argument', message)
-    await refuses('./data', /^options must be an object/)
+    await refuses('./data', /^options must be an object.*\{ path \}/)
     await refuses({ logger: { info() {} } }, /^options\.logger\.debug must be a function/)
     await refuses({ timeout: '1s' }, /^options\.timeout/)
     await refuses({ resourceLimits: { stackSizeMb: 0 } }, /^options\.resourceLimits\.stackSizeMb/)
     await refuses({ secret: () => 'hidden' }, /^options\.secret must be plain data/)
     await rejects(open({ signal: AbortSignal.abort() }), 'aborted')
+  })
+})
+
+suite('open in a bundled application', ({ test }) => {
+  test('says that the package must be external', async () => {
+    for (const [format, name] of [
+      ['esm', 'app.mjs'],
+      ['cjs', 'app.cjs']
+    ] as const) {
+      const outfile = join(temporaryDirectory(), 'out', 'app', name)
+      const entryPoints = [fileURLToPath(new URL('../../src/index.js', import.meta.url))]
+      await build({ entryPoints, outfile, format, bundle: true, platform: 'node', logLevel: 'silent' })
+      const bundled = (await import(pathToFileURL(outfile).href)) as {
+        open: typeof open
+        default?: { open: typeof open }
+      }
+      expect.match(await (bundled.default ?? bundled).open().then(() => 'it is open', String), /--external:gokeydb/)
+    }
   })
 })
