@@ -109,7 +109,8 @@ export function checkOptions<Options extends object>(
   name = 'options'
 ): Partial<Options> {
   if (given === undefined) return NO_OPTIONS
-  if (tagOf(given) !== 'Object') throw mustBe(name, 'an object', given)
+  if (tagOf(given) !== 'Object')
+    throw mustBe(name, 'an object', given, names.length === 0 ? '' : `; it can have ${names.join(', ')}`)
   for (const each in given) {
     if (!names.includes(each))
       throw invalidArgument(`${name}.${each}`, `is unknown${didYouMean(each, names) || `; use ${names.join(', ')}`}`)

@@ -227,7 +227,12 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.#call(async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
       const operation = { op: 'add', key: checkKey('key', key), by: checkAmount(by), expiry: expiryOf(given) } as const
-      return sumOf(await this.#resultOf(operation, given), by) as Amount extends bigint ? bigint : number
+      const result = await this.#resultOf(operation, given).catch((error: unknown) => {
+        if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid') throw error
+        const reason = error.message.replace(/^operation \d+ is impossible: /, '')
+        throw refusal(error.code, `cannot add to ${quoted(operation.key)}: ${reason}`)
+      })
+      return sumOf(result, by) as Amount extends bigint ? bigint : number
     })
   }
 

@@ -7,8 +7,10 @@ import {
   checkSignal,
   checkTimeout,
   databaseOf,
+  GoKeyDbError,
   invalidArgument,
-  mustBe
+  mustBe,
+  refusal
 } from '../database/index.js'
 import type { Database } from '../database/index.js'
 import { HttpBackend } from './backend.js'
@@ -78,9 +80,16 @@ export async function connect(
     await backend.members({ signal })
   } catch (error) {
     await backend.close()
-    throw signal?.aborted === true ? abortError(signal, 'unchanged') : error
+    throw signal?.aborted === true ? abortError(signal, 'unchanged') : withAdvice(error)
   }
   return databaseOf(backend)
+}
+
+/** At the start, a failure to connect is most likely a mistake in the arguments. */
+function withAdvice(error: unknown): unknown {
+  if (!(error instanceof GoKeyDbError) || error.code !== 'unreachable') return error
+  const advice = 'check that a node runs there, and that this is its port for clients, not the one for other nodes'
+  return refusal(error.code, `${error.message}; ${advice}`, error.cause)
 }
 
 const isPem = (given: unknown): boolean => typeof given === 'string' || ArrayBuffer.isView(given)

@@ -69,7 +69,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     await rejects(db.incr('count'), 'answer_lost', /bigint/, 'committed')
     await rejects(db.incr('count', 2n ** 63n - 1n), 'operation_invalid')
     await db.set('count', 'text')
-    await rejects(db.incr('count'), 'operation_invalid', /integer/)
+    await rejects(db.incr('count'), 'operation_invalid', /^cannot add to "count": .*integer/)
     await db.incr('count:ttl', 1, { ttl: 600_000 })
     ok((await db.getEntry('count:ttl'))?.expiresAt !== undefined, 'a new counter gets the expiry')
   },
@@ -404,7 +404,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       [db.get('ü'.repeat(513)), /^key has 1026 bytes/],
       [db.get('\ud800'), /^key has half of a surrogate pair/],
       [db.get(wrong(Symbol('key'))), /^key must be/],
-      [db.get('a', wrong(null)), /^options must be an object, not null/],
+      [db.get('a', wrong(null)), /^options must be an object, not null; it can have .*timeout/],
       [db.get('a', { consistency: wrong('weak') }), /^options.consistency/],
       [db.get('a', { signal: wrong({}) }), /^options.signal/],
       [db.get('a', { timeout: 1e9 }), /^options.timeout/],
