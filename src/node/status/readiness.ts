@@ -49,9 +49,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
     {
       name: 'identity',
       ok: cluster.isRecognised,
-      detail: cluster.isRecognised
-        ? 'no other process has it'
-        : 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
+      detail: cluster.isRecognised ? 'no other process has it' : unrecognisedText(view)
     },
     {
       name: 'storage',
@@ -135,6 +133,15 @@ export function readinessReport(view: NodeView): ReadinessReport {
   ]
   const checks = [...decisive, ...informative]
   return { ready: checks.every((check) => check.ok), checks, behindCount: behindCount(view) }
+}
+
+/** The usual cause is that no member is reached, as when all have restarted at new ports. */
+function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }: NodeView): string {
+  const text = 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
+  if (map === undefined) return text
+  const others = map.members.flatMap(({ id }) => (id === selfMember ? [] : id))
+  const absent = absentNames(map, others, (member) => peerManager.isPresent(member))
+  return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
 }
 
 /**
