@@ -91,8 +91,11 @@ async function run(): Promise<void> {
   const node = await start(settings)
   const problem = await awaitReadiness(node, settings)
   if (problem !== undefined) {
+    // Before the stop, because the host terminates a thread whose stop takes too long.
+    send({ kind: 'ending', failure: { code: 'open_failed', outcome: 'unchanged', message: problem } })
+    flush()
     await node.stop()
-    throw refusal('open_failed', problem)
+    return
   }
   requests = new HostRequests(node, send)
   const { multiaddrs, http, redisUrl } = node
