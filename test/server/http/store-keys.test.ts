@@ -597,4 +597,12 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       [['/v1/kv/{key}', 2]]
     )
   })
+
+  test('they include the errors inside an answer of /v1/transactions', async () => {
+    const headers = { 'content-type': 'application/json' }
+    await (
+      await fetch(`${fixture.url}/v1/transactions`, { method: 'POST', headers, body: '{"transactions":[1,2]}' })
+    ).text()
+    expect.match(await (await fetch(`${fixture.url}/status`)).text(), /"\/v1\/transactions":{"2xx":1,"4xx":2,/)
+  })
 })

@@ -22,6 +22,12 @@ export class RequestCounts implements Middleware {
     counts.totalMs += durationMs
   }
 
+  /** Counts an error inside an answer of status 200, by the status that it would have had alone. */
+  countInnerError(path: string, status: number): void {
+    const counts = this.#byPath.get(path) ?? this.#others
+    counts[status < 500 ? '4xx' : '5xx']++
+  }
+
   /** The counts of all paths. */
   all(): ReadonlyMap<string, Readonly<RouteCounts>> {
     return new Map([...this.#byPath, ['other', this.#others]])

@@ -4,7 +4,7 @@ import { isReadOnly, returnsValue, type Transaction } from '../../../../protocol
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
-import { errorText } from '../answer/error-status.js'
+import { errorText, statusByCode } from '../answer/error-status.js'
 import { JsonWriter } from '../answer/json-writer.js'
 import { answersOverloaded, lineHeaders, NDJSON, requestsOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
@@ -260,6 +260,7 @@ class JoinedTransactions implements StreamOwner {
   }
 
   #writeError(index: number, detail: KvErrorDetail): void {
+    this.#exchange.shared.counts.countInnerError(this.#exchange.path, statusByCode[detail.code])
     this.#beginLine(index).text(errorText(detail).slice(1)).ascii('\n')
   }
 
