@@ -2,7 +2,7 @@
 import { doubling, jittered } from '../../base/backoff.js'
 
 // Taken at the import, so that a test's fake timers, which come later, stop neither requests nor renewals.
-const { setTimeout, clearTimeout, performance } = globalThis
+const { setTimeout, clearTimeout, performance, Date } = globalThis
 const { setImmediate } = globalThis as Partial<typeof globalThis>
 
 /** The longest that a timer can wait, in ms. */
@@ -10,6 +10,9 @@ export const TIMER_MS_MAX = 2 ** 31 - 1
 
 /** A monotonic clock, in ms. */
 export const nowMs = (): number => performance.now()
+
+/** The time of day, in ms. It may jump, but unlike `nowMs` it goes on while the machine sleeps. */
+export const wallMs = (): number => Date.now()
 
 /** Calls `body` after `ms`, or never if that is Infinity. @returns a function that cancels it */
 export function after(ms: number, body: () => void): () => void {
@@ -102,6 +105,34 @@ export function abortable<Result>(
       reject(errorOf(signal))
     })
     void promise.then(resolve, reject).finally(stop)
+  })
+}
+
+/**
+ * Settles as the promise does, unless that takes longer than `ms`.
+ * @param from if given, the time begins when it aborts
+ */
+export function within<Result>(
+  promise: Result | Promise<Result>,
+  ms: number,
+  errorOf: () => Error,
+  from?: AbortSignal
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    let cancel = (): void => {}
+    const begin = (): void => {
+      cancel = after(ms, () => {
+        reject(errorOf())
+      })
+    }
+    if (from === undefined) begin()
+    const stop = onAbort(from, begin)
+    void Promise.resolve(promise)
+      .then(resolve, reject)
+      .finally(() => {
+        stop()
+        cancel()
+      })
   })
 }
 

@@ -13,7 +13,9 @@ import {
   messageOf,
   nowMs,
   onAbort,
-  randomId
+  randomId,
+  TIMEOUT_MS_MAX,
+  wallMs
 } from '../database/index.js'
 import type { RequestOptions, Transaction, TransactionAnswer } from '../database/index.js'
 import type { Nodes } from './nodes.js'
@@ -49,6 +51,8 @@ interface Call {
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
+  /** When it is no longer sent again, by `wallMs`: the cluster forgets a write also while this machine sleeps. */
+  wallEndMs: number
   slot: number
   /** The request that it waits for. */
   flight: Flight | undefined
@@ -115,6 +119,7 @@ export class Joiner {
         reject,
         stopListening: undefined,
         hasBegun: false,
+        wallEndMs: Infinity,
         slot: -1,
         flight: undefined
       }
@@ -162,13 +167,15 @@ export class Joiner {
   /** The calls of the next request. */
   #take(lane: Lane): Call[] {
     const now = nowMs()
+    const wallNow = wallMs()
     const calls: Call[] = []
     for (let length = 0; calls.length < REQUEST_CALL_COUNT_MAX;) {
       const call = lane.again.at(-1) ?? lane.fresh[lane.index]
       if (call === undefined) break
+      if (wallNow > call.wallEndMs) call.attempts.endMs = now
       if (this.#isLive(call, now)) {
         if (calls.length > 0 && length + call.length > REQUEST_LENGTH_MAX) break
-        if (!call.hasBegun && !this.#begin(call)) break
+        if (!call.hasBegun && !this.#begin(call, wallNow)) break
         length += call.length
         calls.push(call)
       }
@@ -178,12 +185,13 @@ export class Joiner {
   }
 
   /** @returns false if too many calls have begun */
-  #begin(call: Call): boolean {
+  #begin(call: Call, wallNow: number): boolean {
     if (this.#begunCount >= BEGUN_COUNT_MAX || this.#begunLength >= BEGUN_LENGTH_MAX) return false
     this.#begunCount++
     this.#begunLength += call.length
     call.hasBegun = true
     if (call.slots !== undefined) {
+      call.wallEndMs = wallNow + TIMEOUT_MS_MAX
       call.slot = call.slots.free.pop() ?? call.slots.count++
       call.json = `{"slot":${call.slot},"sequence":${++this.#sequence},${call.json.slice(1)}`
     }

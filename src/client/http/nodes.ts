@@ -6,7 +6,8 @@ import {
   messageOf,
   nowMs,
   sleep,
-  TIMEOUT_MS_DEFAULT
+  TIMEOUT_MS_DEFAULT,
+  within
 } from '../database/index.js'
 import type { RequestOptions } from '../database/index.js'
 import { isAdmitted, learnedUrls, originOf } from './discovery.js'
@@ -162,7 +163,11 @@ export class Nodes {
    * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
   async sendOnce(request: Outgoing, signal: AbortSignal): Promise<Incoming> {
-    return this.#sender.send(this.#current.url, { ...request, headers: await this.#headersOf(request) }, signal)
+    return this.#sender.send(
+      this.#current.url,
+      { ...request, headers: await this.#headersOf(request, this.#current) },
+      signal
+    )
   }
 
   /**
@@ -264,7 +269,7 @@ export class Nodes {
   ): Promise<Exchange> {
     const { method, body, waitMs = 0, deadlineMs = attemptMs } = request
     const query = deadlineMs === 'none' ? '' : `${request.path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`
-    const headers = await this.#headersOf(request)
+    const headers = await this.#headersOf(request, node)
     signal?.throwIfAborted()
     const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
     const exchange = new Exchange(node.url, silenceMs, () => {
@@ -275,14 +280,11 @@ export class Nodes {
     return status === undefined || found === status ? exchange : exchange.refuse()
   }
 
-  async #headersOf({ headers }: Outgoing): Promise<Outgoing['headers']> {
-    let token: unknown = this.#token
-    if (token === undefined) return headers
-    try {
-      if (typeof this.#token === 'function') token = await this.#token.call(undefined)
-    } catch (error) {
-      throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
-    }
+  async #headersOf({ headers }: Outgoing, { url }: Node): Promise<Outgoing['headers']> {
+    const given = this.#token
+    if (given === undefined) return headers
+    const isLate = (): Error => unreachable(url, new Error('options.token has not returned in time'), false)
+    const token = typeof given === 'function' ? await within(askToken(given), this.timeoutMs, isLate) : given
     return { ...headers, authorization: `Bearer ${checkToken(token)}` }
   }
 
@@ -317,6 +319,14 @@ export class Nodes {
       const isMute = error instanceof GoKeyDbError && error.code === 'unreachable'
       throw unreachable(node.url, isMute ? error.cause : new Error(messageOf(error), { cause: error }), false)
     }
+  }
+}
+
+async function askToken(ask: () => string | Promise<string>): Promise<string> {
+  try {
+    return await ask()
+  } catch (error) {
+    throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
   }
 }
 

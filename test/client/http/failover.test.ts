@@ -1,5 +1,6 @@
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { Operation } from '../../../src/client/database/index.js'
+import { HttpBackend } from '../../../src/client/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { block } from '../../waiting.js'
 import { answer, hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
@@ -34,6 +35,23 @@ suite('a write of the client', ({ test }) => {
         )
       }
     )
+  })
+
+  test('is not sent again after the machine has slept, because the cluster may have forgotten it', async () => {
+    const { now } = Date
+    const sleepAnHour: Reply = (response) => {
+      Date.now = () => now() + 3_600_000
+      hangUp(response)
+    }
+    await withFakeNodes(2, [sleepAnHour, COMMITTED], async (urls, received) => {
+      expect.equal([await outcomeOf(new Client({ urls })), received.length], ['unreachable unknown', 1])
+    }).finally(() => (Date.now = now))
+  })
+
+  test('does not wait for ever for its token', async () => {
+    const backend = new HttpBackend({ urls: [NOBODY], token: () => new Promise(() => {}), timeoutMs: 30 })
+    const error = (await backend.clear(1, '').catch((thrown: unknown) => thrown)) as GoKeyDbError
+    expect.equal([error.code, error.outcome], ['unreachable', 'unchanged'])
   })
 
   test('leaves a frozen node in time to ask another', async () => {
