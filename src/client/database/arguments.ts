@@ -39,7 +39,11 @@ export function checkBytes(name: string, given: unknown, sizeBytesMax: number): 
   if (typeof given !== 'string' && !isBytes(given)) throw mustBe(name, 'a string or a Uint8Array', given)
   if (isLongerThan(given, sizeBytesMax))
     throw invalidArgument(name, `has ${bytesOf(given).length} bytes; at most ${sizeBytesMax} are allowed`)
-  if (typeof given !== 'string') return new Uint8Array(given)
+  try {
+    if (typeof given !== 'string') return new Uint8Array(given)
+  } catch (error) {
+    throw invalidArgument(name, 'has a buffer that was transferred or has shrunk', error)
+  }
   if (!given.isWellFormed()) throw invalidArgument(name, 'has half of a surrogate pair, which UTF-8 cannot hold')
   return given
 }

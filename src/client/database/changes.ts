@@ -15,16 +15,18 @@ const REMEMBERED_COUNT_MAX = 200_000
 
 /**
  * The events of a watch, until the signal aborts. Once it has begun, it asks again for as long as it takes.
+ * @param isContinued whether it takes the place of a watch that has begun
  * @throws {GoKeyDbError} if the watch is refused, or cannot begin in time
  */
 export async function* followChanges(
   backend: Pick<Backend, 'watch'>,
   request: WatchRequest,
-  signal: AbortSignal
+  signal: AbortSignal,
+  isContinued = false
 ): AsyncGenerator<FollowedEvent, void> {
   const isOver = (): boolean => signal.aborted
   const progress = new WatchProgress(request.since)
-  let hasBegun = false
+  let hasBegun = isContinued
   for (let failures = 0; !isOver(); failures++) {
     let reason = 'the node has ended the watch'
     let hasReceived = false

@@ -24,11 +24,11 @@ import { bytesOf, compareBytes, identityOf, quoted } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
-import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
+import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
 import { Handle } from './handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
-import { abortable, following, nowMs, sleep } from './time.js'
+import { abortable, following, nowMs, sleep, within } from './time.js'
 import type {
   CallOptions,
   Entry,
@@ -268,16 +268,18 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const checked = checkKey('key', key)
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
-      const { signal } = requestOptionsOf(given)
-      // Updates of this process take turns, instead of making each other fail.
+      const { signal, timeoutMs = TIMEOUT_MS_DEFAULT } = requestOptionsOf(given)
+      // Updates of this process take turns, instead of making each other fail. A turn ends at its timeout, because
+      // `change` may hang, or wait for another update of this key.
       const name = `${database} ${identityOf(checked)}`
       const before = handle.updates.get(name) ?? Promise.resolve()
       const updated = abortable(before, signal, (aborted) => abortError(aborted, 'unchanged')).then(() =>
         this.#update(checked, change, given)
       )
-      const done: Promise<unknown> = Promise.allSettled([before, updated]).then(
-        () => handle.updates.get(name) === done && handle.updates.delete(name)
-      )
+      const done: Promise<unknown> = before
+        .then(() => within(updated, timeoutMs, () => new Error('the turn is over')))
+        .catch(() => false)
+        .then(() => handle.updates.get(name) === done && handle.updates.delete(name))
       handle.updates.set(name, done)
       return updated
     })
@@ -452,18 +454,23 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     change: (value: Value | undefined) => Next | Promise<Next>,
     given: FenceOptions & SetExpiryOptions
   ): Promise<Next> {
-    const { encoding } = this.#view
+    const { encoding, handle } = this.#view
+    const { fence, signal, timeout } = given
     const options = requestOptionsOf(given)
     const expiry = setExpiryOf(given) ?? 'keep'
-    const endMs = nowMs() + (options.timeoutMs ?? TIMEOUT_MS_DEFAULT)
+    const { timeoutMs = TIMEOUT_MS_DEFAULT } = options
+    const endMs = nowMs() + timeoutMs
     for (let conflicts = 1; ; conflicts++) {
       const found = await this.#read(key, options)
-      const next = await change(await this.#valueOf(found))
+      // `close` waits for this call, and `change` may be waiting for `close`.
+      const next = await within(change(await this.#valueOf(found)), timeoutMs, closedError, handle.closing)
       const value = next === undefined ? undefined : encoding.encode('the result of change', next)
       if (value !== undefined) await encoding.verify?.('the result of change', value)
       try {
         await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {
-          ...given,
+          fence,
+          signal,
+          timeout,
           ifRevision: found?.revision ?? 0
         })
         return next
@@ -495,8 +502,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         reverse: checkFlag('options.reverse', given.reverse),
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
-        // A node refuses a range whose ends are swapped.
-        limit: lower !== undefined && upper !== undefined && compareBytes(lower.key, upper.key) > 0 ? 0 : limit
+        // A node refuses a range whose ends are swapped, and over HTTP an empty end means none.
+        limit:
+          upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
       },
       requestOptionsOf(given)
     )

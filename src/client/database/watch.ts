@@ -33,6 +33,12 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
       this.#ended.abort()
     })
     this.#events = this.#read(begun)
+    // A generator's own `return` waits for the next event, and runs no `finally` before the first.
+    const leave = this.#events.return.bind(this.#events)
+    this.#events.return = (value) => {
+      this.#ended.abort()
+      return leave(value)
+    }
   }
 
   /** What to give a later watch as `since`, so that it misses nothing that the loop has not finished. */
@@ -62,6 +68,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     })
     this.#position = request.since
     const source = followChanges(handle.backend, request, signal)
+    onAbort(signal, () => void source.return().catch(() => false)) // there may be no loop to do it
     // With a position, nothing can be missed, and the first event may be seconds away.
     if (request.since !== undefined && request.since !== 'start') return { request, source, first: undefined }
     const first = await source.next()
@@ -80,7 +87,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
         // In database 0 each partition reports its own part of a clear, and a caller cannot tell which keys those are.
         if (event.kind === 'changes' && event.changes.some(({ kind }) => kind === 'cleared')) {
           await source.return()
-          source = followChanges(this.#view.handle.backend, { ...request, since: 'start' }, signal)
+          source = followChanges(this.#view.handle.backend, { ...request, since: 'start' }, signal, true)
           continue
         }
         const position = event.kind === 'reset' ? 'start' : event.position
@@ -120,13 +127,14 @@ function requestOf(database: number, { key, prefix, since, previous, latest }: W
     given === undefined
       ? []
       : Array.isArray(given)
-        ? given.map((each, at) => check(`${name}[${at}]`, each))
+        ? Array.from(given, (each, at) => check(`${name}[${at}]`, each))
         : [check(name, given)]
   const keys = all('options.key', key, checkKey)
   const prefixes = all('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
   if (keys.length + prefixes.length === 0)
     throw invalidArgument('options.key', 'and options.prefix name nothing to watch')
-  if (since !== undefined && typeof since !== 'string') throw mustBe('options.since', 'a position or "start"', since)
+  if (since !== undefined && (typeof since !== 'string' || since === ''))
+    throw mustBe('options.since', 'a position or "start"', since)
   return {
     database,
     keys,
