@@ -228,6 +228,7 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',
   'src/runtime/logger.ts',
   'src/embedded/test-clock.ts',
+  'src/client/database/time.ts',
   'src/server/http/exchange.ts',
   'src/server/http/fast/answer-text.ts',
   'src/cli/commands/scan.ts',
