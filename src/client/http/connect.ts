@@ -21,7 +21,7 @@ import type { ClientCertificate, Fetch } from './send.js'
 export interface ConnectOptions {
   /**
    * From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each
-   * request.
+   * request. Its tokens must have the same rights, because only then does the cluster recognise a repeated write.
    */
   readonly token?: string | (() => string | Promise<string>) | undefined
   /**

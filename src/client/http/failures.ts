@@ -114,7 +114,7 @@ export function tlsProblemOf(url: string, code: string, message: string): string
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
     return `${refused}; give the node a new one, or check this machine's clock`
   if (/^(CERT_|UNABLE_TO_|INVALID_(CA|PURPOSE)$)|SELF_SIGNED/.test(code)) {
-    return `${refused}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority`
+    return `${refused}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority; a program can give it as the option ca`
   }
   return /wrong version number|packet length too long/.test(message)
     ? `${url} does not speak TLS; use http://, or set network.tls on that node`
