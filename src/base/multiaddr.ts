@@ -1,8 +1,25 @@
 import type { Multiaddr, PeerId } from '../../protocols/types/index.js'
 
+/** Only the last part names the peer. An earlier `/p2p/…` names a relay. */
+const PEER_PART = /\/p2p\/[^/]*$/
+
 /** Removes `/p2p/ID` from a libp2p address, so that a dial accepts whichever peer answers there. */
-export const withoutPeer = (multiaddr: Multiaddr): Multiaddr => multiaddr.split('/p2p/')[0] as Multiaddr
+export const withoutPeer = (multiaddr: Multiaddr): Multiaddr => multiaddr.replace(PEER_PART, '') as Multiaddr
 
 /** Appends `/p2p/ID`, so that a dial accepts only this peer. An address that already names a peer stays as it is. */
 export const withPeer = (multiaddr: Multiaddr, peer: PeerId): Multiaddr =>
-  (multiaddr.includes('/p2p/') ? multiaddr : `${multiaddr}/p2p/${peer}`) as Multiaddr
+  (PEER_PART.test(multiaddr) ? multiaddr : `${multiaddr}/p2p/${peer}`) as Multiaddr
+
+export const isLoopbackMultiaddr = (multiaddr: string): boolean => /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(multiaddr)
+
+/** A link-local IPv6 address can only be dialled together with the name of an interface. */
+const isDialableElsewhere = (multiaddr: string): boolean =>
+  !isLoopbackMultiaddr(multiaddr) && !multiaddr.startsWith('/ip6/fe80:')
+
+/**
+ * Those of a node's own addresses that it tells other nodes, without `/p2p/…`. They are passed on to other machines,
+ * where a loopback address leads to somebody else. So loopback is only told by a node that has nothing better.
+ */
+export function addressesToTell(own: readonly Multiaddr[]): Multiaddr[] {
+  return (own.some(isDialableElsewhere) ? own.filter((each) => !isLoopbackMultiaddr(each)) : own).map(withoutPeer)
+}

@@ -1,6 +1,6 @@
 /** An invite as text, and the settings that it gives a node. */
 import { createHash } from 'node:crypto'
-import { DecodeError } from '../base/index.js'
+import { DecodeError, isLoopbackMultiaddr } from '../base/index.js'
 import { decodeInvite, encodeInvite } from '../../protocols/cluster/index.js'
 import type { Invite } from '../../protocols/cluster/index.js'
 import type { KeyOverride } from './reader.js'
@@ -40,8 +40,6 @@ export function parseInvite(text: string): Invite | string {
     throw error
   }
 }
-
-export const isLoopbackMultiaddr = (multiaddr: string): boolean => /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(multiaddr)
 
 /**
  * The defaults of an invited node without a configuration file. If the cluster is on other machines, the node has to be

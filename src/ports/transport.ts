@@ -61,12 +61,12 @@ export type TransportInput =
 
 /**
  * The network, as a node uses it. The real transport and the simulated one pass the same tests
- * (`test/net/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after the
- * method has returned.
+ * (`test/net/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after
+ * the method has returned.
  */
 export interface Transport {
   readonly self: PeerId
-  /** The addresses at which this node can be dialled, with `/p2p/…`. */
+  /** The addresses at which this node can be dialled, with `/p2p/…`. Others are told `addressesToTell` of them. */
   multiaddrs(): readonly Multiaddr[]
   /**
    * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not

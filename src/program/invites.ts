@@ -1,9 +1,9 @@
 /** Makes invites on a member, and uses one on a new node (`docs/reference/security.md`, "Nodes"). */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { toClusterId, toEpoch, toPeerId, withPeer } from '../base/index.js'
+import { isLoopbackMultiaddr, toClusterId, toEpoch, toPeerId, withPeer } from '../base/index.js'
 import type { ClusterId, Multiaddr, PeerId, Signatures } from '../base/index.js'
-import { INVITE_FILE, inviteText, isLoopbackMultiaddr } from '../config/index.js'
+import { INVITE_FILE, inviteText } from '../config/index.js'
 import type { NewInvite } from '../server/http/index.js'
 import type { MemberReport, NodeApi, OwnInvite } from '../ports/index.js'
 import { writeFileDurably } from '../disk/level/index.js'

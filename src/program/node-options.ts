@@ -1,8 +1,8 @@
 /** What a node makes of its settings, and of what it finds when it starts. */
-import { toClusterId } from '../base/index.js'
+import { isLoopbackMultiaddr, toClusterId } from '../base/index.js'
 import type { Logger, Multiaddr } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
-import { dialableIp, isLoopbackMultiaddr, isWildcard } from '../config/index.js'
+import { dialableIp, isWildcard } from '../config/index.js'
 import { transportLimits } from '../net/transport/index.js'
 import type { MemoryBudgets, NodeOptions, NodeOrigin } from '../ports/index.js'
 import { descriptorsMax, randomSeed, shareDescriptors } from '../runtime/index.js'

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { resolveStart, START_FLAGS } from '../cli/index.js'
 import { checkFlag, checkOptions, invalidArgument, mustBe, refusal } from '../client/database/index.js'
+import { isLoopbackMultiaddr } from '../base/index.js'
 import {
   formatProblem,
   formatTcpAddress,
   INVITE_FILE,
-  isLoopbackMultiaddr,
   OPTION_KEYS,
   OVERRIDABLE_KEYS,
   parsePeerAddress

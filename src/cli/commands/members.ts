@@ -1,5 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { isLoopbackMultiaddr } from '../../config/index.js'
+import { isLoopbackMultiaddr } from '../../base/index.js'
 import { endpointOf, endpointText, firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
 import type { WithToken } from '../asking/ask-node.js'

@@ -1,6 +1,6 @@
-import { silentLogger } from '../../base/index.js'
+import { isLoopbackMultiaddr, silentLogger } from '../../base/index.js'
 import { CredentialsWatcher } from '../../net/certificates/index.js'
-import { chooseMemory, formatProblem, isLoopbackMultiaddr } from '../../config/index.js'
+import { chooseMemory, formatProblem } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
 import type { StartSettings } from '../start/resolve-start.js'
 import { shellText } from '../output/text.js'

@@ -1,6 +1,7 @@
 import { connect, createServer } from 'node:net'
 import type { Server } from 'node:net'
-import { dialableIp, isLoopbackMultiaddr } from '../../config/index.js'
+import { isLoopbackMultiaddr } from '../../base/index.js'
+import { dialableIp } from '../../config/index.js'
 import { endpointOf, endpointText } from '../asking/addresses.js'
 import type { Endpoint } from '../asking/addresses.js'
 import { diagnosesOf } from './diagnosis.js'

@@ -1,5 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { isLoopbackMultiaddr } from '../../config/index.js'
+import { isLoopbackMultiaddr } from '../../base/index.js'
 import type { Finding } from '../../overview/index.js'
 import { endpointOf, endpointText } from '../asking/addresses.js'
 import { isLoopback, refusalOf } from '../asking/ask-node.js'

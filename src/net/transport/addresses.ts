@@ -1,6 +1,8 @@
 import dns from 'node:dns'
+import { networkInterfaces } from 'node:os'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { isLoopbackMultiaddr } from '../../base/index.js'
 import type { Multiaddr } from '../../base/index.js'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../../protocols/index.js'
 
@@ -64,7 +66,13 @@ export function addressesOfPeer(peer: string, texts: readonly string[], countMax
   return [...addresses.values()]
 }
 
-const isLoopback = (text: string): boolean => /^\/ip4\/127\.|^\/ip6\/::1\//.test(text)
+/** Whether an address is known to lead to another machine. Names are not resolved. */
+export function isOnAnotherMachine(address: Libp2pMultiaddr): boolean {
+  const [host] = address.getComponents()
+  if (host === undefined || !/^ip[46]$/.test(host.name) || isLoopbackMultiaddr(address.toString())) return false
+  return !Object.values(networkInterfaces()).some((own) => own?.some(({ address: ip }) => ip === host.value) === true)
+}
+
 /**
  * Addresses that other machines can seldom reach: those of Docker and Kubernetes networks in 172.16.0.0/12, and
  * link-local ones, which can only be dialled together with an interface name.
@@ -73,13 +81,13 @@ const isRarelyReachable = (text: string): boolean =>
   /^\/ip4\/(172\.(1[6-9]|2\d|3[01])|169\.254)\.|^\/ip6\/fe80:/.test(text)
 
 /**
- * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback
+ * This node's own addresses: at most as many as other nodes accept, the most useful ones first. Loopback
  * comes first, because users are shown only the first address, and a loopback address lets other nodes on the same
- * machine join.
+ * machine join. Other nodes are told only some of them (`addressesToTell`).
  */
 export function addressesToAnnounce(addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
   const rank = (address: Libp2pMultiaddr): number =>
-    isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1
+    isLoopbackMultiaddr(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1
   return addresses
     .filter((address) => bareText(address).length <= MULTIADDR_SIZE_BYTES_MAX)
     .sort((a, b) => rank(a) - rank(b))

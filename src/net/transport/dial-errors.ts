@@ -4,6 +4,10 @@ import { messageOf } from './errors.js'
 /** The error text if a node has dialled itself. */
 export const SELF = 'self'
 
+/** The error text if `PeerLink.mayDial` has left no address. */
+export const LOOPBACK_ELSEWHERE =
+  'it runs on another machine, and only a loopback address of it is known: start it with --listen /ip4/0.0.0.0/tcp/PORT'
+
 /** Why a dial failed. */
 export interface DialFailure {
   /** Text for the log of the node that dialled. */
@@ -52,6 +56,7 @@ export function describeDialError(error: unknown, timeoutMs: number): DialFailur
 function reasonOf(error: unknown, message: string, timeoutMs: number): string {
   const name = error instanceof Error ? error.name : ''
   if (/dial self/i.test(message)) return SELF
+  if (name === 'DialDeniedError') return LOOPBACK_ELSEWHERE
   if (isWrongSecret(error)) return WRONG_SECRET
   if (isWrongIdentity(error)) return 'another node answers at this address'
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message))

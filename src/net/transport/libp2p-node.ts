@@ -18,15 +18,14 @@ export type Node = Libp2p<{ dht: KadDHT }>
 export interface NodeOptions {
   readonly privateKey: PrivateKey
   readonly listen: readonly string[]
-  readonly announce: readonly string[]
   /** Bytes derived from the cluster's secret. A Noise handshake succeeds only if both ends use the same bytes. */
   readonly prologues: Prologues
   readonly limits: TransportLimits
   readonly cable?: Cable | undefined
-  /**
-   * Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified.
-   */
-  readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
+  /** Returns the addresses that identify and the DHT tell. */
+  readonly announceFilter: () => Libp2pMultiaddr[]
+  /** Asked before each dial, also those of the DHT. */
+  readonly mayDial?: (address: Libp2pMultiaddr) => boolean
 }
 
 const CLOSE_TIMEOUT_MS = 500
@@ -49,8 +48,9 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     start: false,
     privateKey: options.privateKey,
     nodeInfo: { name: 'gokeydb', version: '1.0.0', userAgent: `gokeydb/1.0.0 ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
-    addresses: { listen: [...options.listen], announce: [...options.announce], announceFilter: options.announceFilter },
+    addresses: { listen: [...options.listen], announceFilter: options.announceFilter },
     transports: [tcp()],
+    connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
     connectionProtector: () => new HandshakeGuard(options.cable),
     connectionEncrypters: [encrypter(packages, prologues)],
     streamMuxers: [yamux(options.cable)],

@@ -5,14 +5,7 @@ import { toPeerId } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
-import {
-  bareText,
-  parseMultiaddr,
-  peerOfMultiaddr,
-  resolvedHost,
-  toMultiaddr,
-  addressesToAnnounce
-} from './addresses.js'
+import { bareText, parseMultiaddr, peerOfMultiaddr, resolvedHost } from './addresses.js'
 import { channelNames, channelTable } from './channel-table.js'
 import { createCounters } from './counters.js'
 import type { TransportCounters } from './counters.js'
@@ -63,6 +56,7 @@ const DHT_KEEP_ALIVE_TAG = 'keep-alive-kad-dht'
 /** Implements the `Transport` interface with libp2p. `start` must be called first. */
 export class NodeTransport implements Libp2pTransport {
   readonly self: PeerId
+  readonly multiaddrs: () => readonly Multiaddr[]
   readonly #node: Node
   readonly #limits: TransportLimits
   readonly #log: Logger
@@ -89,9 +83,11 @@ export class NodeTransport implements Libp2pTransport {
     node: Node,
     limits: TransportLimits,
     { logger: log, fallback, isDiskBehind = () => false }: TransportOptions,
+    multiaddrs: () => readonly Multiaddr[],
     onInput: (input: TransportInput) => void
   ) {
     this.self = toPeerId(node.peerId.toString())
+    this.multiaddrs = multiaddrs
     this.#node = node
     this.#limits = limits
     this.#log = log
@@ -151,8 +147,9 @@ export class NodeTransport implements Libp2pTransport {
     })
   }
 
-  multiaddrs(): readonly Multiaddr[] {
-    return addressesToAnnounce(this.#node.getMultiaddrs()).map(toMultiaddr)
+  /** See `PeerLink.mayDial`. */
+  mayDial(address: Libp2pMultiaddr): boolean {
+    return this.#links.get(peerOfMultiaddr(address) ?? '')?.mayDial(address) !== false
   }
 
   counters(): TransportCounters {

@@ -1,13 +1,13 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import { Backoff, doubling } from '../../base/index.js'
+import { Backoff, doubling, isLoopbackMultiaddr } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, TransportInput } from '../../ports/index.js'
-import { addressesOfPeer, bareText, toMultiaddr } from './addresses.js'
+import { addressesOfPeer, bareText, isOnAnotherMachine, toMultiaddr } from './addresses.js'
 import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
-import { dialFailureOf } from './dial-errors.js'
+import { dialFailureOf, LOOPBACK_ELSEWHERE } from './dial-errors.js'
 import type { DialFailure } from './dial-errors.js'
 import { InboundChannels } from './inbound-channels.js'
 import type { NonMemberSpace } from './inbound-channels.js'
@@ -71,6 +71,8 @@ export class PeerLink implements ChannelHost {
   #addresses: Libp2pMultiaddr[] = []
   /** The address at which this node last reached the peer. */
   #lastReachedAddress: string | undefined
+  /** The peer's end of the last direct connection, whichever side dialled. */
+  #lastSeenAt: Libp2pMultiaddr | undefined
   /** The connection whose address `peer-connected` reports, or undefined if the peer is not connected. */
   #announcedConnection: Connection | undefined
   #announcement = 0
@@ -243,6 +245,7 @@ export class PeerLink implements ChannelHost {
 
   #use(connection: Connection): void {
     this.#connections.add(connection)
+    this.#lastSeenAt = connection.remoteAddr
     if (connection.direction === 'outbound') this.#lastReachedAddress = bareText(connection.remoteAddr)
     connection.addEventListener('close', (event) => {
       this.#remove(connection, closeReason(event))
@@ -339,10 +342,12 @@ export class PeerLink implements ChannelHost {
   async #dial(): Promise<void> {
     this.#dialing = true
     try {
-      const addresses = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
-      if (addresses.length === 0) throw new Error('no address of this peer is known')
+      const known = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
+      const addresses = known.filter((address) => this.mayDial(address))
+      if (addresses.length === 0)
+        throw new Error(known.length > 0 ? LOOPBACK_ELSEWHERE : 'no address of this peer is known')
       await this.#host.dialer.dial(
-        [...addresses].sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
+        addresses.sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
       )
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
@@ -351,6 +356,12 @@ export class PeerLink implements ChannelHost {
       this.#dialing = false
     }
     this.forgetIfIdle()
+  }
+
+  /** False for a loopback address of a peer that was last seen on another machine: here it leads to somebody else. */
+  mayDial(address: Libp2pMultiaddr): boolean {
+    const seenAt = this.#lastSeenAt
+    return seenAt === undefined || !isLoopbackMultiaddr(address.toString()) || !isOnAnotherMachine(seenAt)
   }
 
   /** Whether this node last reached the peer at this address. */

@@ -1,9 +1,11 @@
 import '../../runtime/polyfill.js'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Listener } from '@libp2p/interface'
-import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { multiaddr } from '@multiformats/multiaddr'
+import { addressesToTell, toPeerId, withPeer } from '../../base/index.js'
+import type { Multiaddr } from '../../base/index.js'
 import type { TransportInput } from '../../ports/index.js'
-import { parseMultiaddr, addressesToAnnounce } from './addresses.js'
+import { addressesToAnnounce, parseMultiaddr, toMultiaddr } from './addresses.js'
 import { TransportError } from './errors.js'
 import { createNode } from './libp2p-node.js'
 import { NodeTransport } from './node-transport.js'
@@ -27,20 +29,25 @@ export async function createTransport(
     }
   }
   const listeners = new Set<Listener>()
-  const announced = (options.announce ?? []).length > 0
-  const self = peerIdFromPrivateKey(options.privateKey).toString()
+  const announced = (options.announce ?? []).map((each) => multiaddr(each))
+  const self = toPeerId(peerIdFromPrivateKey(options.privateKey).toString())
+  // libp2p's own list omits public addresses that AutoNAT (its reachability check) has not verified
+  const ownAddresses = (): Multiaddr[] =>
+    addressesToAnnounce(announced.length > 0 ? announced : [...listeners].flatMap((each) => each.getAddrs())).map(
+      (address) => withPeer(toMultiaddr(address), self)
+    )
   const limits = { ...transportLimits, ...options.limits }
   const node = await createNode({
     privateKey: options.privateKey,
     listen: options.listen,
-    announce: options.announce ?? [],
     prologues: {
       own: await derivePrologue(options.secret),
       fallback: options.fallback && (await derivePrologue(options.fallback.secret))
     },
     limits,
     cable: options.cable,
-    announceFilter: (verified) => (announced ? verified : listeningAt(listeners, self))
+    announceFilter: () => addressesToTell(ownAddresses()).map((each) => multiaddr(withPeer(each, self))),
+    mayDial: (address): boolean => transport.mayDial(address)
   })
   node.addEventListener('transport:listening', ({ detail }) => {
     listeners.add(detail)
@@ -48,7 +55,7 @@ export async function createTransport(
   node.addEventListener('transport:close', ({ detail }) => {
     listeners.delete(detail)
   })
-  const transport = new NodeTransport(node, limits, options, onInput)
+  const transport = new NodeTransport(node, limits, options, ownAddresses, onInput)
   await transport.start()
   for (const [peer, addresses] of options.knownPeers ?? []) transport.setAddresses(peer, addresses)
   options.logger.info('listening for other nodes', {
@@ -59,12 +66,3 @@ export async function createTransport(
   })
   return transport
 }
-
-/**
- * The addresses to announce, taken directly from the listeners. libp2p's own list is not used, because it omits public
- * addresses that AutoNAT (libp2p's reachability check) has not verified.
- */
-const listeningAt = (listeners: ReadonlySet<Listener>, self: string): Libp2pMultiaddr[] =>
-  addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) =>
-    address.encapsulate(`/p2p/${self}`)
-  )

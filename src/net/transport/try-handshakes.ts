@@ -28,7 +28,6 @@ async function tryWith(secret: string | undefined, multiaddrs: readonly string[]
   const node = await createNode({
     privateKey: (await createIdentity()).privateKey,
     listen: [],
-    announce: [],
     prologues: { own: await derivePrologue(secret), fallback: undefined },
     limits: { ...transportLimits, addressDialTimeoutMs: transportLimits.dialTimeoutMs },
     announceFilter: () => []

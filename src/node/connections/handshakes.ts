@@ -1,4 +1,4 @@
-import { descentOf, newestMark, withoutPeer } from '../../base/index.js'
+import { addressesToTell, descentOf, newestMark } from '../../base/index.js'
 import type {
   BatchNumber,
   ClusterId,
@@ -586,7 +586,7 @@ export class Handshakes {
       ...(invite === undefined ? {} : { invite: invite.proof }),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
-      multiaddrs: transport.multiaddrs().map(withoutPeer),
+      multiaddrs: addressesToTell(transport.multiaddrs()),
       http: this.#options.http,
       heardBatch: this.heardBatch(peer)
     }

@@ -1,4 +1,4 @@
-import { isPeerId, toPeerId, withoutPeer, withPeer } from '../../base/index.js'
+import { addressesToTell, isPeerId, toPeerId, withoutPeer, withPeer } from '../../base/index.js'
 import type { Generation, MemberId, Multiaddr, PeerId, Prng } from '../../base/index.js'
 import { encodeKnownPeer, peerKey } from '../../core/disk-format/index.js'
 import { Membership, noMembershipEffects } from '../../core/membership/index.js'
@@ -105,7 +105,7 @@ export class PeerManager implements PeerHealth {
         peer: options.peer,
         name: options.name,
         generation: boot.generation,
-        multiaddrs: transport.multiaddrs().map(withoutPeer),
+        multiaddrs: addressesToTell(transport.multiaddrs()),
         http: options.http
       },
       membershipOptionsOf(options.tuning),
@@ -330,7 +330,7 @@ export class PeerManager implements PeerHealth {
     if (nowMs >= this.#checkAtMs) {
       // this check has no deadline of its own: `tick` is called at least once a second anyway
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      this.#membership.updateSelf({ multiaddrs: this.#node.transport.multiaddrs().map(withoutPeer) }, nowMs)
+      this.#membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
         // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply
         // have had nothing more to send.

@@ -1,4 +1,5 @@
 import type { Connection } from '@libp2p/interface'
+import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { silentLogger } from '../../../src/base/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
@@ -63,5 +64,17 @@ suite('a peer with several addresses', ({ test }) => {
       connection?.dispatchEvent(new Event('close'))
     }
     expect.equal(dials, ['1 2 3', '3 1 2', '2 1 3'])
+  })
+
+  test('is not dialled at loopback once it was seen on another machine', async () => {
+    const { peer } = await createIdentity()
+    const loopback = multiaddr('/ip4/127.0.0.1/tcp/9080')
+    const allowed = ['127.0.0.1', '203.0.113.1'].map((ip) => {
+      const host = { limits: transportLimits, deliver() {}, nextAnnouncement: () => 1 }
+      const link = new PeerLink(peer, host as unknown as LinkHost)
+      link.add(new Outbound(multiaddr(`/ip4/${ip}/tcp/1`)) as unknown as Connection)
+      return link.mayDial(loopback)
+    })
+    expect.equal(allowed, [true, false])
   })
 })

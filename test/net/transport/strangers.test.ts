@@ -74,7 +74,6 @@ suite("the records that other nodes store in a node's part of the DHT", ({ test 
     const node = await createNode({
       privateKey,
       listen: [],
-      announce: [],
       prologues: { own: new Uint8Array(0), fallback: undefined },
       limits: transportLimits,
       announceFilter: () => []
