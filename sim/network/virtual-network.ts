@@ -8,6 +8,7 @@ import { Link } from './link.js'
 import type { LinkHost } from './link.js'
 import { calmLink } from './link-options.js'
 import type { LinkOptions } from './link-options.js'
+import { NameServer } from './name-server.js'
 import { SnapshotStream } from './snapshot-stream.js'
 import type { SnapshotHost } from './snapshot-stream.js'
 import type { TransportNetwork, VirtualTransport } from './virtual-transport.js'
@@ -34,6 +35,7 @@ const answers = (end: End): boolean =>
 export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork {
   readonly events: EventQueue
   readonly limits: ChannelLimits
+  readonly names = new NameServer()
   /** Tests can replace this function to lose specific frames. */
   isLost: (from: PeerId, to: PeerId, channel: ChannelName) => boolean = () => false
   onSent: ((from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array) => void) | undefined

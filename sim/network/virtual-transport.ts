@@ -1,12 +1,14 @@
 import { assert, joinBytes } from '../../src/base/index.js'
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import type { ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
+import { DIALLED_SELF } from '../../src/ports/index.js'
+import type { AddressSource, ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
 import { Peer } from './connection.js'
 import type { End, EndOwner, WaitingFrame } from './connection.js'
 import type { Link } from './link.js'
+import type { NameServer } from './name-server.js'
 import type { SnapshotStream } from './snapshot-stream.js'
 
 /** Timeout of a dial in µs. */
@@ -23,6 +25,7 @@ type DialFailed = (reason: string, refused: boolean) => void
 export interface TransportNetwork {
   readonly events: EventQueue
   readonly limits: ChannelLimits
+  readonly names: NameServer
   /** Called when a frame is passed to a transport, even if it is lost later. */
   readonly onSent: ((from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array) => void) | undefined
   /** Called when a frame reaches a process, with the same array that was sent, not a copy. */
@@ -70,6 +73,8 @@ export class VirtualTransport implements Transport, EndOwner {
   readonly #peers = new Map<PeerId, Peer>()
   /** Addresses that `dial` is trying. Another call with such an address starts no second dial. */
   readonly #dials = new Set<Multiaddr>()
+  /** The process that answered the last `dial` of each address. */
+  readonly #answered = new Map<string, VirtualTransport>()
   #isAlive = true
 
   constructor(
@@ -208,9 +213,26 @@ export class VirtualTransport implements Transport, EndOwner {
     } else {
       this.#dialOne(address, expected, failed, (other) => {
         this.#dials.delete(multiaddr)
+        this.#answered.set(address, other)
         this.#network.connect(this, other, true)
       })
     }
+  }
+
+  peerAt(multiaddr: Multiaddr): PeerId | undefined {
+    const [address, named] = multiaddr.split('/p2p/') as [string, PeerId | undefined]
+    if (named !== undefined) return this.isConnected(named) ? named : undefined
+    const other = this.#answered.get(address)
+    const ends = other === undefined ? [] : this.peer(other.self).ends
+    return ends.some((end) => end.other.owner === other && end.link.to === address) ? other?.self : undefined
+  }
+
+  resolve(source: AddressSource): void {
+    const { names } = this.#network
+    const resolution = names.answer(source)
+    this.events.after(names.delayUs, () => {
+      this.notify({ kind: 'resolved', source, ...resolution })
+    })
   }
 
   send(peerId: PeerId, channel: ChannelName, bytes: Bytes): void {
@@ -289,7 +311,7 @@ export class VirtualTransport implements Transport, EndOwner {
         this.events.after(DIAL_TIMEOUT_US, () => {
           failed(`no answer within ${DIAL_TIMEOUT_US / 1000} ms`, false)
         })
-      else if (other === this) failed('self', false)
+      else if (other === this) failed(DIALLED_SELF, false)
       else if (other === undefined) failed(`nothing listens at ${address}`, true)
       else if (expected !== undefined && other.self !== expected) failed('another node answers at this address', false)
       else reached(other)

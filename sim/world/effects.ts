@@ -1,5 +1,6 @@
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
 import type {
+  AddressSource,
   ChannelName,
   Disk,
   DiskError,
@@ -137,6 +138,14 @@ export class ProcessTransport implements Transport {
 
   dial(multiaddr: Multiaddr): void {
     if (this.#budget.take()) this.#transport.dial(multiaddr)
+  }
+
+  peerAt(multiaddr: Multiaddr): PeerId | undefined {
+    return this.#transport.peerAt(multiaddr)
+  }
+
+  resolve(source: AddressSource): void {
+    this.#transport.resolve(source)
   }
 
   hangUp(peer: PeerId): void {

@@ -11,6 +11,7 @@ import { EventQueue } from '../kernel/event-queue.js'
 import { guarded } from '../kernel/guards.js'
 import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
+import { NODES_NAME } from '../network/name-server.js'
 import { VirtualNetwork } from '../network/virtual-network.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import type { Clock, SegmentSetup } from '../scenario/scenario.js'
@@ -97,6 +98,7 @@ export class World {
   constructor(options: WorldOptions) {
     this.#options = options
     this.network = new VirtualNetwork(this.events, `${options.seed}/network`, options.network ?? calmLink)
+    this.network.names.records.set(NODES_NAME, () => [...this.nodes.values()].map(({ address }) => address))
     this.#surroundings = {
       seed: options.seed,
       signaturesKey: options.seed,

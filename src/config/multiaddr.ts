@@ -7,7 +7,7 @@ import { isHarmless, show } from './quoting.js'
 
 /** The parts of a multiaddr (a libp2p address) that GoKeyDB supports: `/ip4/10.0.0.4/tcp/9080/p2p/12D3KooW…`. */
 export interface TcpAddress {
-  readonly protocol: 'ip4' | 'ip6' | 'dns' | 'dns4' | 'dns6'
+  readonly protocol: 'ip4' | 'ip6' | 'dns' | 'dns4' | 'dns6' | 'dnsaddr'
   readonly host: string
   /** With port 0, the system chooses a port. Undefined if the multiaddr ends after the host. */
   readonly port: number | undefined
@@ -50,8 +50,17 @@ export function parseTcpAddress(text: string): TcpAddressResult {
   return { ok: true, address: { ...address, peer: p2p.value } }
 }
 
-/** Like `parseTcpAddress`, and also takes `HOST:PORT`, with an IPv6 address in brackets. */
+/**
+ * Like `parseTcpAddress`, and also takes `HOST:PORT`, with an IPv6 address in brackets, and `/dnsaddr/NAME`, whose TXT
+ * records have the ports.
+ */
 export function parsePeerAddress(text: string): TcpAddressResult {
+  if (text.startsWith('/dnsaddr/')) {
+    const [, host = '', peer] = /^\/dnsaddr\/([^/]+)(?:\/p2p\/([^/]+))?$/.exec(text) ?? []
+    return isHostName(host) && (peer === undefined || isPeerId(peer))
+      ? { ok: true, address: { protocol: 'dnsaddr', host, port: undefined, peer } }
+      : { ok: false, reason: 'must have a host name after /dnsaddr, and then nothing but /p2p/ID' }
+  }
   if (text.startsWith('/')) return parseTcpAddress(text)
   const [, bracketed, plain, port] = /^(?:\[(.+)]|([^:]+)):(\d+)$/.exec(text) ?? []
   const address = hostAddress(bracketed ?? plain ?? '')

@@ -9,7 +9,7 @@ const HARMLESS: readonly RegExp[] = [
   /^-?(\d{1,6}(\.\d{1,3})? ?[a-z]{0,3}|Infinity)$/i, // a number, perhaps with its unit
   /^([a-z]+:\/\/)?[a-z\d*-]+((\.[a-z\d-]+)+(:\d{1,5})?|:\d{1,5})\/?$/, // a file's name, or an address without a password and a path
   /^[a-z]+:\/\/[a-z]{1,10}\/?$/, // the same with a host such as localhost
-  /^\/(ip[46]|dns[46]?)\/[a-z\d.:-]+(\/(tcp|udp)\/\d{1,6})?(\/p2p\/\w+)?$/ // a multiaddr
+  /^\/(ip[46]|dns[46]?|dnsaddr)\/[a-z\d.:-]+(\/(tcp|udp)\/\d{1,6})?(\/p2p\/\w+)?$/ // a multiaddr
 ]
 
 export const isHarmless = (text: string): boolean => HARMLESS.some((shape) => shape.test(text))

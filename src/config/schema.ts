@@ -174,7 +174,7 @@ export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
 
 /** Why a well-formed address cannot be used in this way, or undefined if it can. */
 function unfit({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
-  if (port === undefined) return 'has no /tcp/PORT'
+  if (port === undefined && protocol !== 'dnsaddr') return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'
   if (use !== 'listen' && port === 0) return 'has port 0, which cannot be dialled'
   if (use !== 'join' && peer !== undefined) return 'ends in /p2p/ID, which each node adds by itself'

@@ -173,7 +173,11 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'peer-disconnected':
         this.#disconnected(input.peer, nowMs)
         return
+      case 'resolved':
+        this.parts.peerManager.bootstrap.resolved(input.source, input, nowMs)
+        return
       case 'dial-failed':
+        if (this.parts.peerManager.bootstrap.sources.dialFailed(input.target, input.reason, nowMs)) return
         this.parts.cluster.dialFailed(input.target, input.reason, nowMs, this.parts.peerManager)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
         if (!isPeerId(input.target)) return

@@ -3,7 +3,7 @@ import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
 import type { Disk, DiskOperation, ReadView, KeyRange, RangeRead } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
-import type { ChannelName, Transport } from './transport.js'
+import type { AddressSource, ChannelName, Transport } from './transport.js'
 
 /**
  * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or
@@ -32,6 +32,7 @@ export type NodeEffect =
   | { readonly kind: 'send'; readonly peer: PeerId; readonly channel: ChannelName; readonly frame: Bytes }
   | { readonly kind: 'set-addresses'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
   | { readonly kind: 'dial'; readonly multiaddr: Multiaddr }
+  | { readonly kind: 'resolve'; readonly source: AddressSource }
   | { readonly kind: 'hang-up'; readonly peer: PeerId }
   | { readonly kind: 'trust'; readonly peer: PeerId; readonly isMember: boolean }
   | { readonly kind: 'find-addresses'; readonly peer: PeerId }
@@ -62,7 +63,7 @@ export type DiskReader = Pick<
   'batchBytesMax' | 'memoryBytesMax' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'
 >
 /** The methods of the transport that change nothing. A node calls them directly. */
-export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'arrivedValueBytes'>
+export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'peerAt' | 'arrivedValueBytes'>
 
 /** Carries out a node's effects, in production and in the simulator. */
 export class EffectRunner implements Effects {
@@ -100,6 +101,9 @@ export class EffectRunner implements Effects {
         return
       case 'dial':
         transport.dial(effect.multiaddr)
+        return
+      case 'resolve':
+        transport.resolve(effect.source)
         return
       case 'hang-up':
         transport.hangUp(effect.peer)

@@ -58,8 +58,10 @@ export interface NodeOptions {
   readonly name: NodeName
   readonly clusterName: string
   readonly origin: NodeOrigin
-  /** Addresses of members to dial first, with or without `/p2p/…`. */
+  /** Addresses of members to dial first, with or without `/p2p/…`. A name stands for all its addresses. */
   readonly join: readonly Multiaddr[]
+  /** Whether the node also looks for others on the local network. */
+  readonly mdns?: boolean | undefined
   readonly invite?: OwnInvite | undefined
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string

@@ -19,6 +19,26 @@ export const RELAYS_MAX = 3
 /** How many members besides its own relays a node asks in one dial. The peer may have chosen other relays. */
 export const OTHER_RELAYS_MAX = 2
 
+/** The reason of a `dial-failed` if this node itself answers at the address. */
+export const DIALLED_SELF = 'self'
+
+/** The source that stands for the nodes of the local network which have this node's secret. */
+export const LAN = 'mdns'
+
+/** What can be resolved to addresses: `LAN`, or a multiaddr that begins with `/dns`, `/dns4`, `/dns6` or `/dnsaddr`. */
+export type AddressSource = Multiaddr | typeof LAN
+
+/** A source gives at most this many addresses: the first in sorted order, so that all nodes get the same ones. */
+export const SOURCE_ADDRESSES_MAX = 64
+
+/** What a source stands for at the moment. A name that does not exist has no addresses, which is no error. */
+export interface Resolution {
+  /** IP addresses, with `/p2p/…` if the source tells the peer. This node's own may be among them. */
+  readonly multiaddrs: readonly Multiaddr[]
+  /** Why addresses may be missing, as a sentence for operators. */
+  readonly error: string | undefined
+}
+
 /** What the transport reports to the node. */
 export type TransportInput =
   /**
@@ -54,6 +74,8 @@ export type TransportInput =
   | { readonly kind: 'frame'; readonly peer: PeerId; readonly channel: ChannelName; readonly payload: Uint8Array }
   /** The DHT returned addresses of a peer (an answer to `findAddresses` or `discover`). */
   | { readonly kind: 'peer-found'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
+  /** The answer to `resolve`. */
+  | ({ readonly kind: 'resolved'; readonly source: AddressSource } & Resolution)
   /** A trusted peer opened a snapshot stream. Its frames follow one by one, each requested by `snapshotNext`. */
   | { readonly kind: 'snapshot-opened'; readonly stream: number; readonly peer: PeerId }
   | { readonly kind: 'snapshot-frame'; readonly stream: number; readonly payload: Uint8Array }
@@ -88,6 +110,13 @@ export interface Transport {
    * dialled already, both calls share one answer. A peer that is connected is not dialled again.
    */
   dial(multiaddr: Multiaddr): void
+  /**
+   * The peer that the address names, if it is connected. For an address without `/p2p/…`: the peer that answered the
+   * last `dial` there, until that connection closes.
+   */
+  peerAt(multiaddr: Multiaddr): PeerId | undefined
+  /** Finds the addresses of a source. Each call is answered with one `resolved`, which may take many seconds. */
+  resolve(source: AddressSource): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp(peer: PeerId): void
   /**

@@ -40,6 +40,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       self: transport.self,
       multiaddrs: () => read(() => transport.multiaddrs()),
       isConnected: (peer) => read(() => transport.isConnected(peer)),
+      peerAt: (multiaddr) => read(() => transport.peerAt(multiaddr)),
       arrivedValueBytes: (peer) => read(() => transport.arrivedValueBytes(peer))
     }
   }

@@ -1,4 +1,3 @@
-import dns from 'node:dns'
 import { networkInterfaces } from 'node:os'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
@@ -25,28 +24,6 @@ export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
 
 /** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
-
-/**
- * Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host
- * name, or the lookup fails.
- */
-export async function resolvedHost(address: Libp2pMultiaddr): Promise<string | undefined> {
-  const [host] = address.getComponents()
-  const name = host !== undefined && /^dns[46]?$/.test(host.name) ? host.value : undefined
-  if (name === undefined) return undefined
-  return await new Promise((resolve) => {
-    dns.lookup(name, { all: true }, (error, found) => {
-      resolve(
-        error === null
-          ? found
-              .map(({ address: ip }) => ip)
-              .sort()
-              .join()
-          : undefined
-      )
-    })
-  })
-}
 
 /** Converts an address to our own type. */
 export const toMultiaddr = (address: Libp2pMultiaddr): Multiaddr => address.toString() as Multiaddr

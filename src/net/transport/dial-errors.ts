@@ -1,8 +1,5 @@
-import { WRONG_SECRET } from '../../ports/index.js'
+import { DIALLED_SELF, WRONG_SECRET } from '../../ports/index.js'
 import { messageOf } from './errors.js'
-
-/** The error text if a node has dialled itself. */
-export const SELF = 'self'
 
 /** The error text if `PeerLink.mayDial` has left no address. */
 export const LOOPBACK_ELSEWHERE =
@@ -55,7 +52,7 @@ export function describeDialError(error: unknown, timeoutMs: number): DialFailur
 
 function reasonOf(error: unknown, message: string, timeoutMs: number): string {
   const name = error instanceof Error ? error.name : ''
-  if (/dial self/i.test(message)) return SELF
+  if (/dial self/i.test(message)) return DIALLED_SELF
   if (name === 'DialDeniedError') return LOOPBACK_ELSEWHERE
   if (isWrongSecret(error)) return WRONG_SECRET
   if (isWrongIdentity(error)) return 'another node answers at this address'

@@ -9,6 +9,7 @@ import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
 import { messageOf, TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
+import { sharedLookup } from './names.js'
 import { yamux } from './yamux/muxer.js'
 import type { TransportLimits } from './options.js'
 
@@ -28,6 +29,8 @@ export interface NodeOptions {
   readonly mayDial?: (address: Libp2pMultiaddr) => boolean
 }
 
+/** libp2p passes them to `net.connect`. */
+const DIAL_OPTIONS = { noDelay: true, lookup: sharedLookup }
 const CLOSE_TIMEOUT_MS = 500
 /**
  * By default, libp2p forgets a peer's addresses an hour after the peer connected, even if the peer is still connected.
@@ -49,7 +52,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     privateKey: options.privateKey,
     nodeInfo: { name: 'gokeydb', version: '1.0.0', userAgent: `gokeydb/1.0.0 ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
     addresses: { listen: [...options.listen], announceFilter: options.announceFilter },
-    transports: [tcp()],
+    transports: [tcp({ dialOpts: DIAL_OPTIONS })],
     connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
     connectionProtector: () => new HandshakeGuard(options.cable),
     connectionEncrypters: [encrypter(packages, prologues)],

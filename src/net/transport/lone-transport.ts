@@ -14,6 +14,8 @@ export const loneTransport = (self: PeerId): Omit<Libp2pTransport, 'remembered'>
   send: nothing,
   setAddresses: nothing,
   dial: nothing,
+  peerAt: () => undefined,
+  resolve: nothing,
   hangUp: nothing,
   trust: nothing,
   useRelays: nothing,

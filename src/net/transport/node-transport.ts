@@ -3,19 +3,21 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
-import type { ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
+import { DIALLED_SELF } from '../../ports/index.js'
+import type { AddressSource, ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
-import { bareText, parseMultiaddr, peerOfMultiaddr, resolvedHost } from './addresses.js'
+import { bareText, parseMultiaddr, peerOfMultiaddr, toMultiaddr } from './addresses.js'
 import { channelNames, channelTable } from './channel-table.js'
 import { createCounters } from './counters.js'
 import type { TransportCounters } from './counters.js'
-import { dialFailureOf, SELF } from './dial-errors.js'
+import { dialFailureOf } from './dial-errors.js'
 import { Dialer } from './dialer.js'
 import { Discovery } from './discovery.js'
 import { messageOf } from './errors.js'
 import { IdleTurns } from './idle-turns.js'
 import { startLibp2p } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
+import { resolvedHost, resolveName } from './names.js'
 import type { TransportLimits, TransportOptions } from './options.js'
 import type { PeerLink } from './peer-link.js'
 import { PeerLinks } from './peer-links.js'
@@ -70,11 +72,14 @@ export class NodeTransport implements Libp2pTransport {
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
   /**
-   * For each dialled address (without its `/p2p/…` part): the peer that answered, and what the host name resolved to
-   * then. While that peer is connected and the name still resolves to the same host, dialling the address again would
-   * only add a second connection.
+   * For each dialled address (without its `/p2p/…` part): the connection that it led to, and what the host name
+   * resolved to then. While that connection is open and the name still resolves to the same host, dialling the address
+   * again would only add a second connection.
    */
-  readonly #peerByAddress = new Map<string, { readonly peer: string; readonly host: Promise<string | undefined> }>()
+  readonly #peerByAddress = new Map<
+    string,
+    { readonly connection: WeakRef<Connection>; readonly host: Promise<string | undefined> }
+  >()
   /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
@@ -196,6 +201,21 @@ export class NodeTransport implements Libp2pTransport {
       })
   }
 
+  peerAt(multiaddr: Multiaddr): PeerId | undefined {
+    const address = parseMultiaddr(multiaddr)
+    const connection = this.#peerByAddress.get(multiaddr)?.connection.deref()
+    const answered = connection?.status === 'open' ? connection.remotePeer.toString() : undefined
+    const link = this.#links.get((address && peerOfMultiaddr(address)) ?? answered ?? '')
+    return link?.connected === true ? link.peer : undefined
+  }
+
+  resolve(source: AddressSource): void {
+    if (this.#stopped !== undefined) return
+    void resolveName(source).then((resolution) => {
+      this.#deliver({ kind: 'resolved', source, ...resolution })
+    })
+  }
+
   hangUp(peer: PeerId): void {
     this.#hangUp(peer).catch((error: unknown) => {
       this.#log.debug('hanging up failed', { peer, reason: messageOf(error) })
@@ -276,7 +296,7 @@ export class NodeTransport implements Libp2pTransport {
     const address = parseMultiaddr(multiaddr)
     if (address === undefined) throw new Error(`${multiaddr} is not a multiaddr`)
     const named = peerOfMultiaddr(address)
-    if (named === this.self) throw new Error(SELF)
+    if (named === this.self) throw new Error(DIALLED_SELF)
     await Promise.resolve() // so that no input is delivered before `dial` has returned
     const known = this.#links.get(named ?? (await this.#connectedPeerAt(address)) ?? '')
     if (known?.connected === true) {
@@ -289,7 +309,7 @@ export class NodeTransport implements Libp2pTransport {
     const link = this.#links.get(peer)
     if (link?.connected !== true) throw new Error('the connection closed at once')
     if (this.#peerByAddress.size >= this.#limits.peersMax) this.#peerByAddress.clear()
-    this.#peerByAddress.set(bareText(address), { peer, host: resolvedHost(address) })
+    this.#peerByAddress.set(bareText(address), { connection: new WeakRef(connection), host: resolvedHost(address) })
     if (link.announcement <= before) link.announce()
   }
 
@@ -298,9 +318,10 @@ export class NodeTransport implements Libp2pTransport {
    */
   async #connectedPeerAt(address: Libp2pMultiaddr): Promise<string | undefined> {
     const earlier = this.#peerByAddress.get(bareText(address))
-    if (earlier === undefined || this.#links.get(earlier.peer)?.connected !== true) return undefined
+    const peer = this.peerAt(toMultiaddr(address))
+    if (earlier === undefined || peer === undefined) return undefined
     const host = await resolvedHost(address)
-    return host === undefined || host === (await earlier.host) ? earlier.peer : undefined
+    return host === undefined || host === (await earlier.host) ? peer : undefined
   }
 
   async #hangUp(peer: PeerId): Promise<void> {

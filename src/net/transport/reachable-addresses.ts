@@ -1,6 +1,7 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { sharedLookup } from './names.js'
 
 /** Host and port of a TCP address. Undefined if it is another kind of address, or leads through a relay. */
 function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly port: number } | undefined {
@@ -40,7 +41,7 @@ export class ReachableAddresses {
   }
 
   #tryAddress(address: Libp2pMultiaddr, endpoint: { readonly host: string; readonly port: number }): void {
-    const socket = connect(endpoint)
+    const socket = connect({ ...endpoint, lookup: sharedLookup })
     this.#sockets.add(socket)
     socket.on('connect', () => {
       this.#found.push(address)

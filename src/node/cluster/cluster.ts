@@ -185,9 +185,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** Why this node is not a member yet, as text for operators. */
   get situation(): string {
     if (this.#admission.hasLeft) return 'this node has left its cluster'
-    const reasons = [this.#founder.waiting, ...this.notices.obstacles(this.connectedNames())].filter(
-      (reason) => reason !== ''
-    )
+    const reasons = [
+      this.#founder.waiting,
+      ...(this.map === undefined ? this.notices.answers : []),
+      ...this.notices.obstacles(this.connectedNames())
+    ].filter((reason) => reason !== '')
     return reasons.length === 0 ? 'waiting for the coordinator to admit this node' : reasons.join('; ')
   }
 

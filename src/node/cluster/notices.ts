@@ -1,8 +1,8 @@
 import { isPeerId } from '../../base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
-import { WRONG_SECRET } from '../../ports/index.js'
-import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
+import { LAN, WRONG_SECRET } from '../../ports/index.js'
+import type { AddressSource, NamedPeer, NodeOrigin } from '../../ports/index.js'
 
 /**
  * The grace period after startup, in ms, during which unreachable nodes are logged at level `info` instead of `warn`.
@@ -52,6 +52,8 @@ export class Notices {
   readonly #dialFailures = new Map<NodeName, string>()
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
+  /** What each name and the LAN have answered last, as a sentence. */
+  readonly #answers = new Map<AddressSource, string>()
   #obstacle: string | undefined
   /**
    * Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide
@@ -81,6 +83,24 @@ export class Notices {
         : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`]),
       ...(this.#obstacle === undefined ? [] : [this.#obstacle])
     ]
+  }
+
+  /** What the names and the LAN stand for. */
+  get answers(): string[] {
+    return [...this.#answers.values()]
+  }
+
+  /** The first question to a source is on its way. */
+  sourceAsked(source: AddressSource): void {
+    this.#answers.set(source, source === LAN ? 'mDNS has not answered yet' : `${source} is not resolved yet`)
+  }
+
+  /** Logs the answer of a source if it differs from the one before. */
+  sourceAnswered(source: AddressSource, answer: string, isError: boolean): void {
+    if (this.#answers.get(source) === answer) return
+    this.#answers.set(source, answer)
+    if (isError) this.#log.warn('cannot look for other nodes', { source, reason: answer })
+    else this.#once(answer, () => this.#log.info('looked for other nodes', { source, answer }))
   }
 
   /** Whether this node is no member, and was told that it needs an invite. */

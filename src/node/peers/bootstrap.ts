@@ -3,8 +3,9 @@ import type { Multiaddr, Prng } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../core/membership/index.js'
 import type { Membership, MemberView } from '../../core/membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import type { NamedPeer, NodeOptions } from '../../ports/index.js'
+import type { AddressSource, NamedPeer, NodeOptions, Resolution } from '../../ports/index.js'
 import type { ClusterContext } from './cluster-context.js'
+import { Sources } from './sources.js'
 
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
@@ -14,6 +15,9 @@ const DIAL_EVERY_MS = 1000
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
+/** While a node searches, it asks a name or the LAN again this many ms after their answer: at the start, and later. */
+const RESOLVE_AT_START_MS = 500
+const RESOLVE_EVERY_MS = 2000
 /**
  * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to
  * dial: it can dial when something else wakes it.
@@ -35,15 +39,17 @@ const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 
 /**
  * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also
- * dials other known addresses until one peer of the cluster is connected. `Membership` dials all other members.
+ * dials the addresses of its `Sources` and those on its disk until one peer of the cluster is connected. `Membership`
+ * dials all other members.
  */
 export class Bootstrap {
+  readonly sources: Sources
   readonly #node: ClusterContext
   readonly #membership: Membership
   readonly #options: NodeOptions
   readonly #random: Prng
-  /** Addresses from the join option and from disk, dialled until a peer of the cluster is connected. */
-  readonly #addresses: readonly Multiaddr[]
+  /** Addresses from disk, dialled until a peer of the cluster is connected. */
+  readonly #remembered: readonly Multiaddr[]
   /** The addresses that this node had when it last met a peer of its cluster. Another node may have them now. */
   ownAddresses: readonly Multiaddr[]
   /**
@@ -70,12 +76,10 @@ export class Bootstrap {
     this.#membership = membership
     this.#options = options
     this.#random = random
-    this.#addresses = [
-      ...options.join,
-      ...remembered.flatMap(({ peer, multiaddrs }) =>
-        peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer))
-      )
-    ]
+    this.sources = new Sources(node)
+    this.#remembered = remembered.flatMap(({ peer, multiaddrs }) =>
+      peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer))
+    )
     this.ownAddresses = remembered.find(({ peer }) => peer === options.peer)?.multiaddrs ?? []
     this.#startedMs = nowMs
     this.#dialAtMs = nowMs
@@ -91,6 +95,11 @@ export class Bootstrap {
     this.#dialMissing(nowMs)
   }
 
+  /** A source has answered. Its new addresses are dialled at once. */
+  resolved(source: AddressSource, resolution: Resolution, nowMs: number): void {
+    this.#dialUnconnected(this.sources.resolved(source, resolution, nowMs))
+  }
+
   #isStarting(atMs: number): boolean {
     return atMs - this.#startedMs < START_MS
   }
@@ -104,14 +113,15 @@ export class Bootstrap {
   }
 
   /**
-   * Dials configured nodes that are not connected. Also dials other known addresses in any of these cases:
+   * Dials configured nodes that are not connected. Also resolves the sources, and dials other known addresses, in any
+   * of these cases:
    * - No peer of the cluster is connected.
    * - At least half of the members are absent.
    * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing
    *   any other node.
    */
   #dialMissing(nowMs: number): void {
-    const { cluster, transport, effects } = this.#node
+    const { cluster, effects } = this.#node
     const { origin, name: self } = this.#options
     if (origin.kind === 'named') {
       const present = new Set(cluster.connectedNames())
@@ -131,20 +141,27 @@ export class Bootstrap {
     // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each
     // other's addresses.
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
+    this.sources.resolve(this.#isStarting(nowMs) ? RESOLVE_AT_START_MS : RESOLVE_EVERY_MS, nowMs)
+    const known = [...this.sources.toDial(nowMs), ...this.#remembered]
+    this.#dialUnconnected(this.#acceptsAnyPeer ? this.#addressesWithoutPeer(known) : known)
+  }
+
+  /** Dials side by side those of the addresses that belong to no connected member. */
+  #dialUnconnected(candidates: readonly Multiaddr[]): void {
+    const { transport, effects } = this.#node
     const connected = new Set(
       this.#membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
     )
-    const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter(
-      (multiaddr) => !connected.has(withoutPeer(multiaddr))
-    )
+    const addresses = candidates.filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
     for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses))
       effects.ask({ kind: 'dial', multiaddr })
   }
 
   /**
-   * While a member is absent, dials those addresses in `options.join` that belong to no known member. An operator may
-   * have given the member's new address there. Large clusters skip this, because all their nodes would keep dialling
-   * the same few addresses.
+   * While a member is absent, dials those addresses of the sources that belong to no known member. An operator may have
+   * given the member's new address there. Names and the LAN are asked even if all are present, because they may list
+   * the nodes of a second cluster, which must not stay unnoticed. Large clusters skip this, because all their nodes
+   * would keep dialling the same few addresses.
    */
   #dialJoinAddresses(nowMs: number): void {
     const {
@@ -153,10 +170,13 @@ export class Bootstrap {
     } = this.#node
     if (nowMs < this.#dialJoinAtMs || this.#membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
-    if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))) !== true)
-      return
+    const isAnyAbsent = map?.members.some(
+      ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
+    )
+    if (isAnyAbsent !== true && !this.sources.canChange) return
+    this.sources.resolve(RESOLVE_EVERY_MS, nowMs)
     const known = new Set(this.#membership.members().flatMap(({ record }) => record.multiaddrs))
-    for (const multiaddr of this.#options.join)
+    for (const multiaddr of this.sources.toDial(nowMs))
       if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }
 
@@ -164,13 +184,13 @@ export class Bootstrap {
    * All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts
    * whichever peer answers.
    */
-  #addressesWithoutPeer(): Multiaddr[] {
+  #addressesWithoutPeer(known: readonly Multiaddr[]): Multiaddr[] {
     const { transport } = this.#node
     const ofAbsent = this.#membership
       .members()
       .flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
     const own = new Set(transport.multiaddrs().map(withoutPeer))
-    return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter(
+    return [...new Set([...known, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter(
       (multiaddr) => !own.has(multiaddr)
     )
   }

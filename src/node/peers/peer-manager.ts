@@ -57,10 +57,10 @@ const DEAD_HANG_UP_PROBES = 2
  */
 export class PeerManager implements PeerHealth {
   readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
+  readonly bootstrap: Bootstrap
   readonly #node: ClusterContext
   readonly #options: NodeOptions
   readonly #membership: Membership
-  readonly #bootstrap: Bootstrap
   #discoverAtMs: number
   /**
    * The time from which this node searches the DHT even if peers are connected. The time is random, so that nodes that
@@ -120,7 +120,7 @@ export class PeerManager implements PeerHealth {
     this.#membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered)
       if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
-    this.#bootstrap = new Bootstrap(node, this.#membership, remembered, random, nowMs)
+    this.bootstrap = new Bootstrap(node, this.#membership, remembered, random, nowMs)
     this.#unreached = new UnreachedMembers(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
@@ -134,7 +134,7 @@ export class PeerManager implements PeerHealth {
   }
 
   get nextDeadlineMs(): number {
-    let next = Math.min(this.#membership.nextDeadlineMs, this.#bootstrap.nextDeadlineMs, this.#discoverAtMs)
+    let next = Math.min(this.#membership.nextDeadlineMs, this.bootstrap.nextDeadlineMs, this.#discoverAtMs)
     for (const atMs of this.#hangUpAtMs.values()) if (atMs < next) next = atMs
     return next
   }
@@ -297,8 +297,8 @@ export class PeerManager implements PeerHealth {
    */
   #storeOwnAddresses(): void {
     const record = this.#membership.get(this.#options.peer)?.record
-    if (record === undefined || record.multiaddrs.join() === this.#bootstrap.ownAddresses.join()) return
-    this.#bootstrap.ownAddresses = record.multiaddrs
+    if (record === undefined || record.multiaddrs.join() === this.bootstrap.ownAddresses.join()) return
+    this.bootstrap.ownAddresses = record.multiaddrs
     this.#store(record)
   }
 
@@ -321,7 +321,7 @@ export class PeerManager implements PeerHealth {
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     const { cluster } = this.#node
-    this.#bootstrap.tick(nowMs)
+    this.bootstrap.tick(nowMs)
     if (nowMs >= this.#discoverAtMs) {
       this.#discoverAtMs = nowMs + DISCOVER_EVERY_MS
       this.#search()
@@ -426,7 +426,7 @@ export class PeerManager implements PeerHealth {
 
   /** Whether this process has just started, and waits for other nodes to dial it (`Bootstrap.waitsForDials`). */
   waitsForDials(nowMs: number): boolean {
-    return this.#bootstrap.waitsForDials(nowMs)
+    return this.bootstrap.waitsForDials(nowMs)
   }
 
   /** Whether all members are present, except configured nodes that have never joined. */

@@ -114,6 +114,8 @@ export interface TransportWorld {
   copy(original: Endpoint): Promise<Endpoint>
   /** Ends a process, after which its address refuses connections. */
   stop(endpoint: Endpoint): Promise<void>
+  /** A `/dns4` address that resolves to the endpoint's address. */
+  nameOf(endpoint: Endpoint): Multiaddr
   /** Breaks all connections. */
   breakAll(): void
   /** Lets time pass until a condition holds. @throws {Error} with `what` if it never does */

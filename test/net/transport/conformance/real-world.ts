@@ -75,6 +75,10 @@ export class RealWorld implements TransportWorld {
     await transport.stop()
   }
 
+  nameOf(endpoint: Endpoint): Multiaddr {
+    return `/dns4/localhost/tcp/${this.#process(endpoint).wire.port}` as Multiaddr
+  }
+
   breakAll(): void {
     for (const { wire } of this.#processes.values()) wire.cut()
   }

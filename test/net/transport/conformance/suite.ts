@@ -101,6 +101,30 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       await world.until('both are notified', () => a.isTold(b.peer) && b.isTold(a.peer))
     })
 
+    test('each question for a name is answered with its addresses, and nothing is dialled', async () => {
+      const [a, b] = await two()
+      const source = world.nameOf(b)
+      a.transport.resolve(source)
+      a.transport.resolve(source)
+      await world.until('both are answered', () => a.inputs.length === 2)
+      const answer = { kind: 'resolved', source, multiaddrs: [bare(b.address)], error: undefined }
+      expect.equal([a.inputs, b.inputs], [[answer, answer], []])
+    })
+
+    test('the peer at an address is known from its dial until the connection closes', async () => {
+      const [a, b] = await two()
+      const peers = (): unknown[] => [b.address, bare(b.address)].map((address) => a.transport.peerAt(address))
+      expect.equal(peers(), [undefined, undefined])
+      a.transport.dial(bare(b.address))
+      await world.until('the peer is known', () => peers().every((peer) => peer === b.peer))
+      await world.stop(b)
+      await world.until('the connection has closed', () => !a.isTold(b.peer))
+      const moved = await world.copy(b)
+      moved.transport.dial(a.address)
+      await world.until('the peer is back, from another address', () => a.isTold(b.peer))
+      expect.equal(peers(), [b.peer, undefined])
+    })
+
     test('each dial to a connected peer is answered, and the peer is not notified', async () => {
       const [a, b] = await pair()
       a.transport.dial(b.address)

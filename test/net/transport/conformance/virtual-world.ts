@@ -45,6 +45,12 @@ export class VirtualWorld implements TransportWorld {
     this.#transport(endpoint).kill()
   }
 
+  nameOf(endpoint: Endpoint): Multiaddr {
+    const name = `/dns4/${endpoint.peer}/tcp/9080` as Multiaddr
+    this.#network.names.records.set(name, () => [this.#transport(endpoint).address as Multiaddr])
+    return name
+  }
+
   breakAll(): void {
     for (const { address } of this.#transports.values()) {
       for (const other of this.#transports.values()) this.#network.reset(address, other.address)

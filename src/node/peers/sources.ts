@@ -1,0 +1,153 @@
+import { withoutPeer } from '../../base/index.js'
+import type { Multiaddr, PeerId } from '../../base/index.js'
+import { DIALLED_SELF, LAN, SOURCE_ADDRESSES_MAX } from '../../ports/index.js'
+import type { AddressSource, Resolution } from '../../ports/index.js'
+import type { ClusterContext } from './cluster-context.js'
+
+/** A source's answer and a dial's failure count for this many ms. A node that searches renews both much sooner. */
+const LATELY_MS = 20_000
+/**
+ * An address at which this node has reached itself is dialled again after this many ms. It may be that of a load
+ * balancer, which leads to another node the next time.
+ */
+const SELF_AGAIN_MS = 5000
+/** A message lists at most this many addresses of a source. */
+const SHOWN_MAX = 8
+
+/** An address that a source has given, and what this node knows about it now. */
+export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
+  | /** No dial has ended lately, or the peer that answered has disconnected since. */ { readonly state: 'untried' }
+  | { readonly state: 'failed'; readonly reason: string }
+  | { readonly state: 'own' }
+  /** The transport is connected. The peer's handshake may not have arrived yet. */
+  | { readonly state: 'connected'; readonly peer: PeerId }
+)
+
+/** What a node has found through `join` and the LAN. It is kept current while the node has no cluster. */
+export interface Discovery {
+  /** The sources that have not answered lately, or whose last answer was an error. */
+  readonly unanswered: readonly AddressSource[]
+  readonly addresses: readonly DiscoveredAddress[]
+}
+
+interface Source {
+  readonly source: AddressSource
+  /** False for an IP address, which stands for itself. */
+  readonly isResolved: boolean
+  multiaddrs: readonly Multiaddr[]
+  /** The time of the last answer; -Infinity if there was none, or it was an error. */
+  answeredMs: number
+  /** When it was last asked; Infinity until that question is answered. */
+  askedMs: number
+}
+
+/** `HOST:PORT`, which is shorter than the multiaddr. */
+const shortText = (multiaddr: Multiaddr): string =>
+  multiaddr.replace(/^\/ip4\/(.+?)\/tcp\/(\d+).*/, '$1:$2').replace(/^\/ip6\/(.+?)\/tcp\/(\d+).*/, '[$1]:$2')
+
+/** The addresses that the entries of `join` and the LAN stand for, and what became of the dials to them. */
+export class Sources {
+  readonly #node: ClusterContext
+  readonly #sources: readonly Source[]
+  /** The last failed dial of each address that a source lists now. */
+  readonly #failures = new Map<Multiaddr, { readonly reason: string; readonly atMs: number }>()
+  /** Whether there is a name or the LAN among the sources, so that their addresses can change. */
+  readonly canChange: boolean
+
+  constructor(node: ClusterContext) {
+    const { join, mdns } = node.options
+    this.#node = node
+    this.#sources = [...new Set<AddressSource>(mdns === true ? [...join, LAN] : join)].map((source) =>
+      source === LAN || source.startsWith('/dns')
+        ? { source, isResolved: true, multiaddrs: [], answeredMs: -Infinity, askedMs: -Infinity }
+        : { source, isResolved: false, multiaddrs: [source], answeredMs: Infinity, askedMs: Infinity }
+    )
+    this.canChange = this.#sources.some(({ isResolved }) => isResolved)
+    for (const { source, isResolved, multiaddrs } of this.#sources) {
+      if (isResolved) node.cluster.notices.sourceAsked(source)
+      else if (multiaddrs.some((multiaddr) => this.#isAnnounced(multiaddr)))
+        node.cluster.notices.sourceAnswered(source, `${source} is this node's own address`, false)
+    }
+  }
+
+  discovery(nowMs: number): Discovery {
+    return {
+      unanswered: this.#sources.flatMap(({ source, answeredMs }) => (nowMs - answeredMs > LATELY_MS ? [source] : [])),
+      addresses: [...this.#all()].map((multiaddr) => this.#look(multiaddr, nowMs))
+    }
+  }
+
+  /** The addresses that are worth a dial: not this node's own, and not those of names where a peer is connected. */
+  toDial(nowMs: number): Multiaddr[] {
+    return this.#sources.flatMap(({ multiaddrs, isResolved }) =>
+      multiaddrs.filter((multiaddr) => {
+        const { state } = this.#look(multiaddr, nowMs)
+        if (state !== 'own') return state !== 'connected' || !isResolved
+        return !this.#isAnnounced(multiaddr) && nowMs - (this.#failures.get(multiaddr)?.atMs ?? 0) >= SELF_AGAIN_MS
+      })
+    )
+  }
+
+  /** Asks each source that has answered its last question, if that was at least `everyMs` ago. */
+  resolve(everyMs: number, nowMs: number): void {
+    for (const each of this.#sources) {
+      if (nowMs - each.askedMs < everyMs) continue
+      each.askedMs = Infinity
+      this.#node.effects.ask({ kind: 'resolve', source: each.source })
+    }
+  }
+
+  /** Takes a source's answer, and returns the addresses that are new and worth a dial. */
+  resolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
+    const asked = this.#sources.find((each) => each.source === source)
+    if (asked === undefined) return []
+    const before = this.#all()
+    // While the name server is down, its earlier answer is the best guess.
+    const kept = error === undefined ? [] : asked.multiaddrs
+    asked.multiaddrs = [...new Set([...multiaddrs, ...kept])].slice(0, SOURCE_ADDRESSES_MAX)
+    asked.answeredMs = error === undefined ? nowMs : -Infinity
+    asked.askedMs = nowMs
+    const all = this.#all()
+    for (const multiaddr of this.#failures.keys()) if (!all.has(multiaddr)) this.#failures.delete(multiaddr)
+    this.#node.cluster.notices.sourceAnswered(source, error ?? this.#describe(asked, nowMs), error !== undefined)
+    return this.toDial(nowMs).filter((multiaddr) => !before.has(multiaddr))
+  }
+
+  /** Returns whether the target is a source's address at which this node has reached itself, which is no failure. */
+  dialFailed(target: string, reason: string, nowMs: number): boolean {
+    const dialled = [...this.#all()].filter((multiaddr) => multiaddr === target || withoutPeer(multiaddr) === target)
+    for (const multiaddr of dialled) this.#failures.set(multiaddr, { reason, atMs: nowMs })
+    return reason === DIALLED_SELF && dialled.length > 0
+  }
+
+  #all(): Set<Multiaddr> {
+    return new Set(this.#sources.flatMap(({ multiaddrs }) => multiaddrs))
+  }
+
+  #isAnnounced(multiaddr: Multiaddr): boolean {
+    return this.#node.transport.multiaddrs().some((own) => withoutPeer(own) === withoutPeer(multiaddr))
+  }
+
+  #look(multiaddr: Multiaddr, nowMs: number): DiscoveredAddress {
+    const peer = this.#node.transport.peerAt(multiaddr)
+    if (peer !== undefined) {
+      this.#failures.delete(multiaddr)
+      return { multiaddr, state: 'connected', peer }
+    }
+    const failure = this.#failures.get(multiaddr)
+    if (failure?.reason === DIALLED_SELF || this.#isAnnounced(multiaddr)) return { multiaddr, state: 'own' }
+    return failure === undefined || nowMs - failure.atMs > LATELY_MS
+      ? { multiaddr, state: 'untried' }
+      : { multiaddr, state: 'failed', reason: failure.reason }
+  }
+
+  #describe({ source, multiaddrs }: Source, nowMs: number): string {
+    if (multiaddrs.length === 0)
+      return source === LAN ? 'mDNS finds no other node with this secret' : `${source} resolves to no address`
+    const shown = multiaddrs
+      .slice(0, SHOWN_MAX)
+      .map((each) => `${shortText(each)}${this.#look(each, nowMs).state === 'own' ? ' (this node)' : ''}`)
+    const more = multiaddrs.length > SHOWN_MAX ? ` and ${multiaddrs.length - SHOWN_MAX} more` : ''
+    return `${source === LAN ? 'mDNS finds' : `${source} resolves to`} ${shown.join(', ')}${more}`
+  }
+}
