@@ -31,9 +31,9 @@ const LIBP2P = [
   '@libp2p/peer-id',
   '@libp2p/ping',
   '@libp2p/tcp',
-  '@chainsafe/libp2p-noise',
+  '@libp2p/noise',
   '@libp2p/utils',
-  'uint8arraylist',
+  '@libp2p/yamux',
   '@multiformats/multiaddr',
   'multiformats',
   'it-pipe'

@@ -7,11 +7,6 @@ import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
  * libuv reads a socket up to 32 times in one pass of the event loop.
  */
 const READ_BYTES = 64 * 1024
-/**
- * The same after `enlargeReads`. It is several noise messages, because one that arrives in two reads has to be copied
- * together.
- */
-const LARGE_READ_BYTES = 256 * 1024
 
 type Take = (bytes: Buffer) => void
 
@@ -98,36 +93,6 @@ export class Incoming {
 }
 
 /**
- * Reads a plain socket that is never paused, without allocating anything.
- * @param take gets a buffer whose first `size` bytes have arrived. They are overwritten after the call
- */
-export function readBorrowed(socket: Socket, take: (buffer: Buffer, size: number) => void): void {
-  const isShared =
-    socket.readableLength === 0 &&
-    share(socket, (size, buffer) => {
-      take(buffer, size)
-      return true
-    })
-  if (!isShared)
-    socket.on('data', (bytes: Buffer) => {
-      take(bytes, bytes.length)
-    })
-}
-
-/**
- * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four
- * times as long. It may be called during a read, because both buffers begin at the same byte.
- */
-export function enlargeReads(socket: Socket): void {
-  const field = fields?.buffer
-  if (field === undefined || shared === undefined) return
-  const present: unknown = Reflect.get(socket, field)
-  if (!Buffer.isBuffer(present) || present === shared) return
-  Reflect.set(socket, field, shared)
-  inputHandleOf(socket)?.useUserBuffer?.(shared)
-}
-
-/**
  * Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`.
  * @returns false if that is not possible
  */
@@ -137,11 +102,10 @@ function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean
   fields ??= fieldsOf(socket)
   const { buffer, callback } = fields
   if (buffer === undefined || callback === undefined) return false
-  shared ??= Buffer.allocUnsafeSlow(LARGE_READ_BYTES)
-  const part = shared.subarray(0, READ_BYTES)
-  Reflect.set(socket, buffer, part)
+  shared ??= Buffer.allocUnsafeSlow(READ_BYTES)
+  Reflect.set(socket, buffer, shared)
   Reflect.set(socket, callback, onread)
-  handle.useUserBuffer(part)
+  handle.useUserBuffer(shared)
   return true
 }
 

@@ -13,6 +13,16 @@ export type Chunks = Uint8Array | Iterable<Uint8Array>
 /** @param isView whether the payload is a view of the chunk. Otherwise it has memory of its own */
 type OnFrame = (payload: Uint8Array, isView: boolean) => void
 
+/**
+ * A copy in memory of its own. One from Node's pool would keep 8 KiB alive for as long as it is used, for example by a
+ * log entry.
+ */
+export function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
 /** A peer announced a frame above the limit: its stream cannot be read any further. */
 export class FrameTooLongError extends Error {
   override readonly name = 'FrameTooLongError'

@@ -1,18 +1,23 @@
-import type { AbortOptions, ConnectionProtector, MessageStream } from '@libp2p/interface'
+import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
+import type { SendResult } from '@libp2p/utils'
 import type { Cable } from './cable.js'
+import { WrappedConnection } from './wrapped-connection.js'
+
+/** Each line of multistream-select begins with its length. Both sides send this one first. */
+const FIRST_LINE = Buffer.from('\x13/multistream/1.0.0\n')
+/** The dialling side proposes noise with this line, and the other side accepts with the same. */
+const NOISE_LINE = Buffer.from('\x07/noise\n')
+/** The most lines before noise is agreed. go-libp2p proposes TLS first, and so needs three. */
+const LINES_MAX = 8
+/** The length of a longer line would take two bytes. */
+const LINE_BYTES_MAX = 128
+/** A noise message has a big-endian u16 length, and at least an authentication tag. */
+const LENGTH_BYTES = 2
+const TAG_BYTES = 16
 
 /**
- * A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one
- * protocol proposal.
- */
-const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
-
-/**
- * Rejects connections that do not start like those of a libp2p node. libp2p's own reader parses a length prefix one
- * byte at a time, without yielding to the event loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one
- * megabyte of 0xff from an unknown client blocked the process for five seconds, and no timeout could fire. After the 28
- * bytes of `HANDSHAKE_START`, the noise layer takes over. Its length prefixes always have two bytes, so they cannot
- * block the process. This class plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
+ * Guards every connection below its encryption. It plugs into libp2p as a `ConnectionProtector`, a hook that is meant
+ * for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
   readonly #cable: Cable | undefined
@@ -21,50 +26,99 @@ export class HandshakeGuard implements ConnectionProtector {
     this.#cable = cable
   }
 
-  /** @throws {Error} if the first bytes differ, or do not arrive in time; libp2p then closes the connection */
-  async protect(connection: MessageStream, options?: AbortOptions): Promise<MessageStream> {
+  async protect(connection: MessageStream): Promise<MessageStream> {
+    if (connection.status !== 'open') throw new Error('the connection closed')
     this.#cable?.add(connection)
-    if (connection.direction === 'inbound') await readHandshakeStart(connection, options?.signal)
-    writeInOnePiece(connection)
-    return connection
+    return new GuardedConnection(connection, this.#cable)
   }
 }
 
 /**
- * @libp2p/tcp 11 makes one system call for each chunk of a list, and the handshake sends the length of a message as a
- * separate chunk.
+ * Passes on a few short lines of multistream-select, and after that only whole noise messages. Anything else resets the
+ * connection. So libp2p never has to parse a long length prefix, which it does without yielding to the event loop, and
+ * never keeps a message in thousands of small buffers.
  */
-function writeInOnePiece(connection: MessageStream): void {
-  const send = connection.send.bind(connection)
-  connection.send = (data) => send(data.subarray())
-}
+class GuardedConnection extends WrappedConnection {
+  /** The encrypter chooses the fallback secret by it. */
+  readonly remoteAddr: unknown
+  readonly #cable: Cable | undefined
+  #lines = 0
+  #isNoiseAgreed = false
+  /** The first byte of a length, if a chunk has ended with it. */
+  #halfLength: Uint8Array | undefined
+  /** A line or message that arrives in several chunks. */
+  #partial: Buffer | undefined
+  #partialBytes = 0
 
-async function readHandshakeStart(connection: MessageStream, signal: AbortSignal | undefined): Promise<void> {
-  let seen = Buffer.alloc(0)
-  await new Promise<void>((resolve, reject) => {
-    const finish = (error: Error | undefined): void => {
-      connection.removeEventListener('message', onMessage)
-      connection.removeEventListener('close', onClose)
-      signal?.removeEventListener('abort', onAbort)
-      if (error === undefined) resolve()
-      else reject(error)
+  constructor(inner: MessageStream, cable: Cable | undefined) {
+    super(inner)
+    this.remoteAddr = 'remoteAddr' in inner ? inner.remoteAddr : ''
+    this.#cable = cable
+    inner.addEventListener('drain', () => {
+      this.safeDispatchEvent('drain')
+    })
+  }
+
+  /**
+   * Joins the list, because @libp2p/tcp makes a system call for each buffer, and noise uses three for a message. Bytes
+   * for a connection that is closing are dropped: an error would reset it, and earlier bytes might be lost.
+   */
+  override send(data: Parameters<MessageStream['send']>[0]): boolean {
+    if (this.#cable?.isCut === true || this.inner.status === 'closing') return true
+    return this.inner.send(data.subarray())
+  }
+
+  sendData(data: Parameters<WrappedConnection['sendData']>[0]): SendResult {
+    return { sentBytes: data.byteLength, canSendMore: this.send(data) }
+  }
+
+  protected read(bytes: Uint8Array): void {
+    if (this.#cable?.isCut === true) return
+    const chunk = this.#halfLength === undefined ? bytes : Buffer.concat([this.#halfLength, bytes])
+    this.#halfLength = undefined
+    for (let at = 0; at < chunk.length && this.status === 'open';) {
+      if (this.#partial === undefined) {
+        if (this.#isNoiseAgreed && chunk.length - at < LENGTH_BYTES) {
+          this.#halfLength = chunk.subarray(at)
+          return
+        }
+        const size = this.#sizeAt(chunk, at)
+        if (at + size <= chunk.length) {
+          this.#pass(chunk.subarray(at, (at += size)))
+          continue
+        }
+        this.#partial = Buffer.allocUnsafeSlow(size)
+        this.#partialBytes = 0
+      }
+      const partial = this.#partial
+      const piece = chunk.subarray(at, at + partial.length - this.#partialBytes)
+      partial.set(piece, this.#partialBytes)
+      at += piece.length
+      this.#partialBytes += piece.length
+      if (this.#partialBytes < partial.length) return
+      this.#partial = undefined
+      this.#pass(partial)
     }
-    const onMessage = (event: { readonly data: { subarray(): Uint8Array } }): void => {
-      seen = Buffer.concat([seen, event.data.subarray()])
-      const expected = HANDSHAKE_START.subarray(0, Math.min(seen.length, HANDSHAKE_START.length))
-      if (!seen.subarray(0, expected.length).equals(expected)) finish(new Error('not a libp2p handshake'))
-      else if (seen.length >= HANDSHAKE_START.length) finish(undefined)
+  }
+
+  /** The size of the line or message that begins at `at`, including its length. */
+  #sizeAt(chunk: Uint8Array, at: number): number {
+    const first = chunk[at] as number
+    if (this.#isNoiseAgreed) {
+      const length = (first << 8) | (chunk[at + 1] as number)
+      if (length < TAG_BYTES) throw new Error('a noise message without an authentication tag')
+      return LENGTH_BYTES + length
     }
-    const onClose = (): void => {
-      finish(new Error('the connection closed'))
+    const isValid = this.#lines === 0 ? first === FIRST_LINE[0] : first < LINE_BYTES_MAX && this.#lines < LINES_MAX
+    if (!isValid) throw new Error('not a libp2p handshake')
+    return 1 + first
+  }
+
+  #pass(whole: Uint8Array): void {
+    if (!this.#isNoiseAgreed) {
+      if (this.#lines++ === 0 && !FIRST_LINE.equals(whole)) throw new Error('not a libp2p handshake')
+      this.#isNoiseAgreed = NOISE_LINE.equals(whole)
     }
-    const onAbort = (): void => {
-      finish(new Error('no handshake in time'))
-    }
-    connection.addEventListener('message', onMessage)
-    connection.addEventListener('close', onClose)
-    signal?.addEventListener('abort', onAbort)
-    if (signal?.aborted === true) onAbort()
-  })
-  connection.unshift(seen) // puts the bytes back for multistream-select, which reads them next
+    this.onData(whole)
+  }
 }

@@ -4,9 +4,7 @@ import type { ChannelName } from '../../ports/index.js'
 import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
-import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
-import { copyOf } from './free-buffers.js'
-import { toYamuxStream } from './yamux/stream.js'
+import { copyOf, FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
 /**
  * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such
@@ -26,9 +24,6 @@ const FIRST_ALLOCATION_BYTES = 1280 * 1024
  * larger than they are.
  */
 const UNPOOLED_FRAME_BYTES_MIN = 64
-
-/** A member that sends a piece of this size has its connection read in larger steps from then on. */
-const LONG_PIECE_BYTES = 32 * 1024
 
 const copyFrame = (frame: Uint8Array): Buffer =>
   frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
@@ -103,15 +98,13 @@ export class InboundChannels {
       release()
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
     })
-    const yamuxStream = toYamuxStream(stream)
     // an error thrown by a listener would be an uncaught exception (docs/internals/measured.md,
     // "A listener that throws")
-    yamuxStream.readWith((bytes) => {
+    stream.addEventListener('message', ({ data }) => {
       try {
         if (this.#streams.get(channel) !== stream) return
-        if (this.#isMember && bytes.length >= LONG_PIECE_BYTES) yamuxStream.enlargeReads()
-        if (channel === 'values') this.valueBytes += bytes.length
-        decoder.push(bytes, onFrame)
+        if (channel === 'values') this.valueBytes += data.byteLength
+        decoder.push(data, onFrame)
       } catch (error) {
         this.#refuse(channel, stream, error)
       }

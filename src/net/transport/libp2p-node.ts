@@ -9,8 +9,8 @@ import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
 import { messageOf, TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
+import { muxer } from './muxer.js'
 import { sharedLookup } from './names.js'
-import { yamux } from './yamux/muxer.js'
 import type { TransportLimits } from './options.js'
 
 /** The libp2p node underneath a transport. */
@@ -56,7 +56,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
     connectionProtector: () => new HandshakeGuard(options.cable),
     connectionEncrypters: [encrypter(packages, prologues)],
-    streamMuxers: [yamux(options.cable)],
+    streamMuxers: [muxer(packages)],
     connectionManager: {
       maxConnections: limits.connectionsMax,
       inboundConnectionThreshold: limits.inboundPerSecondMax,

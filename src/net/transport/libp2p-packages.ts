@@ -2,9 +2,10 @@
  * The packages that take most of a node's start, and that a node without peers does not load. This file imports no
  * code of ours: the bundle would move that into a shared chunk, and calls between chunks cost a set about 3 %.
  */
-export { noise } from '@chainsafe/libp2p-noise'
 export { identify } from '@libp2p/identify'
 export { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
+export { noise } from '@libp2p/noise'
 export { ping } from '@libp2p/ping'
 export { tcp } from '@libp2p/tcp'
+export { yamux } from '@libp2p/yamux'
 export { createLibp2p } from 'libp2p'

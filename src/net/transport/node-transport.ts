@@ -17,6 +17,7 @@ import { messageOf } from './errors.js'
 import { IdleTurns } from './idle-turns.js'
 import { startLibp2p } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
+import { READ_BUFFER_BYTES_MAX } from './muxer.js'
 import { resolvedHost, resolveName } from './names.js'
 import type { TransportLimits, TransportOptions } from './options.js'
 import type { PeerLink } from './peer-link.js'
@@ -50,6 +51,8 @@ export interface Libp2pTransport extends Transport {
 
 /** Inbound streams per protocol and connection: one in use, one that replaces it, and some that are being reset. */
 const CHANNEL_STREAMS_MAX = 4
+/** The unread bytes of a stream whose connection is not in use yet. It is twice the window with which yamux starts. */
+const WAITING_BYTES_MAX = 512 * 1024
 /** How long, in ms, a stopping node waits for its peers to read its last frames. */
 const FLUSH_TIMEOUT_MS = 500
 /** The DHT puts this tag on peers in libp2p's peer store. When a tagged peer disconnects, libp2p dials it again. */
@@ -354,9 +357,15 @@ export class NodeTransport implements Libp2pTransport {
    */
   #accept(stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())
+    if (link?.connections.has(connection) === false && stream.readStatus === 'readable') {
+      stream.maxReadBufferLength = WAITING_BYTES_MAX
+      stream.pause()
+    }
     const isTaken =
       this.#stopped === undefined &&
       link?.whenInUse(connection, () => {
+        stream.maxReadBufferLength = READ_BUFFER_BYTES_MAX
+        if (stream.readStatus === 'paused') stream.resume()
         accept(link)
       }) === true
     if (!isTaken) stream.abort(new Error('the connection is not in use'))

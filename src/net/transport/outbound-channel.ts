@@ -1,4 +1,4 @@
-import { assert, Backoff, doubling } from '../../base/index.js'
+import { assert, Backoff, doubling, joinBytes } from '../../base/index.js'
 import type { Bytes, Logger } from '../../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
@@ -9,8 +9,6 @@ import { messageOf, toError } from './errors.js'
 import { FrameQueue } from './frame-queue.js'
 import type { TransportLimits } from './options.js'
 import type { WriteScheduler, Writer } from './write-scheduler.js'
-import { toYamuxStream } from './yamux/stream.js'
-import type { YamuxStream } from './yamux/stream.js'
 
 /** What a channel needs from its peer. */
 export interface ChannelHost {
@@ -34,7 +32,7 @@ export class OutboundChannel implements Writer {
   readonly #rules: ChannelRules
   readonly #queue = new FrameQueue()
   readonly #backoff: Backoff
-  #stream: YamuxStream | undefined
+  #stream: Stream | undefined
   #openedAtMs = 0
   #opening = false
   #reopenTimer: NodeJS.Timeout | undefined
@@ -98,7 +96,7 @@ export class OutboundChannel implements Writer {
     try {
       const before = this.#queue.count
       const piece = this.#queue.take(PIECE_BYTES)
-      stream.sendParts(piece)
+      stream.send(joinBytes(piece))
       this.#host.counters.bytesSent += piece.length
       this.#host.counters.framesSent += before - this.#queue.count
     } catch (error) {
@@ -155,7 +153,7 @@ export class OutboundChannel implements Writer {
       this.#detach(stream)
     })
     if (stream.status !== 'open') throw new Error(`the stream is ${stream.status}`)
-    this.#stream = toYamuxStream(stream)
+    this.#stream = stream
     this.#openedAtMs = performance.now()
   }
 

@@ -25,25 +25,34 @@ const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Limits what a peer can send to libp2p's own services: the DHT, identify, ping, and the negotiation of a stream's
- * protocol. These services answer any peer that can connect, and each of their streams buffers up to 4 MiB. A stream
- * that exceeds its limit is reset.
+ * Limits what a peer can make a stream hold. libp2p's own services (the DHT, identify, ping, and the negotiation of a
+ * stream's protocol) answer any peer that can connect, and each of their streams buffers up to 4 MiB: so all that they
+ * receive is limited. Of other streams, libp2p limits the unread bytes, and this class the unread chunks.
  */
-export class ServiceAllowance {
+export class StreamAllowance {
   readonly #stream: Stream
   #bytes = 0
+  #unreadChunks = 0
 
   constructor(stream: Stream) {
     this.#stream = stream
   }
 
-  /** False once the peer has chosen one of our own protocols for the stream. */
-  get applies(): boolean {
-    return this.#stream.direction === 'outbound' || !OWN_PROTOCOLS.has(this.#stream.protocol)
+  /** Counts a chunk that has arrived, or resets the stream if it exceeds a limit. @returns whether to pass it on */
+  take(bytes: number): boolean {
+    const stream = this.#stream
+    if (stream.remoteWriteStatus === 'closed') return false
+    const fits = OWN_PROTOCOLS.has(stream.protocol) ? this.#fitsUnread() : this.#fitsService(bytes)
+    if (!fits) stream.abort(new Error('the other side sent more than this stream may hold'))
+    return fits
   }
 
-  /** Counts a received chunk. @returns whether the stream is still within its limit */
-  take(bytes: number): boolean {
+  #fitsUnread(): boolean {
+    this.#unreadChunks = this.#stream.readBufferLength === 0 ? 1 : this.#unreadChunks + 1
+    return this.#unreadChunks * CHUNK_OVERHEAD_BYTES <= this.#stream.maxReadBufferLength
+  }
+
+  #fitsService(bytes: number): boolean {
     this.#bytes += bytes + CHUNK_OVERHEAD_BYTES
     return this.#bytes <= (this.#stream.direction === 'inbound' ? REQUEST_BYTES_MAX : ANSWER_BYTES_MAX)
   }

@@ -1,9 +1,8 @@
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
-import { enlargeReads, Incoming, readBorrowed } from '../../../src/net/sockets/index.js'
+import { Incoming } from '../../../src/net/sockets/index.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 
@@ -71,27 +70,6 @@ suite('data from sockets', ({ test, before, after }) => {
       return size === 1_000_000
     })
   })
-
-  for (const isEnlarged of [false, true]) {
-    test(`of a peer are read in ${isEnlarged ? 'larger pieces once that was asked for' : 'pieces of 64 KiB'}`, async () => {
-      const { client, accepted } = await pair()
-      const sent = randomBytes(8_000_000)
-      const pieces: Buffer[] = []
-      let size = 0
-      readBorrowed(accepted, (buffer, length) => {
-        if (isEnlarged) enlargeReads(accepted)
-        pieces.push(Buffer.from(buffer.subarray(0, length)))
-        size += length
-      })
-      client.write(sent)
-      await eventually('everything has arrived', () => size === sent.length)
-      expect.ok(Buffer.concat(pieces).equals(sent))
-      expect.is(
-        pieces.some(({ length }) => length > 64 * 1024),
-        isEnlarged
-      )
-    })
-  }
 
   test('can be read as from any other stream, to the end, after the socket is released', async () => {
     const { client, accepted } = await pair()

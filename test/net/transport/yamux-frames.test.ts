@@ -1,6 +1,14 @@
+import '../../../src/runtime/polyfill.js'
 import { setImmediate as nextPass } from 'node:timers/promises'
-import { FrameJoiner, FRAMES_WHILE_FULL_MAX, JOINED_BYTES_MAX } from '../../../src/net/transport/yamux/frame-joiner.js'
-import { FLAG, FrameParser, TYPE, WINDOW_BYTES } from '../../../src/net/transport/yamux/frames.js'
+import type { Logger, Stream } from '@libp2p/interface'
+import { AbstractMessageStream } from '@libp2p/utils'
+import type { SendResult } from '@libp2p/utils'
+import { yamux } from '@libp2p/yamux'
+import { HandshakeGuard } from '../../../src/net/transport/handshake-guard.js'
+import { channelTable } from '../../../src/net/transport/index.js'
+import { FRAMES_WHILE_FULL_MAX, JOINED_BYTES_MAX, muxer } from '../../../src/net/transport/muxer.js'
+import { HELD_WINDOW_BYTES_MAX } from '../../../src/net/transport/window-updates.js'
+import { FLAG, FrameParser, TYPE, WINDOW_BYTES_MAX } from '../../../src/net/transport/yamux-frames.js'
 import { expect, suite } from '../../harness.js'
 
 /** A yamux frame: type, flags, stream, length, and the content of a data frame. */
@@ -16,124 +24,169 @@ function frame(type: number, flags: number, stream: number, length: number, body
 const data = (stream: number, body: string): Buffer => frame(0, 0, stream, body.length, body)
 const update = (stream: number, bytes: number): Buffer => frame(1, 0, stream, bytes)
 
-class Connection {
+const ignore = (): void => {}
+const log: Logger = Object.assign(() => {}, { error: ignore, trace: ignore, enabled: false, newScope: () => log })
+
+/** A connection without a socket, which records its writes. */
+class Connection extends AbstractMessageStream {
   readonly sent: Buffer[] = []
-  readonly errors: Error[] = []
   isFull = false
-  readonly joiner: FrameJoiner = new FrameJoiner(this)
-  write = (parts: readonly Uint8Array[]): void => {
-    this.sent.push(Buffer.concat(parts))
+  constructor() {
+    super({ log, direction: 'inbound' })
   }
-  readonly abort = (error: Error): void => {
-    this.errors.push(error)
+  sendData(bytes: Parameters<AbstractMessageStream['sendData']>[0]): SendResult {
+    if (this.isFull) return { sentBytes: 0, canSendMore: false }
+    this.sent.push(Buffer.from(bytes.subarray()))
+    return { sentBytes: bytes.byteLength, canSendMore: true }
   }
-  readonly sendData = (streamId: number, body: string): void => {
-    this.joiner.send({ type: TYPE.data, flags: FLAG.none, streamId, length: body.length }, [Buffer.from(body)])
-  }
+  sendReset = ignore
+  sendPause = ignore
+  sendResume = ignore
+  async close(): Promise<void> {}
 }
 
-/** Await this to let the microtasks that are already queued run. */
-const tick = (): Promise<void> => Promise.resolve()
+const connections: Connection[] = []
 
-suite('yamux frames', ({ test }) => {
-  test('everything from one tick is written together, in order', async () => {
-    const { sendData, sent } = new Connection()
-    sendData(1, 'one')
-    sendData(3, 'two')
-    expect.is(sent.length, 0)
-    await tick()
-    expect.equal(sent, [Buffer.concat([data(1, 'one'), data(3, 'two')])])
+/** A muxer on which the peer has opened the streams 1 and 3 of a channel. Its windows do not grow. */
+async function opened(): Promise<{ connection: Connection; one: Stream; three: Stream; read: Buffer[] }> {
+  const connection = new Connection()
+  connections.push(connection)
+  const { streams } = muxer({ yamux })().createStreamMuxer(connection)
+  connection.onData(Buffer.concat([frame(1, FLAG.syn, 1, 0), frame(1, FLAG.syn, 3, 0)]))
+  const read: Buffer[] = []
+  for (const stream of streams) {
+    stream.protocol = channelTable.kv.protocol
+    stream.addEventListener('message', (event) => {
+      read.push(Buffer.from(event.data.subarray()))
+    })
+    stream.send(Buffer.from('-'))
+  }
+  await nextPass()
+  connection.sent.length = 0
+  return { connection, one: streams[0]!, three: streams[1]!, read }
+}
+
+/** Like `opened`, but the connection takes no more bytes. */
+async function full(): ReturnType<typeof opened> {
+  const all = await opened()
+  all.connection.isFull = true
+  all.one.send(Buffer.from('a'))
+  await nextPass()
+  return all
+}
+
+suite('the layers around noise and yamux', ({ test, afterEach }) => {
+  afterEach(() => {
+    for (const connection of connections.splice(0)) connection.onTransportClosed()
   })
 
-  test('window updates are combined, and add up for each stream', async () => {
-    const { joiner, sendData, sent } = new Connection()
-    for (let i = 0; i < 3; i++) joiner.grant(1, 100)
-    joiner.grant(5, 7)
+  test('everything from one microtask is written together, in order', async () => {
+    const { connection, one, three } = await opened()
+    one.send(Buffer.from('a'))
+    three.send(Buffer.from('b'))
+    one.abort(new Error('enough'))
     await nextPass()
-    expect.is(sent.length, 0)
-    sendData(2, 'x')
-    await tick()
-    expect.equal(sent, [Buffer.concat([data(2, 'x'), update(1, 300), update(5, 7)])])
+    expect.equal(connection.sent, [Buffer.concat([data(1, 'a'), data(3, 'b'), frame(1, FLAG.reset, 1, 0)])])
+  })
+
+  test('many bytes are written without waiting for the end of the microtask', async () => {
+    const { connection, one } = await opened()
+    one.send(Buffer.alloc(JOINED_BYTES_MAX))
+    expect.is(connection.sent.length, 1)
+  })
+
+  test('window updates wait for another frame, and add up for each stream', async () => {
+    const { connection, one } = await opened()
+    connection.onData(Buffer.concat([data(1, 'ab'), data(3, 'c'), data(1, 'def')]))
+    await nextPass()
+    expect.equal(connection.sent, [])
+    one.send(Buffer.from('x'))
+    await nextPass()
+    expect.equal(connection.sent, [Buffer.concat([data(1, 'x'), update(1, 5), update(3, 1)])])
   })
 
   test('window updates are sent alone before a sender would have to wait for them', async () => {
-    const { joiner, sent } = new Connection()
-    for (let round = 0; round < 2; round++) {
-      joiner.grant(1, 65_535)
-      await nextPass()
-      expect.is(sent.length, 0)
-      joiner.grant(1, 1)
-      await nextPass()
-      expect.equal(sent.splice(0), [update(1, 65_536)])
-    }
+    const { connection } = await opened()
+    connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
+    await nextPass()
+    expect.equal(connection.sent, [update(1, HELD_WINDOW_BYTES_MAX)])
   })
 
-  test('window updates wait while the socket is full', async () => {
-    const connection = new Connection()
-    connection.isFull = true
-    for (let round = 0; round < 2; round++) {
-      connection.joiner.grant(1, 65_536)
+  test('window updates wait while the connection is full', async () => {
+    const { connection } = await full()
+    for (let i = 0; i < 2; i++) {
+      connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
       await nextPass()
     }
     connection.isFull = false
-    connection.joiner.drained()
+    connection.onMuxerDrain()
     await nextPass()
-    expect.equal(connection.sent, [update(1, 2 * 65_536)])
+    expect.equal(connection.sent, [data(1, 'a'), update(1, 2 * HELD_WINDOW_BYTES_MAX)])
   })
 
-  test('a peer that sends on without waiting for window updates loses its connection, before their sum overflows a header', () => {
-    const connection = new Connection()
-    connection.isFull = true
-    connection.joiner.grant(1, WINDOW_BYTES)
-    expect.is(connection.errors.length, 0)
-    for (let bytes = WINDOW_BYTES; bytes < 2 ** 32 && connection.errors.length === 0; bytes += WINDOW_BYTES)
-      connection.joiner.grant(1, WINDOW_BYTES)
-    connection.joiner.flush()
-    expect.is(connection.errors.length, 1)
+  test('a peer that sends on without waiting for window updates loses its connection', async () => {
+    const { connection } = await full()
+    const piece = data(1, 'x'.repeat(WINDOW_BYTES_MAX / 16))
+    for (let i = 0; i < 16; i++) connection.onData(piece)
+    expect.is(connection.status, 'open')
+    connection.onData(piece)
+    expect.is(connection.status, 'aborted')
   })
 
-  test('an update that opens or ends a stream is never delayed', async () => {
-    const { joiner, sent } = new Connection()
-    joiner.send({ type: TYPE.windowUpdate, flags: FLAG.syn, streamId: 9, length: 0 })
-    await tick()
-    expect.equal(sent, [frame(1, 1, 9, 0)])
-  })
-
-  test('many bytes are written without waiting for the end of the tick', async () => {
-    const { sendData, sent } = new Connection()
-    for (let i = 0; i < 3; i++) sendData(1, 'x'.repeat(JOINED_BYTES_MAX / 2 - 12))
-    expect.is(sent.length, 1)
-    await tick()
-    expect.equal(
-      sent.map(({ length }) => length),
-      [JOINED_BYTES_MAX, JOINED_BYTES_MAX / 2]
-    )
+  test('a peer that keeps asking, but does not read the answers, loses its connection', async () => {
+    const { connection } = await full()
+    const ping = frame(TYPE.ping, FLAG.syn, 0, 7)
+    for (let i = 0; i < FRAMES_WHILE_FULL_MAX; i++) connection.onData(ping)
+    expect.is(connection.status, 'open')
+    connection.onData(ping)
+    expect.is(connection.status, 'aborted')
   })
 
   test('a write that fails ends the connection, and throws no error', async () => {
-    const refusal = new Error('the nonces are used up')
-    const connection = new Connection()
-    connection.write = () => {
-      throw refusal
+    const { connection, one } = await opened()
+    connection.sendData = () => {
+      throw new Error('broken')
     }
-    connection.sendData(1, 'one')
-    await tick()
-    expect.equal(connection.errors, [refusal])
+    one.send(Buffer.from('a'))
+    await nextPass()
+    expect.equal([connection.status, one.status], ['aborted', 'closed'])
   })
 
-  test('a connection is closed if its peer keeps asking, but does not read the answers', () => {
-    const connection = new Connection()
-    connection.isFull = true
-    const answerPings = (count: number): void => {
-      for (let length = 0; length < count; length++)
-        connection.joiner.send({ type: TYPE.ping, flags: FLAG.ack, streamId: 0, length })
+  test('a frame is passed on as it arrives, and ends its stream only after its last byte', async () => {
+    const { connection, one, read } = await opened()
+    const last = frame(TYPE.data, FLAG.fin, 1, 4, 'abcd')
+    connection.onData(last.subarray(0, 14))
+    expect.equal([read.join(), one.remoteWriteStatus], ['ab', 'writable'])
+    connection.onData(Buffer.concat([last.subarray(14), data(1, 'after the end')]))
+    expect.equal([read.join(), one.remoteWriteStatus], ['ab,cd', 'closed'])
+  })
+
+  test('a stream that is not read holds a limited number of chunks', async () => {
+    const { connection, one } = await opened()
+    one.maxReadBufferLength = 1280
+    one.pause()
+    for (let i = 0; i < 10; i++) connection.onData(data(1, 'x'))
+    expect.is(one.status, 'open')
+    connection.onData(data(1, 'x'))
+    expect.equal([one.status, connection.status], ['aborted', 'open'])
+  })
+
+  test('noise gets whole lines and messages, however they are cut', async () => {
+    const units = ['\x13/multistream/1.0.0\n', '\x0b/tls/1.0.0\n', '\x07/noise\n']
+    units.push(`\x00\x10${'a'.repeat(16)}`, `\x01\x01${'b'.repeat(257)}`)
+    const all = Buffer.from(units.join(''))
+    for (const size of [1, 2, 7, all.length]) {
+      const connection = new Connection()
+      const read: string[] = []
+      const guarded = await new HandshakeGuard().protect(connection)
+      guarded.addEventListener('message', (event) => {
+        read.push(String(event.data.subarray()))
+      })
+      for (let at = 0; at < all.length; at += size) connection.onData(all.subarray(at, at + size))
+      expect.equal(read, units)
+      connection.onData(Buffer.of(0, 15))
+      expect.is(connection.status, 'aborted', 'a message is too short for a tag')
     }
-    answerPings(FRAMES_WHILE_FULL_MAX)
-    connection.joiner.drained()
-    answerPings(FRAMES_WHILE_FULL_MAX)
-    expect.is(connection.errors.length, 0)
-    answerPings(1)
-    expect.is(connection.errors.length, 1)
   })
 
   test('frames are recognised across chunks, and a long one is refused only if it carries data', () => {
@@ -142,7 +195,7 @@ suite('yamux frames', ({ test }) => {
       update(1, 0xffffffff),
       frame(2, 1, 0, 7),
       data(3, ''),
-      data(2, 'x'.repeat(WINDOW_BYTES)),
+      data(2, 'x'.repeat(70_000)),
       update(2, 1)
     ]
     const stream = Buffer.concat(frames)
@@ -163,7 +216,7 @@ suite('yamux frames', ({ test }) => {
       for (let at = 0; at < stream.length; at += size) parser.push(stream.subarray(at, at + size))
       expect.ok(Buffer.concat(parsed).equals(stream), `cut by ${size}`)
       expect.throws(() => {
-        parser.push(frame(0, 0, 1, WINDOW_BYTES + 1))
+        parser.push(frame(0, 0, 1, WINDOW_BYTES_MAX + 1))
       }, /was announced/)
     }
   })

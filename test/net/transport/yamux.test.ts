@@ -1,20 +1,22 @@
 import { randomBytes } from 'node:crypto'
+import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { setImmediate as nextPass } from 'node:timers/promises'
-import { yamux } from '@chainsafe/libp2p-yamux'
+import { yamux } from '@libp2p/yamux'
 import type { MessageStream } from '@libp2p/interface'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/index.js'
 import { channelTable } from '../../../src/net/transport/index.js'
-import { NoiseSocket } from '../../../src/net/transport/noise-socket.js'
-import { encodeHeader, FLAG, FrameParser, TYPE, WINDOW_BYTES } from '../../../src/net/transport/yamux/frames.js'
-import type { Header } from '../../../src/net/transport/yamux/frames.js'
-import { STREAMS_MAX } from '../../../src/net/transport/yamux/muxer.js'
+import { STREAMS_MAX, UNUSED_STREAMS_MAX } from '../../../src/net/transport/muxer.js'
+import { encodeHeader, FLAG, FrameParser, TYPE } from '../../../src/net/transport/yamux-frames.js'
+import type { Header } from '../../../src/net/transport/yamux-frames.js'
 import { expect, suite } from '../../harness.js'
 import { rawMuxer, startHostileNode, stopHostileNodes } from './hostile-node.js'
-import { addressOf, connect, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import { addressOf, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
 const KV = channelTable.kv.protocol
+/** The window with which every stream begins. */
+const WINDOW_BYTES = 256 * 1024
 const header = (type: number, flags: number, streamId: number, length = 0): Buffer =>
   encodeHeader({ type, flags, streamId, length })
 const data = (flags: number, content: Buffer): Buffer =>
@@ -52,7 +54,7 @@ async function connectRaw(
   return { raw: raw!, headers, isClosed: () => !node.transport.isConnected(hostile.peer) }
 }
 
-suite('our yamux', ({ test, afterEach }) => {
+suite('a connection with another libp2p program', ({ test, afterEach }) => {
   afterEach(async () => {
     await stopHostileNodes()
     await stopTestNodes()
@@ -78,25 +80,40 @@ suite('our yamux', ({ test, afterEach }) => {
     expect.ok(node.of('frame').every(({ payload }, index) => frames[index]?.equals(payload)))
   })
 
-  for (const isMember of [true, false]) {
-    test(`long frames ${isMember ? 'of a member enlarge' : 'of another peer do not enlarge'} the reads of its connection`, async () => {
-      const { enlargeReads } = NoiseSocket.prototype
-      let isEnlarged = false
-      NoiseSocket.prototype.enlargeReads = () => {
-        isEnlarged = true
-      }
-      try {
-        const [a, b] = [await startTestNode(), await startTestNode()]
-        await connect(a, b)
-        b.transport.trust(a.peer, isMember)
-        a.transport.send(b.peer, 'kv', Buffer.alloc(200_000))
-        await until('the frame has arrived', () => b.of('frame').length === 1)
-        expect.is(isEnlarged, isMember)
-      } finally {
-        NoiseSocket.prototype.enlargeReads = enlargeReads
+  test('a peer that proposes TLS first is told no, and may then choose noise', async () => {
+    const socket = connect(Number(/tcp\/(\d+)/.exec(addressOf(await startTestNode()))?.[1]), '127.0.0.1')
+    let answers = ''
+    socket.on('error', () => {}).on('data', (bytes) => (answers += String(bytes)))
+    socket.write('\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n')
+    await until('TLS is refused', () => answers.endsWith('\x03na\n'))
+    socket.write('\x07/noise\n')
+    await until('noise is accepted', () => answers.endsWith('\x07/noise\n'))
+    socket.destroy()
+  })
+
+  test('all frames reach a peer that renews a window only when half of it is used, as go-libp2p does', async () => {
+    const node = await startTestNode()
+    let receivedBytes = 0
+    const other = await startHostileNode({
+      [KV]: (stream) => {
+        stream.addEventListener('message', (event) => {
+          receivedBytes += event.data.byteLength
+        })
+        stream.pause()
+        const timer = setInterval(() => {
+          if (stream.status !== 'open' || receivedBytes === 1_000_000) clearInterval(timer)
+          else if (stream.readBufferLength >= Math.min(WINDOW_BYTES / 2, 1_000_000 - receivedBytes)) {
+            stream.resume()
+            stream.pause()
+          }
+        }, 1)
       }
     })
-  }
+    await other.connect(addressOf(node))
+    await until('it is connected', () => node.transport.isConnected(other.peer))
+    node.transport.send(other.peer, 'kv', Buffer.alloc(1_000_000 - 4))
+    await until('the frame has arrived', () => receivedBytes === 1_000_000)
+  })
 
   test('whole and partial messages that arrive together with the handshake are not lost', async () => {
     const ping = (id: number): Buffer => header(TYPE.ping, FLAG.syn, 0, id)
@@ -163,10 +180,10 @@ suite('our yamux', ({ test, afterEach }) => {
         open(STREAMS_MAX + 1)
       ])
     )
-    const answerTo = (index: number): number | undefined =>
-      headers.find(({ streamId }) => streamId === 2 * index + 1)?.flags
-    await until('the last one is answered', () => answerTo(STREAMS_MAX + 1) !== undefined)
-    expect.equal([STREAMS_MAX - 1, STREAMS_MAX, STREAMS_MAX + 1].map(answerTo), [FLAG.ack, FLAG.reset, FLAG.ack])
+    raw.send(header(TYPE.ping, FLAG.syn, 0))
+    await until('all is read', () => headers.some(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack))
+    const refused = headers.filter(({ flags }) => flags === FLAG.reset).map(({ streamId }) => streamId)
+    expect.equal(refused, [2 * STREAMS_MAX + 1])
   })
 
   test('a peer that says goodbye but leaves its socket open does not stay connected', async () => {
@@ -182,7 +199,9 @@ suite('our yamux', ({ test, afterEach }) => {
     const { raw, isClosed } = await connectRaw(await startTestNode())
     raw.send(
       Buffer.concat(
-        Array.from({ length: 1000 }, (_, index) => header(TYPE.windowUpdate, FLAG.syn | FLAG.reset, 2 * index + 1))
+        Array.from({ length: UNUSED_STREAMS_MAX + 1 }, (_, index) =>
+          header(TYPE.windowUpdate, FLAG.syn | FLAG.reset, 2 * index + 1)
+        )
       )
     )
     await until('it is closed', isClosed)

@@ -8,16 +8,11 @@ export const TYPE = { data: 0, windowUpdate: 1, ping: 2, goAway: 3 } as const
 export const FLAG = { none: 0, syn: 1, ack: 2, fin: 4, reset: 8 } as const
 
 /**
- * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM
- * probes are not delayed for long. A probe cannot overtake bytes that are already in the kernel's buffers, and the
- * kernel accepts megabytes. So a probe may have to wait until a full window of every bulk stream on its connection is
- * sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With windows of up to 1 MiB,
- * we measured 430 ms. With 512 KiB, masters changed when a fast link suddenly fell to 4 Mb/s
- * (`docs/internals/measured.md`, "A wider window"). Raising the window speeds up single streams over long distances,
- * which transfer one window per round trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side
- * assumes 256 KiB. On slow links, the sender uses only a part of it (`wire-limit.ts`).
+ * The largest receive window of a stream. libp2p's yamux starts at 256 KiB, and doubles a window while data keep
+ * arriving. A stream carries one window per round trip, which is 14 MB/s at 150 ms. With a higher value, long links are
+ * faster, and a stream that is not read holds more memory.
  */
-export const WINDOW_BYTES = 256 * 1024
+export const WINDOW_BYTES_MAX = 2 * 1024 * 1024
 
 export interface Header {
   readonly type: number
@@ -36,10 +31,23 @@ export function encodeHeader({ type, flags, streamId, length }: Header): Buffer 
   return bytes
 }
 
+export const decodeHeader = (bytes: Uint8Array): Header => ({
+  type: bytes[1] as number,
+  flags: ((bytes[2] as number) << 8) | (bytes[3] as number),
+  streamId: uint32At(bytes, 4),
+  length: uint32At(bytes, 8)
+})
+
+function uint32At(bytes: Uint8Array, at: number): number {
+  let value = 0
+  for (let index = at; index < at + 4; index++) value = value * 256 + (bytes[index] as number)
+  return value
+}
+
 /** For each frame, `begin` is called, then `data` for each piece of its content, and then `end`. */
 export interface FrameListener {
   begin(header: Header): void
-  data(bytes: Uint8Array): void
+  data(bytes: Uint8Array, header: Header): void
   end(header: Header): void
 }
 
@@ -70,7 +78,7 @@ export class FrameParser {
         this.#listener.begin(this.#header)
       }
       const size = Math.min(this.#missingBytes, chunk.length - at)
-      if (size > 0) this.#listener.data(chunk.subarray(at, at + size))
+      if (size > 0) this.#listener.data(chunk.subarray(at, at + size), this.#header)
       at += size
       this.#missingBytes -= size
       if (this.#missingBytes > 0) return
@@ -81,18 +89,14 @@ export class FrameParser {
 
   #takeHeader(): Header {
     const bytes = this.#headerBuffer
-    const header = {
-      type: bytes.readUInt8(1),
-      flags: bytes.readUInt16BE(2),
-      streamId: bytes.readUInt32BE(4),
-      length: bytes.readUInt32BE(8)
-    }
+    const header = decodeHeader(bytes)
     const isAboutConnection = header.type === TYPE.ping || header.type === TYPE.goAway
     if (bytes[0] !== 0 || header.type > TYPE.goAway || isAboutConnection !== (header.streamId === 0))
       throw new Error('an invalid yamux header')
     this.#headerBytes = 0
     this.#missingBytes = header.type === TYPE.data ? header.length : 0
-    if (this.#missingBytes > WINDOW_BYTES) throw new Error(`a yamux frame above ${WINDOW_BYTES} bytes was announced`)
+    if (this.#missingBytes > WINDOW_BYTES_MAX)
+      throw new Error(`a yamux frame above ${WINDOW_BYTES_MAX} bytes was announced`)
     return header
   }
 }

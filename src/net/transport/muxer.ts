@@ -1,0 +1,212 @@
+import { serviceCapabilities, StreamMessageEvent } from '@libp2p/interface'
+import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import type { SendResult } from '@libp2p/utils'
+import { toError } from './errors.js'
+import { copyOf } from './frame-decoder.js'
+import type * as Packages from './libp2p-packages.js'
+import { inMicrotask } from './microtask.js'
+import { StreamAllowance } from './service-streams.js'
+import { WindowUpdates } from './window-updates.js'
+import { WrappedConnection } from './wrapped-connection.js'
+import { decodeHeader, encodeHeader, FLAG, FrameParser, HEADER_BYTES, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
+import type { Header } from './yamux-frames.js'
+
+/**
+ * Maximum streams per connection and direction. It leaves room for our own protocols, snapshots, the DHT's 32 streams,
+ * identify and ping.
+ */
+export const STREAMS_MAX = 128
+/**
+ * A stream's read buffer must be larger than its window, or a paused stream would be reset
+ * (`docs/internals/measured.md`, "A paused reader").
+ */
+export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
+/** This is larger than any of our queues. Our writers wait for `drain`, so only a bug lets them reach it. */
+const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+/** Frames are written as soon as they add up to this many bytes, so that streams learn in time that they must wait. */
+export const JOINED_BYTES_MAX = 192 * 1024
+/** Up to this size, a copy into one buffer costs less than a call of the cipher for each part. */
+const COPIED_BYTES_MAX = 32 * 1024
+/**
+ * A connection is reset if this many frames are sent while it is full. The data of streams wait, but each ping and each
+ * request to open a stream is answered at once, also to a peer that never reads.
+ */
+export const FRAMES_WHILE_FULL_MAX = 4096
+/**
+ * How many streams a peer may open without using them, per `UNUSED_STREAMS_MS`. `STREAMS_MAX` does not limit streams
+ * that are reset at once, yet libp2p starts a negotiation and a timer for each. Our channels retry with a backoff, and
+ * together reach a quarter of this number.
+ */
+export const UNUSED_STREAMS_MAX = 512
+const UNUSED_STREAMS_MS = 30_000
+/**
+ * Once the muxer has ended, the peer has this many ms to close the connection. Until then it counts as connected,
+ * although no stream can be opened.
+ */
+const GOODBYE_MS = 500
+/** A piece is copied if it would keep more memory alive than twice its size plus this many bytes. */
+const SLACK_BYTES = 256
+
+/** The stream muxer for libp2p's options: libp2p's own yamux, on a connection that is wrapped in `MuxedConnection`. */
+export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMuxerFactory {
+  const factory = yamux({
+    maxInboundStreams: STREAMS_MAX,
+    maxOutboundStreams: STREAMS_MAX,
+    maxEarlyStreams: STREAMS_MAX,
+    streamOptions: {
+      maxStreamWindowSize: WINDOW_BYTES_MAX,
+      maxReadBufferLength: READ_BUFFER_BYTES_MAX,
+      maxWriteBufferLength: WRITE_BUFFER_BYTES_MAX
+    }
+  })()
+  return () => ({
+    protocol: factory.protocol,
+    [serviceCapabilities]: ['@libp2p/stream-multiplexing'],
+    createStreamMuxer: (connection) => new MuxedConnection(connection, factory).muxer
+  })
+}
+
+/**
+ * The encrypted connection as yamux sees it. Outgoing frames of one microtask are joined, so that they share a noise
+ * message and a system call. Incoming data frames are passed on in the pieces in which they arrive, each as a frame of
+ * its own: so yamux never buffers one, and each piece can be counted against the limits of its stream first.
+ */
+class MuxedConnection extends WrappedConnection {
+  readonly muxer: StreamMuxer
+  readonly #updates = new WindowUpdates()
+  #isFlushRequested = false
+  #framesWhileFull = 0
+  /** By stream id. */
+  readonly #allowances = new Map<number, StreamAllowance>()
+  /** The streams that the peer has opened since `#countedSinceMs`, except for those that it has used and closed. */
+  #unusedStreams = 0
+  #countedSinceMs = performance.now()
+  #goodbyeTimer: NodeJS.Timeout | undefined
+  readonly #parser = new FrameParser({
+    begin: (header) => {
+      this.#beginFrame(header)
+    },
+    data: (bytes, header) => {
+      this.#passData(header.streamId, bytes)
+    },
+    end: (header) => {
+      if (header.type === TYPE.data) this.#passFlags(header, FLAG.fin | FLAG.reset)
+    }
+  })
+
+  constructor(inner: MessageStream, factory: StreamMuxerFactory) {
+    super(inner)
+    this.muxer = factory.createStreamMuxer(this)
+    inner.addEventListener('idle', () => {
+      if (!this.writableNeedsDrain) return
+      this.#framesWhileFull = 0
+      this.safeDispatchEvent('drain')
+      this.#requestFlush()
+    })
+    this.addEventListener('close', () => {
+      clearTimeout(this.#goodbyeTimer)
+    })
+  }
+
+  /** Takes one whole frame from yamux. Never throws, because yamux also sends from callbacks that catch nothing. */
+  override send(frame: Parameters<MessageStream['send']>[0]): boolean {
+    if (this.writeStatus !== 'writable') return true
+    const header = frame.byteLength === HEADER_BYTES ? decodeHeader(frame.subarray()) : undefined
+    if (header?.type === TYPE.windowUpdate && header.flags === FLAG.none) {
+      if (!this.#updates.add(header.streamId, header.length))
+        this.abort(new Error('the other side sent more than its window allows'))
+      else if (this.#updates.areDue) this.#requestFlush()
+    } else if (this.writableNeedsDrain && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
+      this.abort(new Error('the other side sends requests, and does not read the answers'))
+    } else {
+      this.writeBuffer.append(frame)
+      if (this.writeBufferLength >= JOINED_BYTES_MAX) this.#flush()
+      else this.#requestFlush()
+    }
+    return !this.writableNeedsDrain
+  }
+
+  sendData(data: Parameters<WrappedConnection['sendData']>[0]): SendResult {
+    const sentBytes = data.byteLength
+    this.inner.send(sentBytes <= COPIED_BYTES_MAX ? data.subarray() : data)
+    return { sentBytes, canSendMore: this.inner.writeBufferLength === 0 }
+  }
+
+  #requestFlush(): void {
+    if (this.#isFlushRequested) return
+    this.#isFlushRequested = true
+    inMicrotask(this.#flush)
+  }
+
+  /** Does nothing while the connection is full: the updates for a peer that never reads would pile up. */
+  readonly #flush = (): void => {
+    this.#isFlushRequested = false
+    if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
+    this.writeBuffer.appendAll(this.#updates.take())
+    try {
+      this.processSendQueue()
+    } catch (error) {
+      this.abort(toError(error))
+    }
+  }
+
+  protected read(chunk: Uint8Array): void {
+    if (this.muxer.status !== 'closed') this.#parser.push(chunk)
+    if (this.muxer.status !== 'closed' || this.status !== 'open') return
+    this.#goodbyeTimer ??= setTimeout(() => {
+      this.abort(new Error('the other side said goodbye, and did not close the connection'))
+    }, GOODBYE_MS).unref()
+  }
+
+  #beginFrame(header: Header): void {
+    const isOpening = header.streamId !== 0 && (header.flags & FLAG.syn) !== 0
+    if (isOpening) this.#countOpening()
+    if (header.type === TYPE.data) this.#passFlags(header, FLAG.syn | FLAG.ack)
+    else this.#pass(encodeHeader(header))
+    if (isOpening) this.#allowanceOf(header.streamId)
+  }
+
+  #countOpening(): void {
+    const nowMs = performance.now()
+    if (nowMs - this.#countedSinceMs >= UNUSED_STREAMS_MS) {
+      this.#countedSinceMs = nowMs
+      this.#unusedStreams = 0
+    }
+    if (++this.#unusedStreams > UNUSED_STREAMS_MAX)
+      throw new Error('the other side keeps opening streams that it does not use')
+  }
+
+  /** Passes some flags of a data frame on in an empty window update, which means the same. */
+  #passFlags({ flags, streamId }: Header, mask: number): void {
+    if ((flags & mask) !== 0)
+      this.#pass(encodeHeader({ type: TYPE.windowUpdate, flags: flags & mask, streamId, length: 0 }))
+  }
+
+  #passData(streamId: number, bytes: Uint8Array): void {
+    if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return
+    this.#pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
+    this.#pass(bytes.buffer.byteLength > 2 * bytes.length + SLACK_BYTES ? copyOf(bytes) : bytes)
+  }
+
+  #pass(bytes: Uint8Array): void {
+    if (this.status === 'open') this.dispatchEvent(new StreamMessageEvent(bytes))
+  }
+
+  /** Undefined if no stream with this id is open. */
+  #allowanceOf(streamId: number): StreamAllowance | undefined {
+    const known = this.#allowances.get(streamId)
+    if (known !== undefined) return known
+    const stream = this.muxer.streams.find(({ id }) => id === String(streamId))
+    return stream === undefined ? undefined : this.#watch(streamId, stream)
+  }
+
+  #watch(streamId: number, stream: Stream): StreamAllowance {
+    const allowance = new StreamAllowance(stream)
+    this.#allowances.set(streamId, allowance)
+    stream.addEventListener('close', () => {
+      this.#allowances.delete(streamId)
+      if (stream.direction === 'inbound' && stream.protocol !== '' && this.#unusedStreams > 0) this.#unusedStreams--
+    })
+    return allowance
+  }
+}

@@ -1,0 +1,52 @@
+import type { AbortOptions, MessageStream } from '@libp2p/interface'
+import { AbstractMessageStream } from '@libp2p/utils'
+import { toError } from './errors.js'
+
+/** The unread bytes that a connection may hold between two steps of its handshake, when it has no reader. */
+const UNREAD_BYTES_MAX = 1024 * 1024
+
+/**
+ * A layer between two of libp2p's own, which sees the bytes of a connection in both directions. It ends together with
+ * the connection that it wraps, which may be of any kind: TCP, relayed or encrypted.
+ */
+export abstract class WrappedConnection extends AbstractMessageStream {
+  protected readonly inner: MessageStream
+
+  constructor(inner: MessageStream) {
+    super({ log: inner.log, direction: inner.direction, maxReadBufferLength: UNREAD_BYTES_MAX })
+    this.inner = inner
+    inner.addEventListener('message', ({ data }) => {
+      try {
+        if (data instanceof Uint8Array) this.read(data)
+        else for (const chunk of data) this.read(chunk)
+      } catch (error) {
+        this.abort(toError(error))
+      }
+    })
+    inner.addEventListener('remoteCloseWrite', () => {
+      this.onRemoteCloseWrite()
+    })
+    inner.addEventListener('close', ({ error }) => {
+      this.onTransportClosed(error)
+    })
+  }
+
+  /** Takes bytes that have arrived. @throws {Error} to reset the connection */
+  protected abstract read(chunk: Uint8Array): void
+
+  async close(options?: AbortOptions): Promise<void> {
+    await this.inner.close(options)
+  }
+
+  sendReset(error: Error): void {
+    this.inner.abort(error)
+  }
+
+  sendPause(): void {
+    this.inner.pause()
+  }
+
+  sendResume(): void {
+    this.inner.resume()
+  }
+}
