@@ -85,6 +85,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('network/main'),
     'faults between five nodes in two networks (needs root, iproute2, nftables)'
   ),
+  peers: row(
+    'rest',
+    30,
+    acceptance('peers/main'),
+    'how nodes find each other: names, LANs, NAT (needs root, iproute2, curl)'
+  ),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),

@@ -1,0 +1,21 @@
+/** How nodes find and reach each other, with real processes in network namespaces. */
+import { Options } from '../../bench/options.js'
+import { insideNamespace, ip } from '../../process/namespaces.js'
+import { runChecks } from '../checks.js'
+import { NAME_CHECKS } from './names.js'
+
+const CHECKS = { ...NAME_CHECKS }
+
+const USAGE = `usage: npm run suite -- peers [CHECK...]
+
+${Object.entries(CHECKS)
+  .map(([name, [claim]]) => `  ${name.padEnd(20)}${claim}`)
+  .join('\n')}`
+
+const cannot = process.getuid?.() === 0 ? insideNamespace(import.meta.url)?.cannot : 'only root may'
+if (cannot !== undefined) {
+  console.log(`skipped: no machines can be made here: ${cannot}\n0 passed, 0 failed`)
+  process.exit(0)
+}
+ip('link', 'set', 'lo', 'up')
+await runChecks(USAGE, () => ({ checks: CHECKS, names: new Options(process.argv.slice(2)).words() }))

@@ -1,0 +1,102 @@
+import { setTimeout } from 'node:timers/promises'
+import type { Check } from '../checks.js'
+import { expect } from '../../harness.js'
+import { eventually } from '../../process/processes.js'
+import { addressOf, DOMAIN, LISTEN, oneCluster, Site } from './site.js'
+import type { SiteNode } from './site.js'
+
+const NAME = `db.${DOMAIN}`
+
+/** Starts a node on a new machine. */
+const startAt = async (site: Site, machine: number, name: string, ...args: string[]): Promise<SiteNode> =>
+  site.start(await site.machine(machine), name, [...LISTEN, ...args])
+
+/** Checks of names in `--join`. */
+export const NAME_CHECKS: Readonly<Record<string, Check>> = {
+  'own-name': Site.check('nodes join by a name that appears late, and includes themselves', async (site) => {
+    const first = await startAt(site, 1, 'a')
+    const b = await startAt(site, 2, 'b', '--join', `/dns4/${NAME}/tcp/9080`)
+    const c = await startAt(site, 3, 'c', '--join', 'db:9080') // found in the search domain
+    await b.says(/resolves to no address/)
+    site.names.records.set(NAME, [1, 2, 3].map(addressOf))
+    await oneCluster([first, b, c])
+    const answer = /[^"]*resolves to 10[^"]*/.exec(b.err)?.[0] ?? ''
+    expect.match(answer, '10.77.0.1:9080, 10.77.0.2:9080 (this node), 10.77.0.3:9080')
+    return answer
+  }),
+
+  'frozen-member': Site.check(
+    'a node joins by a name that also has frozen, silent and refusing addresses',
+    async (site) => {
+      // The first three come first in sorted order, and in glibc's. No machine has the address 4.
+      site.names.records.set(NAME, [4, 5, 6, 9].map(addressOf))
+      await site.machine(6)
+      const first = await startAt(site, 9, 'a')
+      const frozen = await startAt(site, 5, 'b', '--join', `${NAME}:9080`)
+      await oneCluster([first, frozen])
+      frozen.signal('SIGSTOP')
+      return `cluster ${await oneCluster([first, await startAt(site, 7, 'c', '--join', `${NAME}:9080`)])}`
+    }
+  ),
+
+  dnsaddr: Site.check('a node joins by TXT records that lead to further names', async (site) => {
+    const { records } = site.names
+    records.set(`_dnsaddr.${NAME}`, [`dnsaddr=/dnsaddr/west.${DOMAIN}`, `dnsaddr=/ip4/${addressOf(8)}/tcp/9080`])
+    records.set(`a.${DOMAIN}`, [addressOf(1)])
+    const first = await startAt(site, 1, 'a')
+    await first.ready()
+    const { peer } = await first.status()
+    records.set(`_dnsaddr.west.${DOMAIN}`, [
+      `dnsaddr=/dns4/a.${DOMAIN}/tcp/9080/p2p/${peer}`,
+      `dnsaddr=/dnsaddr/${NAME}`
+    ])
+    return `cluster ${await oneCluster([first, await startAt(site, 2, 'b', '--join', `/dnsaddr/${NAME}`)])}`
+  }),
+
+  'new-addresses': Site.check('a cluster comes back after all its addresses have changed', async (site) => {
+    const join = ['--join', `${NAME}:9080`]
+    site.names.records.set(NAME, [1, 2, 3].map(addressOf))
+    const before = [
+      await startAt(site, 1, 'a'),
+      await startAt(site, 2, 'b', ...join),
+      await startAt(site, 3, 'c', ...join)
+    ]
+    const id = await oneCluster(before)
+    await before[1]!.curl('/v1/kv/key', '-X', 'PUT', '-d', 'kept')
+    await Promise.all(before.map((node) => node.kill()))
+    const after: SiteNode[] = []
+    for (const [at, name] of ['a', 'b', 'c'].entries()) after.push(await startAt(site, 11 + at, name, ...join))
+    await eventually('all have the stale answer', () => after.every(({ err }) => err.includes('to 10.77.0.1:9080')))
+    site.names.records.set(NAME, [11, 12, 13].map(addressOf))
+    const changedMs = performance.now()
+    expect.is(await oneCluster(after), id)
+    expect.is(await after[2]!.curl('/v1/kv/key'), 'kept')
+    return `${((performance.now() - changedMs) / 1000).toFixed(1)} s after the name has changed`
+  }),
+
+  'dead-name-server': Site.check('a node writes and stops while its name server is dead', async (site) => {
+    const machine = await site.machine(1)
+    const founder = site.start(machine, 'a', LISTEN)
+    await founder.ready()
+    await founder.kill()
+    site.names.isDead = true
+    const node = site.start(
+      machine,
+      'a',
+      [...LISTEN, ...[1, 2, 3, 4, 5, 6].map((i) => `--join=n${i}.${DOMAIN}:9080`)],
+      { RES_OPTIONS: 'timeout:3 attempts:1' }
+    )
+    await node.ready()
+    // A lookup holds its thread for six seconds, three for each search, so a write that waits for one would time out.
+    let count = 0
+    while (!node.err.includes('the name server gives no answer') && count < 300) {
+      await node.curl(`/v1/kv/key${count++}?timeout=4000`, '-X', 'PUT', '-d', 'v')
+      await setTimeout(200)
+    }
+    expect.match(node.err, 'the name server gives no answer')
+    const stoppedMs = performance.now()
+    node.signal('SIGTERM')
+    expect.is((await node.exited).code, 0)
+    return `${count} writes during one lookup; stopped in ${((performance.now() - stoppedMs) / 1000).toFixed(1)} s`
+  })
+}

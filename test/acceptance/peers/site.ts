@@ -1,0 +1,149 @@
+import { execFile } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { ip, Namespace } from '../../process/namespaces.js'
+import { eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import type { Check } from '../checks.js'
+import { NameServer } from './name-server.js'
+
+const SWITCH = 'lan'
+/** The address of this process on the switch, and so of the name server. */
+export const GATEWAY = '10.77.0.250'
+/** Machines try this domain after a name without a dot. */
+export const DOMAIN = 'site.test'
+export const LISTEN = ['--listen', '/ip4/0.0.0.0/tcp/9080']
+
+export const addressOf = (machine: number): string => `10.77.0.${machine}`
+
+/** The kernel removes the cables of an ended namespace some time later, so their names are not used again. */
+let plugCount = 0
+
+/** The fields of `GET /status` that checks read. */
+export interface Status {
+  readonly peer: string
+  readonly clusterId: string | null
+  readonly ready: boolean
+  readonly reasons: readonly string[]
+}
+
+/** A `gokeydb` process in a namespace, which has its HTTP port at 127.0.0.1:8080 there. */
+export class SiteNode extends NodeProcess {
+  readonly name: string
+  readonly #machine: Namespace
+
+  constructor(name: string, machine: Namespace, ...process: ConstructorParameters<typeof NodeProcess>) {
+    super(...process)
+    this.name = name
+    this.#machine = machine
+  }
+
+  /** The body of an HTTP answer. @param words further arguments of curl. Rejects unless the status is 2xx. */
+  async curl(path: string, ...words: string[]): Promise<string> {
+    const args = [
+      ...this.#machine.prefix.slice(1),
+      'curl',
+      '-sSf',
+      '-m',
+      '20',
+      ...words,
+      `http://127.0.0.1:8080${path}`
+    ]
+    return (await promisify(execFile)('nsenter', args)).stdout
+  }
+
+  async status(): Promise<Status> {
+    return JSON.parse(await this.curl('/status')) as Status
+  }
+
+  /** Waits until the node gives this as a reason why it is not ready. */
+  async says(reason: RegExp): Promise<void> {
+    await eventually(
+      `${this.name} says ${reason}`,
+      async () => reason.test((await this.status()).reasons.join()),
+      60_000,
+      500
+    )
+  }
+}
+
+/** Machines on one switch, with a name server. They are network namespaces, and this process is in the switch's. */
+export class Site {
+  readonly names: NameServer
+  readonly directory = temporaryDirectory()
+  readonly #namespaces: Namespace[] = []
+  readonly #nodes: SiteNode[] = []
+
+  private constructor(names: NameServer) {
+    this.names = names
+    writeFileSync(join(this.directory, 'resolv.conf'), `nameserver ${GATEWAY}\nsearch ${DOMAIN}\n`)
+  }
+
+  /** A check that gets a site of its own. If it fails, the ends of the nodes' logs are shown. */
+  static check(claim: string, run: (site: Site) => Promise<string>): Check {
+    return [
+      claim,
+      async () => {
+        ip('link', 'add', SWITCH, 'type', 'bridge', 'mcast_snooping', '0')
+        ip('address', 'add', `${GATEWAY}/24`, 'dev', SWITCH)
+        ip('link', 'set', SWITCH, 'up')
+        const site = new Site(await NameServer.make(GATEWAY))
+        try {
+          return await run(site)
+        } catch (error) {
+          const tails = site.#nodes.flatMap(({ name, err }) => [`${name}:`, ...err.trim().split('\n').slice(-6)])
+          throw Object.assign(error as Error, { details: tails.join('\n') })
+        } finally {
+          await Promise.all(site.#nodes.map((node) => node.kill()))
+          for (const namespace of site.#namespaces) namespace.end()
+          site.names.end()
+          ip('link', 'delete', SWITCH)
+        }
+      }
+    ]
+  }
+
+  /** A namespace without cables, which ends with the site. */
+  async namespace(): Promise<Namespace> {
+    const namespace = await Namespace.make()
+    this.#namespaces.push(namespace)
+    return namespace
+  }
+
+  /**
+   * A machine whose card `wire` is on the switch, at `addressOf(number)`. Its default route leads there too.
+   * @param number 1–249
+   */
+  async machine(number: number): Promise<Namespace> {
+    const machine = await this.namespace()
+    const plug = `plug${++plugCount}`
+    machine.wire(plug, 'wire', `${addressOf(number)}/24`)
+    ip('link', 'set', plug, 'master', SWITCH)
+    machine.ip('route', 'add', 'default', 'via', GATEWAY)
+    return machine
+  }
+
+  /** The command prefix that runs a program on a machine, with the site's name server. */
+  prefixOf(machine: Namespace): string[] {
+    const mount = 'mount --bind "$0" /etc/resolv.conf && exec "$@"'
+    return [...machine.prefix, 'unshare', '--mount', 'sh', '-c', mount, join(this.directory, 'resolv.conf')]
+  }
+
+  /** Starts a node, with the data that a node of this name has left. A cluster that it founds has two partitions. */
+  start(machine: Namespace, name: string, args: readonly string[], environment: Record<string, string> = {}): SiteNode {
+    const words = ['start', '--name', name, '--data', join(this.directory, name), ...args]
+    const variables = { GOKEYDB_CLUSTER_NODES: '2', ...environment }
+    const node = new SiteNode(name, machine, words, variables, this.directory, this.prefixOf(machine))
+    this.#nodes.push(node)
+    return node
+  }
+}
+
+/** Waits until all are ready, and returns the id of their cluster. Throws if they are in several. */
+export async function oneCluster(nodes: readonly SiteNode[]): Promise<string> {
+  for (const node of nodes) await node.ready()
+  const ids = new Set(await Promise.all(nodes.map(async (node) => (await node.status()).clusterId)))
+  const [id] = ids
+  if (ids.size !== 1 || typeof id !== 'string') throw new Error(`the nodes are in the clusters ${[...ids].join(', ')}`)
+  return id
+}
