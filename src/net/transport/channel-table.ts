@@ -34,3 +34,6 @@ export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'r
  * out of the routing table.
  */
 export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'
+
+/** Each byte on a stream of this protocol is sent back. It confirms the arrival of bulk data (`BulkWindow`). */
+export const ECHO_PROTOCOL = '/gokeydb/echo/1.0.0'

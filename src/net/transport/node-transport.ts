@@ -7,7 +7,8 @@ import { DIALLED_SELF } from '../../ports/index.js'
 import type { AddressSource, ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
 import { bareText, parseMultiaddr, peerOfMultiaddr, toMultiaddr } from './addresses.js'
-import { channelNames, channelTable } from './channel-table.js'
+import { echo } from './bulk-window.js'
+import { channelNames, channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import { createCounters } from './counters.js'
 import type { TransportCounters } from './counters.js'
 import { dialFailureOf } from './dial-errors.js'
@@ -136,6 +137,7 @@ export class NodeTransport implements Libp2pTransport {
         streams
       )
     }
+    await this.#node.handle(ECHO_PROTOCOL, echo, streams)
     const { snapshotsPerPeerMax } = this.#limits
     await this.#node.handle(
       SNAPSHOT_PROTOCOL,

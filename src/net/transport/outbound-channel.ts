@@ -2,7 +2,7 @@ import { assert, Backoff, doubling, joinBytes } from '../../base/index.js'
 import type { Bytes, Logger } from '../../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
-import { isFull, PIECE_BYTES } from './backpressure.js'
+import { isFull } from './backpressure.js'
 import type { ChannelRules } from './channel-table.js'
 import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
@@ -84,26 +84,27 @@ export class OutboundChannel implements Writer {
     else this.#reopenIn(waitMs)
   }
 
-  write(): boolean {
+  write(bytesMax: number): number {
     const stream = this.#stream
-    if (stream === undefined || this.#queue.count === 0) return false
+    if (stream === undefined || this.#queue.count === 0) return 0
     if (isFull(stream)) {
       this.#drainTimer ??= this.#awaitDrain(stream)
-      return false
+      return 0
     }
     clearTimeout(this.#drainTimer)
     this.#drainTimer = undefined
     try {
       const before = this.#queue.count
-      const piece = this.#queue.take(PIECE_BYTES)
+      const piece = this.#queue.take(bytesMax)
       stream.send(joinBytes(piece))
       this.#host.counters.bytesSent += piece.length
       this.#host.counters.framesSent += before - this.#queue.count
+      return piece.length
     } catch (error) {
       stream.abort(toError(error))
       this.#detach(stream)
+      return 0
     }
-    return true
   }
 
   /**

@@ -4,7 +4,7 @@ import { Backoff, doubling, isLoopbackMultiaddr } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, TransportInput } from '../../ports/index.js'
 import { addressesOfPeer, bareText, isOnAnotherMachine, toMultiaddr } from './addresses.js'
-import { channelTable } from './channel-table.js'
+import { channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
 import { dialFailureOf, LOOPBACK_ELSEWHERE } from './dial-errors.js'
@@ -57,7 +57,7 @@ export class PeerLink implements ChannelHost {
   readonly log: Logger
   readonly inbound: InboundChannels
   /** Decides which channel or snapshot transfer writes to the peer next. */
-  readonly writeScheduler = new WriteScheduler()
+  readonly writeScheduler = new WriteScheduler(async () => await this.openStream(ECHO_PROTOCOL))
   readonly #host: LinkHost
   /** The connections in use, the oldest first. */
   readonly #connections = new Set<Connection>()

@@ -1,6 +1,6 @@
 import type { Stream } from '@libp2p/interface'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
-import { channelNames, channelTable } from './channel-table.js'
+import { channelNames, channelTable, ECHO_PROTOCOL } from './channel-table.js'
 
 /**
  * Maximum bytes that a peer may send on a stream that it has opened. The longest request is a DHT record with 16
@@ -21,6 +21,7 @@ const CHUNK_OVERHEAD_BYTES = 128
 /** Streams of these protocols have limits of their own. */
 const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
   SNAPSHOT_PROTOCOL,
+  ECHO_PROTOCOL,
   ...channelNames.map((channel) => channelTable[channel].protocol)
 ])
 

@@ -61,16 +61,20 @@ class PieceWriter implements Writer {
     })
   }
 
-  write(): boolean {
+  write(bytesMax: number): number {
     const waiting = this.#waiting
-    if (waiting === undefined || isFull(this.#stream, 0)) return false
-    this.#waiting = undefined
+    if (waiting === undefined || isFull(this.#stream, 0)) return 0
+    const bytes = waiting.piece.subarray(0, bytesMax)
+    const rest = waiting.piece.subarray(bytes.length)
+    this.#waiting = rest.length > 0 ? { ...waiting, piece: rest } : undefined
     try {
-      this.#stream.send(waiting.piece)
-      waiting.resolve()
+      this.#stream.send(bytes)
+      if (rest.length === 0) waiting.resolve()
+      return bytes.length
     } catch (error) {
+      this.#waiting = undefined
       waiting.reject(toError(error))
+      return 0
     }
-    return true
   }
 }

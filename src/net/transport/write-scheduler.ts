@@ -1,13 +1,17 @@
+import type { Stream } from '@libp2p/interface'
 import { assert } from '../../base/index.js'
+import { PIECE_BYTES } from './backpressure.js'
+import { MarkedWindow } from './bulk-window.js'
 import { inMicrotask } from './microtask.js'
 
 /** A source of bytes for one peer. */
 export interface Writer {
   /**
-   * Passes one piece of data to the writer's stream and returns true. Returns false if the writer has no data or the
-   * stream is full; the writer then calls `WriteScheduler.request` when it can write again. Never throws.
+   * Passes one piece of at most `bytesMax` bytes to the writer's stream, and returns its size. Returns 0 if the writer
+   * has no data or the stream is full; the writer then calls `WriteScheduler.request` when it can write again. Never
+   * throws.
    */
-  write(): boolean
+  write(bytesMax: number): number
 }
 
 /**
@@ -17,18 +21,29 @@ export interface Writer {
 export const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = (typeof PRIORITIES)[number]
 
+/** A piece may have this size even if less of the window is free, because each piece has a fixed cost. */
+const PIECE_BYTES_MIN = 16 * 1024
+
 /**
  * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams.
  * The stream that was opened first then fills the connection, and later streams may never be able to write. (Measured
  * here without this class: of 585 SWIM probes that shared a connection with a busy replication stream, only one was
  * answered.) So this class decides when each stream of a peer may write, by priority. Writers of the same priority take
- * turns, one piece each, until the connection accepts no more.
+ * turns, one piece each, until the connection accepts no more. Bulk writers also stop when their common window is full.
  */
 export class WriteScheduler {
   /** The writers of each priority, in the order of their turns. */
   readonly #writers: Readonly<Record<Priority, Writer[]>> = { probes: [], control: [], bulk: [] }
   /** Whether `run` will be called at the end of this tick. */
   #requested = false
+  readonly #window: MarkedWindow
+
+  /** @param openEchoStream opens a stream of `ECHO_PROTOCOL` to the peer */
+  constructor(openEchoStream: () => Promise<Stream>) {
+    this.#window = new MarkedWindow(openEchoStream, () => {
+      this.request()
+    })
+  }
 
   add(writer: Writer, priority: Priority): void {
     this.#writers[priority].push(writer)
@@ -59,10 +74,14 @@ export class WriteScheduler {
     for (const priority of PRIORITIES) {
       const writers = this.#writers[priority]
       for (let idle = 0; idle < writers.length;) {
+        const freeBytes = priority === 'bulk' ? this.#window.freeBytes : PIECE_BYTES
+        if (freeBytes === 0) return
         const writer = writers.shift()
         assert(writer !== undefined, 'the list of writers is not empty')
         writers.push(writer)
-        idle = writer.write() ? 0 : idle + 1
+        const bytes = writer.write(Math.min(Math.max(freeBytes, PIECE_BYTES_MIN), PIECE_BYTES))
+        idle = bytes > 0 ? 0 : idle + 1
+        if (bytes > 0 && priority === 'bulk') this.#window.sent(bytes)
       }
     }
   }

@@ -1,0 +1,176 @@
+import type { Stream } from '@libp2p/interface'
+import { toError } from './errors.js'
+
+/** The smallest window. At 4 Mbit/s, it delays other frames by 65 ms. */
+export const BULK_BYTES_MIN = 32 * 1024
+/** The window on a link about which nothing is known yet. */
+export const BULK_BYTES_FIRST = 64 * 1024
+/**
+ * The largest window. It is reached only on fast links. If such a link suddenly becomes slow, this many bytes may have
+ * to drain before any heartbeat arrives.
+ */
+export const BULK_BYTES_MAX = 2 * 1024 * 1024
+/**
+ * How much the bytes in flight may add to a round trip, in ms. With a higher value, votes, heartbeats and probes wait
+ * longer on a slow link. With a lower value, even a busy node counts as a slow link.
+ */
+const QUEUE_MS = 150
+/**
+ * The window shrinks only if all echoes have been late for this many ms. A slow link delays every round trip, but a
+ * busy node delays only some.
+ */
+const LATE_MS = 1000
+/** How many markers are in flight in a full window, unless they would be closer than `MARKED_BYTES_MIN`. */
+const MARKERS_PER_WINDOW = 4
+const MARKED_BYTES_MIN = 16 * 1024
+/** The most markers that a peer may have unanswered. A window that is full of the closest markers has 128. */
+const MARKERS_MAX = 256
+
+interface Marker {
+  readonly sentMs: number
+  /** The bytes that were sent between the previous marker and this one. */
+  readonly bytes: number
+  /** All bytes that were in flight before it. */
+  readonly inFlightBytes: number
+}
+
+/**
+ * Limits the bulk data in flight on one connection, over all its streams. No frame, whatever its priority, can overtake
+ * bytes that were already written. So the limit is what the link carries in its shortest round trip plus `QUEUE_MS`.
+ *
+ * A connection's bytes are read in order, so the echo of a marker shows that everything before it has arrived. yamux's
+ * own window updates do not tell that: a peer may send them as late as it likes.
+ */
+export class BulkWindow {
+  #bytesAllowed = BULK_BYTES_FIRST
+  #inFlightBytes = 0
+  #unmarkedBytes = 0
+  readonly #markers: Marker[] = []
+  #shortestMs = Infinity
+  /** When the first of the late echoes arrived. Undefined if the last echo was in time. */
+  #lateSinceMs: number | undefined
+
+  /** The bytes that may be sent now. */
+  get freeBytes(): number {
+    return Math.max(0, this.#bytesAllowed - this.#inFlightBytes)
+  }
+
+  /** Whether a marker has to be sent. A full window always has one in flight or due. */
+  get isMarkerDue(): boolean {
+    return this.#unmarkedBytes >= Math.max(MARKED_BYTES_MIN, this.#bytesAllowed / MARKERS_PER_WINDOW)
+  }
+
+  sent(bytes: number): void {
+    this.#inFlightBytes += bytes
+    this.#unmarkedBytes += bytes
+  }
+
+  marked(nowMs: number): void {
+    this.#markers.push({ sentMs: nowMs, bytes: this.#unmarkedBytes, inFlightBytes: this.#inFlightBytes })
+    this.#unmarkedBytes = 0
+  }
+
+  /** Takes the echo of the oldest marker. @returns false if there is none */
+  echoed(nowMs: number): boolean {
+    const marker = this.#markers.shift()
+    if (marker === undefined) return false
+    this.#inFlightBytes -= marker.bytes
+    const tookMs = Math.max(1, nowMs - marker.sentMs)
+    this.#shortestMs = Math.min(this.#shortestMs, tookMs)
+    const allowedMs = this.#shortestMs + QUEUE_MS
+    const carriedBytes = Math.floor((marker.inFlightBytes * allowedMs) / tookMs)
+    if (tookMs <= allowedMs) {
+      this.#lateSinceMs = undefined
+      // only what was really in flight has tested the link (RFC 7661)
+      const testedBytes = Math.min(carriedBytes, 2 * marker.inFlightBytes, BULK_BYTES_MAX)
+      this.#bytesAllowed = Math.max(this.#bytesAllowed, testedBytes)
+    } else if (nowMs - (this.#lateSinceMs ??= nowMs) >= LATE_MS) {
+      this.#bytesAllowed = Math.max(BULK_BYTES_MIN, Math.min(this.#bytesAllowed, carriedBytes))
+    }
+    return true
+  }
+}
+
+/**
+ * The `BulkWindow` of one peer, with the stream on which its markers travel: each is one byte, which the peer sends
+ * back. A window lasts as long as its stream, and the next bulk data begin a new one. So a peer that refuses the stream
+ * still gets data, one first window for each refusal.
+ */
+export class MarkedWindow {
+  readonly #openStream: () => Promise<Stream>
+  readonly #onFree: () => void
+  /** Undefined until bulk data are sent. */
+  #window: BulkWindow | undefined
+  #stream: Stream | undefined
+
+  /**
+   * @param openStream opens a stream whose other end is `echo`
+   * @param onFree is called when a window that was full is no longer
+   */
+  constructor(openStream: () => Promise<Stream>, onFree: () => void) {
+    this.#openStream = openStream
+    this.#onFree = onFree
+  }
+
+  get freeBytes(): number {
+    return this.#window?.freeBytes ?? BULK_BYTES_FIRST
+  }
+
+  /** To be called after bulk data were passed to a stream. Never throws. */
+  sent(bytes: number): void {
+    if (this.#window === undefined) void this.#run((this.#window = new BulkWindow()))
+    this.#window.sent(bytes)
+    if (this.#window.isMarkerDue) this.#mark(this.#window)
+  }
+
+  async #run(window: BulkWindow): Promise<void> {
+    const stream = await this.#openStream().catch(() => undefined)
+    if (stream?.status === 'open') {
+      await new Promise((resolve) => {
+        stream.addEventListener('close', resolve)
+        stream.addEventListener('message', ({ data }) => {
+          this.#takeEchoes(window, data.byteLength)
+        })
+        this.#stream = stream
+        this.#mark(window) // measures the round trip while little is in flight
+      })
+    }
+    this.#window = this.#stream = undefined
+    this.#onFree()
+  }
+
+  #takeEchoes(window: BulkWindow, count: number): void {
+    const wasFull = window.freeBytes === 0
+    for (let index = 0; index < count; index++) {
+      if (!window.echoed(performance.now())) return this.#stream?.abort(new Error('an echo without a marker'))
+    }
+    if (window.isMarkerDue) this.#mark(window)
+    if (wasFull) this.#onFree()
+  }
+
+  #mark(window: BulkWindow): void {
+    if (this.#stream?.writeStatus !== 'writable') return
+    window.marked(performance.now())
+    sendMarkers(this.#stream, 1)
+  }
+}
+
+/** Sends back each marker that arrives on the stream. */
+export function echo(stream: Stream): void {
+  stream.addEventListener('message', ({ data }) => {
+    if (stream.writeStatus === 'writable') sendMarkers(stream, data.byteLength)
+  })
+  stream.addEventListener('remoteCloseWrite', () => {
+    stream.abort(new Error('no more markers follow'))
+  })
+}
+
+/** Resets the stream if too many markers wait. */
+function sendMarkers(stream: Stream, count: number): void {
+  try {
+    if (stream.writeBufferLength + count > MARKERS_MAX) throw new Error('too many markers')
+    stream.send(new Uint8Array(count))
+  } catch (error) {
+    stream.abort(toError(error))
+  }
+}
