@@ -110,7 +110,9 @@ import type {
   RecoveredGroup,
   RefusalCode,
   Refuse,
+  RelayedMember,
   ReportedMaster,
+  RouteReport,
   ScalePlan,
   ScalePlanState,
   SealPosition,
@@ -1191,6 +1193,28 @@ export const activityReplyCodec = message<ActivityReply>('activity reply', {
   ]
 })
 
+export const relayedMemberCodec = message<RelayedMember>('relayed member', {
+  fields: [
+    { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
+    { number: 2, name: 'relay', codec: uint(FORMATS.MemberId), absent: 'undefined' }
+  ]
+})
+
+export const routeReportCodec = message<RouteReport>('route report', {
+  kind: 'route-report',
+  fields: [
+    {
+      number: 1,
+      name: 'direct',
+      codec: uint(FORMATS.MemberId),
+      list: 'packed',
+      countMax: MAP_MEMBER_COUNT_MAX,
+      absent: 'zero'
+    },
+    { number: 2, name: 'relayed', codec: relayedMemberCodec, list: 'repeated', countMax: MAP_MEMBER_COUNT_MAX }
+  ]
+})
+
 export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable message', [
   { number: 8, kind: 'placement-report', codec: placementReportCodec },
   { number: 9, kind: 'change-request', codec: changeRequestCodec },
@@ -1206,7 +1230,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 24, kind: 'cluster-version-request', codec: clusterVersionRequestCodec },
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
-  { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
+  { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
+  { number: 40, kind: 'route-report', codec: routeReportCodec }
 ])
 
 export const forwardCodec = message<Forward>('forward', {
@@ -1252,7 +1277,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 24, kind: 'cluster-version-request', codec: clusterVersionRequestCodec },
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
-  { number: 27, kind: 'activity-reply', codec: activityReplyCodec }
+  { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
+  { number: 40, kind: 'route-report', codec: routeReportCodec }
 ])
 
 export const inviteCodec = message<Invite>('invite', {

@@ -1071,7 +1071,8 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start
+   * there.
    */
   readonly promise: number
 }
@@ -1140,6 +1141,24 @@ export interface NodeActivity {
   readonly loads: readonly BucketLoad[]
 }
 
+/** A member whose last connection with the sender was relayed. */
+export interface RelayedMember {
+  readonly member: MemberId
+  /** Undefined if that connection has ended. */
+  readonly relay: MemberId | undefined
+}
+
+/**
+ * How the sender is connected to the other members. It is sent only while some of them need a relay, and once more when
+ * none does any longer.
+ */
+export interface RouteReport {
+  readonly kind: 'route-report'
+  /** The members to which the sender has a direct connection. */
+  readonly direct: readonly MemberId[]
+  readonly relayed: readonly RelayedMember[]
+}
+
 /** Some kinds of `ClusterMessage`. */
 export type ForwardableMessage =
   | PlacementReport
@@ -1157,6 +1176,7 @@ export type ForwardableMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | RouteReport
 
 /**
  * Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it
@@ -1199,6 +1219,7 @@ export type ClusterMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | RouteReport
 
 /**
  * Everything that a new node needs to join. It passes from `gokeydb invite` to `gokeydb join`, after "gkdb_invite." and

@@ -3,7 +3,7 @@ import type { Logger, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { ValueOverlay } from '../core/kv/index.js'
 import type { DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
-import { Calls } from './calls/calls.js'
+import { Calls, FROM_MEMBERS } from './calls/calls.js'
 import type { Admissions } from './cluster/admitter.js'
 import { ClusterTime } from './cluster/cluster-time.js'
 import { Cluster } from './cluster/cluster.js'
@@ -30,6 +30,7 @@ import { StoreCalls } from './operations/store-calls.js'
 import { FitnessMonitor } from './peers/fitness-monitor.js'
 import { MemberHealth } from './peers/member-health.js'
 import { PeerManager } from './peers/peer-manager.js'
+import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
 import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
@@ -76,6 +77,7 @@ export class NodeParts implements StoreContext {
   readonly mapWatches: MapWatches
   readonly peerManager: PeerManager
   readonly health: MemberHealth
+  readonly routes: Routes
   readonly calls: Calls
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
@@ -148,7 +150,9 @@ export class NodeParts implements StoreContext {
     this.mapWatches = new MapWatches(this.cluster)
     this.peerManager = new PeerManager(this, peersRandom)
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)
+    this.routes = new Routes(this, this.peerManager)
     this.calls = new Calls(this, rebalancerRandom)
+    this.calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) => this.routes.heard(from, report, nowMs))
     this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
@@ -168,6 +172,7 @@ export class NodeParts implements StoreContext {
       this.cluster,
       this.time,
       this.peerManager,
+      this.routes,
       this.rebalancer,
       this.calls,
       this.activity,

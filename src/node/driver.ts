@@ -280,6 +280,7 @@ export class NodeDriver extends LocalApi implements Turn {
       gateway: this.parts.gateway,
       commit: this.parts.commit,
       health: this.parts.health,
+      routes: this.parts.routes,
       rebalancer: this.parts.rebalancer,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,

@@ -1,10 +1,11 @@
+import { relayedOf } from '../ports/index.js'
 import type { ClusterState } from '../ports/index.js'
 import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, presenceFindings } from './member-findings.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
 import { availabilityFindings, safetyFindings } from './partition-findings.js'
-import { withoutSeparatedMasters } from './separations.js'
+import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
 import { Votes, healthOf } from './votes.js'
 import { counted, sentence } from './words.js'
 
@@ -49,6 +50,7 @@ export function overviewOf(gathered: Facts): Overview {
     ...presenceFindings(state, votes),
     ...conditionFindings(facts, state),
     ...safetyFindings(state, votes),
+    ...relayFindings(state),
     ...planFindings(facts, state),
     ...agreementFindings(facts, state)
   ]
@@ -68,14 +70,18 @@ export function overviewOf(gathered: Facts): Overview {
 function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): number | undefined {
   const lowest = Math.max(
     0,
-    Math.min(votes.spare(state.system), ...state.partitions.map((partition) => votes.spareForWrites(partition)))
+    Math.min(
+      spareRelays(state),
+      votes.spare(state.system),
+      ...state.partitions.map((partition) => votes.spareForWrites(partition))
+    )
   )
   return state.hearsMasters || lowest === 0
     ? lowest
     : status.failureTolerance && Math.min(lowest, status.failureTolerance)
 }
 
-function membersOf({ members }: ClusterState, partitions: readonly OverviewPartition[]): OverviewMember[] {
+function membersOf({ members, relayed }: ClusterState, partitions: readonly OverviewPartition[]): OverviewMember[] {
   const masters = new Map<string | undefined, number>()
   const slaves = new Map<string | undefined, number>()
   for (const partition of partitions) {
@@ -91,6 +97,7 @@ function membersOf({ members }: ClusterState, partitions: readonly OverviewParti
       self,
       leaving,
       revoked,
+      relayed: relayedOf(relayed, name),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
       masters: masters.get(name) ?? 0
     }

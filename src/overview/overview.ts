@@ -36,7 +36,7 @@ export interface Health {
 
 export interface OverviewMember extends Pick<
   MemberReport,
-  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'
+  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed'
 > {
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number

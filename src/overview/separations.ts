@@ -1,10 +1,12 @@
 /**
- * What follows for partitions if running members cannot connect to each other. Members tell that after ten seconds of
- * failed attempts.
+ * What follows if running members cannot connect to each other, or only through a relay. Members tell the former after
+ * ten seconds of failed attempts.
  */
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
+import type { Finding } from './overview.js'
 import { Votes } from './votes.js'
+import { agreeing, listed } from './words.js'
 
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
@@ -42,4 +44,22 @@ export function outOfReach(
   )
   return (partition) =>
     unreached.includes(votes.masterOf(partition) ?? '') && !partition.holders.some((name) => reached.has(name))
+}
+
+/** How many nodes may fail while all relayed members keep a relay. Infinity if none is relayed. */
+export const spareRelays = ({ relayed }: ClusterState): number =>
+  relayed.reduce((lowest, { possibleRelays }) => Math.min(lowest, possibleRelays.length - 1), Infinity)
+
+/** The finding about members on which the connections of others depend. */
+export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
+  const exposed = relayed.filter(({ possibleRelays }) => possibleRelays.length === 1)
+  if (exposed.length === 0) return
+  const relays = [...new Set(exposed.flatMap(({ possibleRelays }) => possibleRelays))].sort()
+  const pairs = exposed.map(({ members }) => members.toSorted().join('–')).sort()
+  yield {
+    code: 'single_relay',
+    severity: 'warning',
+    what: `${listed(relays)} must not fail: ${agreeing(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${listed(pairs)}).`,
+    next: 'Add another node that all can reach. Or forward the peer port to a hidden node, and give it that address with --announce.'
+  }
 }

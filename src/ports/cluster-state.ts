@@ -29,6 +29,27 @@ export interface MemberState {
   readonly clockAheadSeconds: number | undefined
 }
 
+/** Two running members that have no direct way to each other. */
+export interface RelayedLink {
+  readonly members: readonly [string, string]
+  /** The member that relays between them. Undefined while they look for another one. */
+  readonly through: string | undefined
+  /** The running members that both reach directly. Any of them can become their relay. */
+  readonly possibleRelays: readonly string[]
+}
+
+/** A member's end of a `RelayedLink`. */
+export interface RelayedPeer extends Pick<RelayedLink, 'through'> {
+  readonly to: string
+}
+
+/** The links of one member, by the name of the other end. */
+export const relayedOf = (links: readonly RelayedLink[], name: string): RelayedPeer[] =>
+  links
+    .filter(({ members }) => members.includes(name))
+    .map(({ members: [one, other], through }) => ({ to: one === name ? other : one, through }))
+    .sort((a, b) => (a.to < b.to ? -1 : 1))
+
 /** A Raft group, with members by name. */
 export interface GroupState {
   /** The last known master. Undefined if there is none, or if it is believed to be gone. */
@@ -71,6 +92,7 @@ export interface ClusterState {
   readonly epoch: number
   /** By name. */
   readonly members: readonly MemberState[]
+  readonly relayed: readonly RelayedLink[]
   /** In the order of the key space. */
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */

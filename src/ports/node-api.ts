@@ -9,7 +9,7 @@ import type {
 } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { FreeSpace } from '../../protocols/replication/messages.js'
-import type { ClusterState, MasterNews } from './cluster-state.js'
+import type { ClusterState, MasterNews, RelayedPeer } from './cluster-state.js'
 import type { ActivityReport, PlacedKey } from './activity.js'
 import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
@@ -163,6 +163,8 @@ export interface MemberReport {
    * where nodes are not connected to all others.
    */
   readonly reached: boolean | undefined
+  /** The running members to which this member has no direct way, each with the member that relays. */
+  readonly relayed: readonly RelayedPeer[]
   /**
    * Smoothed round-trip time to the member in ms. Undefined for this node itself, and for a member that has not
    * answered a probe yet.

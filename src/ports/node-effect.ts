@@ -35,6 +35,7 @@ export type NodeEffect =
   | { readonly kind: 'resolve'; readonly source: AddressSource }
   | { readonly kind: 'hang-up'; readonly peer: PeerId }
   | { readonly kind: 'trust'; readonly peer: PeerId; readonly isMember: boolean }
+  | { readonly kind: 'use-relays'; readonly peers: readonly PeerId[] }
   | { readonly kind: 'find-addresses'; readonly peer: PeerId }
   | { readonly kind: 'discover'; readonly rendezvous: string }
   /**
@@ -63,7 +64,10 @@ export type DiskReader = Pick<
   'batchBytesMax' | 'memoryBytesMax' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'
 >
 /** The methods of the transport that change nothing. A node calls them directly. */
-export type TransportReader = Pick<Transport, 'self' | 'multiaddrs' | 'isConnected' | 'peerAt' | 'arrivedValueBytes'>
+export type TransportReader = Pick<
+  Transport,
+  'self' | 'multiaddrs' | 'isConnected' | 'peerAt' | 'relayOf' | 'arrivedValueBytes'
+>
 
 /** Carries out a node's effects, in production and in the simulator. */
 export class EffectRunner implements Effects {
@@ -110,6 +114,9 @@ export class EffectRunner implements Effects {
         return
       case 'trust':
         transport.trust(effect.peer, effect.isMember)
+        return
+      case 'use-relays':
+        transport.useRelays(effect.peers)
         return
       case 'find-addresses':
         transport.findAddresses(effect.peer)

@@ -41,6 +41,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       multiaddrs: () => read(() => transport.multiaddrs()),
       isConnected: (peer) => read(() => transport.isConnected(peer)),
       peerAt: (multiaddr) => read(() => transport.peerAt(multiaddr)),
+      relayOf: (peer) => read(() => transport.relayOf(peer)),
       arrivedValueBytes: (peer) => read(() => transport.arrivedValueBytes(peer))
     }
   }

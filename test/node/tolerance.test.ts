@@ -93,6 +93,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
         map,
         replicas: [],
         reported: () => undefined,
+        relayedPairs: () => [],
         isRunning: () => true,
         isPresent: () => true,
         reportOf: (partition) => ({
@@ -118,6 +119,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
         nowMs: 0,
         map,
         reported: () => undefined,
+        relayedPairs: () => [],
         isRunning: () => true,
         isPresent: () => true,
         reportOf: () => undefined,

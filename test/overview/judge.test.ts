@@ -25,12 +25,16 @@ const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Fact
   ...said
 })
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
+const relayedBy = (...possibleRelays: string[]): Facts =>
+  factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })
 const nextOf = (facts: Facts, code: string): string =>
   overviewOf(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
 
 const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string]> = [
   ['one node runs alone', factsOf(wellState(1, 4)), 'ok'],
   ['two nodes run', factsOf(wellState(2, 4)), 'ok'],
+  ['two members have one relay', relayedBy('n2'), 'warning single_relay'],
+  ['they could use another', relayedBy('n2', 'n3'), 'ok'],
   ['a new partition has no master yet', factsOf(withPartition(seven, 1, { master: undefined })), 'ok'],
   [
     'that lasts',

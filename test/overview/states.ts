@@ -22,6 +22,7 @@ export function wellState(memberCount: number, partitionCount: number): ClusterS
     Array.from({ length: memberCount < 3 ? 1 : 3 }, (_, at) => names[(first + at) % memberCount] as string)
   return {
     epoch: 7,
+    relayed: [],
     hearsMasters: true,
     replaceAfterMs: 300_000,
     isPlacedByFile: false,

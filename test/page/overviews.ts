@@ -29,6 +29,7 @@ export function healthy(nodeCount: number, partitionCount: number): Seen {
       self: at === 0,
       leaving: false,
       revoked: false,
+      relayed: [],
       masters,
       replicas
     }

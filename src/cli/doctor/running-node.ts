@@ -51,6 +51,7 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   writes_refused: 'disk',
   clock_skew: 'clock',
   members_separated: 'reachability',
+  single_relay: 'reachability',
   cut_off: 'reachability',
   out_of_reach: 'reachability',
   mixed_versions: 'versions',

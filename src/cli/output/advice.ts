@@ -17,6 +17,8 @@ export interface AdvisedMember {
   /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
   readonly multiaddrs?: readonly string[]
+  /** The members to which this member has no direct way, each with the member that relays. */
+  readonly relayed?: ReadonlyArray<{ readonly to: string; readonly through: string | null }>
   /** The running members that this member cannot connect to. Null if it has not answered. */
   readonly cannotReach?: readonly string[] | null
 }
@@ -95,12 +97,13 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
       : []),
     ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
     ...unreachedAdvice(members),
+    ...relayAdvice(members),
     ...(failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
       ? []
       : [
           isAwaitingCopies
             ? `wait until ${name} is ready before you stop or replace another node`
-            : toleranceText(failureTolerance, missing.length > 0, admitted.length)
+            : toleranceText(failureTolerance, missing.length > 0, admitted)
         ])
   ]
 }
@@ -113,6 +116,17 @@ function unreachedAdvice(members: readonly AdvisedMember[]): readonly string[] {
     return [
       `${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`
     ]
+  })
+}
+
+/** One sentence for each member and each of its relays. A pair is named once. */
+function relayAdvice(members: readonly AdvisedMember[]): readonly string[] {
+  return members.flatMap(({ name, relayed = [] }) => {
+    const later = relayed.filter(({ to }) => to > name)
+    return [...new Set(later.map(({ through }) => through))].map((relay) => {
+      const names = later.flatMap(({ to, through }) => (through === relay ? [to] : [])).join(', ')
+      return `${name} has no direct way to ${names}: ${relay === null ? 'it looks for a relay' : `relayed by ${relay}`}`
+    })
   })
 }
 
@@ -171,11 +185,13 @@ export const fullDiskAdvice = (name: string): string =>
 
 export const isUnreachable = (health: string): boolean => health === 'dead' || health === 'left' || health === 'unknown'
 
-function toleranceText(failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
+function toleranceText(failureTolerance: number, isOneMissing: boolean, admitted: readonly AdvisedMember[]): string {
   if (failureTolerance > 0)
     return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
-  if (memberCount < MEMBERS_TO_LOSE_ONE)
+  if (admitted.some(({ relayed = [] }) => relayed.length > 0))
+    return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies, and the relayed members can all reach a second node`
+  if (admitted.length < MEMBERS_TO_LOSE_ONE)
     return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} copies`
   return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies that have caught up: if a node has just started, ask again in a moment`
 }

@@ -183,7 +183,7 @@ export class CoordinatorService implements ChangeReview {
    * to the coordinator.
    */
   #toleranceOf(map: ClusterMap, nowMs: number): number | undefined {
-    const { replicas, health } = this.#node
+    const { replicas, health, routes } = this.#node
     return failureTolerance({
       nowMs,
       map,
@@ -191,7 +191,8 @@ export class CoordinatorService implements ChangeReview {
       reportOf: (partition) => this.#reports.of(partition),
       isRunning: (member: MemberId) => health.isRunning(member) && !health.isHanging(member),
       isPresent: (member: MemberId) => health.isPresent(member),
-      reported: () => 0
+      reported: () => 0,
+      relayedPairs: () => routes.pairs
     })
   }
 }

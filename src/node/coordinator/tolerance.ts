@@ -3,6 +3,8 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { rolesOf } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
+import { spareRelays } from '../peers/routes.js'
+import type { RelayedPair } from '../peers/routes.js'
 import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
@@ -37,6 +39,8 @@ export interface ToleranceView {
    * has sent that number.
    */
   reported(): number | undefined
+  /** The pairs of members that are connected only through a relay. */
+  relayedPairs(): readonly RelayedPair[]
 }
 
 /**
@@ -50,6 +54,7 @@ export interface ToleranceView {
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
  * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
+ * - Members that have no direct way to each other must keep a relay, whether or not they share a partition.
  */
 export function failureTolerance({
   nowMs,
@@ -58,7 +63,8 @@ export function failureTolerance({
   reportOf,
   isRunning,
   isPresent,
-  reported
+  reported,
+  relayedPairs
 }: ToleranceView): number | undefined {
   if (map === undefined) return 0
   const spare = (partition: PartitionId, voters: readonly MemberId[]): number => {
@@ -68,7 +74,7 @@ export function failureTolerance({
   }
   const local = new Set<PartitionId>()
   const lostHere = new Set<PartitionId>()
-  let lowest = Infinity
+  let lowest = spareRelays(relayedPairs())
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
     // contradicted: its log conflicts with the master's log.

@@ -25,6 +25,13 @@ export interface PeerHealth {
   isSilent(member: MemberId, nowMs: number): boolean
   /** Whether a peer that is present has not answered lately, and may soon be declared dead. */
   isSuspect(peer: PeerId): boolean
+  /** Whether a member is alive and not connected, and the last attempt to connect to it has failed. */
+  isOutOfReach(peer: PeerId, nowMs: number): boolean
+  /**
+   * The connected members that get this node's periodic reports. In a large cluster, these are only the ones whose
+   * connections stay open anyway, and the voters of the cluster map.
+   */
+  audience(): PeerId[]
   /** The generation (start count) of a peer's newest process, or undefined if this node has heard of none. */
   generationOf(peer: PeerId): Generation | undefined
 }

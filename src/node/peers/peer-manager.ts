@@ -234,6 +234,19 @@ export class PeerManager implements PeerHealth {
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
+  isOutOfReach(peer: PeerId, nowMs: number): boolean {
+    return this.#unreached.hasFailed(peer, nowMs) && this.#membership.get(peer)?.record.health === 'alive'
+  }
+
+  audience(): PeerId[] {
+    const { cluster } = this.#node
+    const isKept = (member: MemberId, peer: PeerId): boolean =>
+      !this.usesOverlay || this.#membership.needsConnection(peer) || cluster.map?.systemVoters.includes(member) === true
+    return (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
+      peer !== undefined && cluster.isAccepted(peer) && isKept(id, peer) ? [peer] : []
+    )
+  }
+
   /**
    * Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes
    * through other nodes.

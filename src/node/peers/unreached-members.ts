@@ -26,8 +26,8 @@ interface Failures {
 
 /**
  * Members that this node has tried in vain to connect to, although they are not known to be dead. A missing connection
- * alone does not count, because it may never have been needed. This is only for reports and the log: no decision
- * depends on it.
+ * alone does not count, because it may never have been needed. It serves reports, the log, and the
+ * decision to look for relays.
  */
 export class UnreachedMembers {
   readonly #failures = new Map<PeerId, Failures>()
@@ -81,6 +81,11 @@ export class UnreachedMembers {
   has(peer: PeerId, generation: Generation, nowMs: number): boolean {
     const known = this.#current(peer, nowMs)
     return known?.generation === generation && known.lastMs - known.firstMs >= UNREACHED_AFTER_MS
+  }
+
+  /** Whether the last attempt to connect to a member has failed. */
+  hasFailed(peer: PeerId, nowMs: number): boolean {
+    return this.#current(peer, nowMs) !== undefined
   }
 
   /** Whether other nodes have confirmed that an unreached member was running all that time. */

@@ -6,6 +6,7 @@ import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { Findings } from './survey.js'
 import { hasData } from '../coordinator/master-reports.js'
+import { relayedLinks } from './reports.js'
 import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []
@@ -27,11 +28,13 @@ export class ClusterStates {
     if (map === undefined) return undefined
     const members = memberStates(view, map)
     const mayLead = possibleMasters(view, map)
-    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead]))) return this.#state
+    const relayed = relayedLinks(view)
+    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed]))) return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))
     this.#state = {
       epoch: map.epoch,
       members,
+      relayed,
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // A plan may want a new partition elsewhere before its first report has come.

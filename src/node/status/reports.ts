@@ -1,12 +1,21 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
 import { memberById, memberByPeer } from '../../core/cluster-map/index.js'
-import type { MemberReport, NodeCounts, NodeOptions, PartitionReport, ReplicaRole } from '../../ports/index.js'
+import type {
+  MemberReport,
+  NodeCounts,
+  NodeOptions,
+  PartitionReport,
+  RelayedLink,
+  ReplicaRole
+} from '../../ports/index.js'
+import { relayedOf } from '../../ports/index.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { PeerManager } from '../peers/peer-manager.js'
+import type { Routes } from '../peers/routes.js'
 import type { Gateway } from '../requests/gateway.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica.js'
@@ -26,6 +35,7 @@ export interface NodeView {
   readonly gateway: Gateway
   readonly commit: GroupCommit
   readonly health: MemberHealth
+  readonly routes: Routes
   readonly rebalancer: Rebalancer
   readonly unstoredBytes: number
   readonly logBytes: number
@@ -55,8 +65,19 @@ export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
   reportOf: (partition) => view.rebalancer.reports.of(partition),
   isRunning: (member) => view.peerManager.isRunning(member) && !view.health.isHanging(member),
   isPresent: (member) => view.peerManager.isPresent(member),
-  reported: () => view.rebalancer.reportedTolerance(view.nowMs)
+  reported: () => view.rebalancer.reportedTolerance(view.nowMs),
+  relayedPairs: () => view.routes.pairs
 })
+
+/** The pairs of running members that have no direct way to each other, by name. */
+export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLink[] {
+  const nameOf = (member: MemberId): string => (map && memberById(map, member)?.name) ?? `member ${member}`
+  return routes.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
+    members: [nameOf(one), nameOf(other)],
+    through: relay === undefined ? undefined : nameOf(relay),
+    possibleRelays: possibleRelays.map(nameOf)
+  }))
+}
 
 /** Number of partitions that have no master, as far as this node knows. */
 export const masterless = (view: NodeView): number => masterlessCount(toleranceView(view))
@@ -65,7 +86,9 @@ export const masterless = (view: NodeView): number => masterlessCount(toleranceV
  * Reports about all members in the cluster map and all other peers known to the membership protocol: this node first,
  * then the rest by name.
  */
-export function memberReports({ options, cluster, peerManager, nowMs }: NodeView): MemberReport[] {
+export function memberReports(view: NodeView): MemberReport[] {
+  const { options, cluster, peerManager, nowMs } = view
+  const links = relayedLinks(view)
   const reports = new Map<string, MemberReport>()
   const { map } = cluster
   const replicasOf = (id: MemberId | undefined): number | undefined =>
@@ -86,6 +109,7 @@ export function memberReports({ options, cluster, peerManager, nowMs }: NodeView
       http: record.http,
       self: record.peer === options.peer,
       reached: record.peer === options.peer || (peerManager.usesOverlay ? undefined : cluster.isAccepted(record.peer)),
+      relayed: memberId === undefined ? [] : relayedOf(links, record.name),
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,
       localHealth,
       leaving: isLeaving(memberId),
@@ -107,6 +131,7 @@ export function memberReports({ options, cluster, peerManager, nowMs }: NodeView
       http: '',
       self: false,
       reached: false,
+      relayed: [],
       rttMs: undefined,
       localHealth: undefined,
       leaving: member.leaving,

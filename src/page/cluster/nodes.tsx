@@ -68,11 +68,17 @@ export function Nodes({ members, chosenNode, onChoose }: NodesProps): JSX.Elemen
   )
 }
 
-function stateOf({ health, revoked, leaving }: Member): JSX.Element {
+function stateOf({ health, revoked, leaving, relayed }: Member): JSX.Element {
+  const relays = [...new Set(relayed.flatMap(({ through }) => through ?? []))]
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (
     <>
-      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}{' '}
+      {relays.length > 0 && (
+        <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
+          <Badge>relayed by {relays.join(', ')}</Badge>
+        </span>
+      )}
     </>
   )
 }

@@ -289,6 +289,7 @@ export class FakeNode implements NodeApi {
         http: '',
         self: true,
         reached: true,
+        relayed: [],
         rttMs: undefined,
         localHealth: 0,
         leaving: false,

@@ -5,6 +5,11 @@ import { mentions } from '../request/form.js'
 import { jsonBytes } from '../answer/to-json.js'
 import { freeSpace } from './status.js'
 
+export const relayedSchema = s.list(
+  s.object({ to: s.text(), through: s.nullable(s.text()) }),
+  'The members to which it has no direct way, each with the member that relays.'
+)
+
 /** `src/ports/node-api.ts` explains each field. */
 const memberSchema = s.namedObject(
   'Member',
@@ -20,6 +25,7 @@ const memberSchema = s.namedObject(
     http: s.text(),
     self: s.flag(),
     reached: s.nullable(s.flag()),
+    relayed: relayedSchema,
     rttMs: s.nullable(s.number()),
     localHealth: s.nullable(s.whole()),
     leaving: s.flag(),

@@ -5,6 +5,7 @@ import { errorObject } from '../answer/error-status.js'
 import type { Exchange } from '../exchange.js'
 import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from '../answer/reply.js'
+import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
 import { eventHeaders } from '../store/watch-route.js'
@@ -54,6 +55,7 @@ const overviewSchema = s.namedObject('Overview', {
       self: s.flag(),
       leaving: s.flag(),
       revoked: s.flag(),
+      relayed: relayedSchema,
       replicas: s.whole(),
       masters: s.whole()
     })

@@ -1,0 +1,144 @@
+import type { MemberId, PeerId } from '../../base/index.js'
+import type { RelayedMember, RouteReport } from '../../../protocols/cluster/index.js'
+import { RELAYS_MAX } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { PeerHealth } from './peer-health.js'
+
+/** How often the connections are looked at, in ms. The transport does not report that a direct way has appeared. */
+const CHECK_EVERY_MS = 500
+/** A node keeps its reservations for this many ms after it last lacked a direct way to a member. */
+const RESERVED_MS = 30_000
+/** While a member stays out of reach, other relays are tried after this many ms: longer than a dial takes to fail. */
+const ROTATE_EVERY_MS = 5000
+/** A report is repeated after this many ms, in case it was lost. */
+const REPEAT_MS = 10_000
+/** A report expires after this many ms, because the one that withdraws it is sent only once. */
+const REPORT_EXPIRES_MS = 2.5 * REPEAT_MS
+
+/** Two members that have no direct way to each other. */
+export interface RelayedPair {
+  readonly members: readonly [MemberId, MemberId]
+  /** The relay that connects them. Undefined while they look for another one. */
+  readonly relay: MemberId | undefined
+  /** The running members that both reach directly. Any of them can become their relay. */
+  readonly possibleRelays: readonly MemberId[]
+}
+
+/** How many nodes may fail, whichever they are, while the pairs keep a relay. Infinity if there is no pair. */
+export const spareRelays = (pairs: readonly RelayedPair[]): number =>
+  pairs.reduce((lowest, { possibleRelays }) => Math.min(lowest, Math.max(0, possibleRelays.length - 1)), Infinity)
+
+/**
+ * Chooses this node's relays, and knows which members depend on relays (`DESIGN.md`, "Relays"). It neither reserves nor
+ * sends anything while this node reaches all members directly.
+ */
+export class Routes {
+  /** `tick` is called at least once a second anyway. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: NodeContext
+  readonly #peers: PeerHealth
+  /** The members whose last connection to this node was relayed. */
+  #indirect = new Set<MemberId>()
+  /** The newest report of each member that has relayed connections, including this node. */
+  readonly #reports = new Map<MemberId, RouteReport & { readonly untilMs: number }>()
+  #relays: readonly PeerId[] = []
+  #reservedUntilMs = -Infinity
+  #checkAtMs = 0
+  #sent = { text: '', atMs: -Infinity }
+
+  constructor(node: NodeContext, peers: PeerHealth) {
+    this.#node = node
+    this.#peers = peers
+  }
+
+  /** The pairs of running members that need a relay, each once. */
+  get pairs(): RelayedPair[] {
+    const pairs = new Map<string, RelayedPair>()
+    const isRunning = (member: MemberId): boolean => this.#peers.isRunning(member)
+    for (const [one, { direct, relayed }] of this.#reports) {
+      if (!isRunning(one)) continue
+      const reached = new Set(direct.filter(isRunning))
+      for (const { member: other, relay } of relayed) {
+        const members = one < other ? ([one, other] as const) : ([other, one] as const)
+        if (!isRunning(other) || pairs.has(members.join())) continue
+        // Without the other side's report, only the present relay is known to reach both.
+        const ofOther = this.#reports.get(other)?.direct ?? (relay === undefined ? [] : [relay])
+        pairs.set(members.join(), { members, relay, possibleRelays: ofOther.filter((each) => reached.has(each)) })
+      }
+    }
+    return [...pairs.values()]
+  }
+
+  /** Takes another member's report. */
+  heard(from: PeerId, report: RouteReport, nowMs: number): void {
+    const member = this.#node.cluster.memberOf(from)
+    if (member !== undefined) this.#keep(member, report, nowMs)
+  }
+
+  #keep(member: MemberId, report: RouteReport, nowMs: number): void {
+    if (report.relayed.length === 0) this.#reports.delete(member)
+    else this.#reports.set(member, { ...report, untilMs: nowMs + REPORT_EXPIRES_MS })
+  }
+
+  tick(nowMs: number): void {
+    const { cluster, transport } = this.#node
+    const { map, selfMember } = cluster
+    if (nowMs < this.#checkAtMs || map === undefined || selfMember === undefined) return
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    for (const [member, { untilMs }] of this.#reports) if (untilMs <= nowMs) this.#reports.delete(member)
+    const direct: MemberId[] = []
+    const relayed: RelayedMember[] = []
+    let isAnyOutOfReach = false
+    for (const { id: member, peer } of map.members) {
+      if (peer === undefined || member === selfMember) continue
+      const relay = transport.relayOf(peer)
+      if (relay !== undefined) relayed.push({ member, relay: cluster.memberOf(relay) })
+      else if (cluster.isAccepted(peer)) direct.push(member)
+      else {
+        isAnyOutOfReach ||= this.#peers.isOutOfReach(peer, nowMs)
+        if (this.#indirect.has(member)) relayed.push({ member, relay: undefined })
+      }
+    }
+    this.#indirect = new Set(relayed.map(({ member }) => member))
+    if (isAnyOutOfReach || relayed.length > 0) this.#reservedUntilMs = nowMs + RESERVED_MS
+    const report: RouteReport = { kind: 'route-report', direct, relayed }
+    const turn = isAnyOutOfReach ? Math.floor(nowMs / ROTATE_EVERY_MS) : undefined
+    this.#reserve(nowMs < this.#reservedUntilMs ? this.#choose(report, turn) : [])
+    this.#keep(selfMember, report, nowMs)
+    this.#tell(report, nowMs)
+  }
+
+  /**
+   * The relays that are in use stay. Then come members that need no relay themselves, since the others are likely to
+   * share this node's home. Before any pair is relayed, the two kinds look alike, so all get their turn.
+   * @param turn changes from time to time while the present relays do not lead to all members
+   */
+  #choose({ direct, relayed }: RouteReport, turn: number | undefined): PeerId[] {
+    const { cluster } = this.#node
+    const inUse = direct.filter((member) => relayed.some(({ relay }) => relay === member))
+    const open = direct.filter((member) => !inUse.includes(member) && !this.#reports.has(member))
+    const others = direct.filter((member) => !inUse.includes(member) && this.#reports.has(member))
+    const ranked = [...inUse, ...open, ...others]
+    // The first place is kept for the best, so that the search does not cut the connections that work.
+    const kept = turn === undefined ? ranked : ranked.slice(0, Math.min(Math.max(1, inUse.length), RELAYS_MAX - 1))
+    const rest = ranked.slice(kept.length)
+    const from = ((turn ?? 0) * (RELAYS_MAX - kept.length)) % Math.max(1, rest.length)
+    return [...kept, ...rest.slice(from), ...rest.slice(0, from)]
+      .slice(0, RELAYS_MAX)
+      .flatMap((member) => cluster.peerOf(member) ?? [])
+  }
+
+  #reserve(peers: readonly PeerId[]): void {
+    if (peers.join() === this.#relays.join()) return
+    this.#relays = peers
+    this.#node.effects.ask({ kind: 'use-relays', peers })
+  }
+
+  /** Sends the report if it has changed, and now and then while it names a relayed member. */
+  #tell(report: RouteReport, nowMs: number): void {
+    const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
+    if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return
+    this.#sent = { text, atMs: nowMs }
+    for (const peer of this.#peers.audience()) this.#node.outbox.cluster(peer, report)
+  }
+}
