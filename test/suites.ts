@@ -39,6 +39,7 @@ const SEED_COUNTS = {
   '--edits': 8,
   '--store': 10,
   '--revocations': 8,
+  '--relays': 8,
   '--segments': 4
 }
 const MANY_SEED_COUNTS = Object.fromEntries(Object.entries(SEED_COUNTS).map(([kind, count]) => [kind, 10 * count]))

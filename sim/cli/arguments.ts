@@ -53,6 +53,7 @@ What to run
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --revocations        nodes restart and are cut off while tokens are revoked, whose holders go on trying
+  --relays             nodes behind NAT replicate through one or two public ones, which restart
   --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
                        ${WORKLOADS.join(', ')}
   --segments           with any of these: nodes run the real log in tiny segments, and some values are long
@@ -155,6 +156,7 @@ const FLAGGED_KINDS = [
   'losses',
   'edits',
   'access',
+  'relays',
   'revocations'
 ] as const
 const FLAGS: ReadonlySet<string> = new Set([
@@ -171,6 +173,7 @@ const FLAGS: ReadonlySet<string> = new Set([
   '--losses',
   '--edits',
   '--access',
+  '--relays',
   '--revocations',
   '--segments',
   '--keep',

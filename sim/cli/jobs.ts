@@ -8,6 +8,7 @@ import {
   lyingScenario,
   movingScenario,
   onSegments,
+  relayingScenario,
   revokingScenario,
   scalingScenario,
   steadyScenario,
@@ -36,6 +37,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `edits`: configuration files and commands disagree.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
+ * - `relays`: nodes behind NAT.
  * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
  * - `store=KIND`: one of them.
  */
@@ -50,6 +52,7 @@ export type ScenarioKind =
   | 'edits'
   | 'access'
   | 'revocations'
+  | 'relays'
   | 'store'
   | `store=${Workload}`
 
@@ -110,6 +113,8 @@ function loadOrDraw(job: Job): Scenario {
       return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'revocations':
       return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'relays':
+      return relayingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

@@ -110,6 +110,11 @@ export const RUN_PROMISES = {
    * that no plan is running.
    */
   status: 'the status that a node reports for a healed cluster is correct',
+  /**
+   * Only with `homes`. Every node also reports who is relayed by whom. If the reported tolerance allows it, a relay is
+   * then killed: writes must go on, and the others must connect again.
+   */
+  routes: 'in a healed cluster all members are connected, and through a relay only where no direct way is open',
   /** The promised time is the answer "done" to the revocation. Such a write must not be applied later either. */
   revocation: 'no default read or write succeeds that began after its token was revoked',
   /** Requests are answered, and all keys can be read and written again. */

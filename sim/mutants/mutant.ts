@@ -58,6 +58,7 @@ export interface Mutant extends Edit {
     | 'edits'
     | 'access'
     | 'revocations'
+    | 'relays'
     | 'store'
     | `store=${Workload}`
   /** Set if the random scenarios are run with `--segments`. */

@@ -10,6 +10,7 @@ export {
 export type { DrawOptions } from './draw-scenario.js'
 export { accessScenario, revokingScenario } from './access.js'
 export { editingScenario } from './edits.js'
+export { relayingScenario } from './relays.js'
 export { onSegments } from './segments.js'
 export { storeScenario } from './store.js'
 export { losingScenario } from './losses.js'

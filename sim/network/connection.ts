@@ -7,7 +7,7 @@ import type { LinkEnd } from './in-flight.js'
 import type { Link } from './link.js'
 
 /** How long Linux retransmits without an answer before it drops a connection (`tcp_retries2`), in virtual µs. */
-const TCP_GIVES_UP_US = 924_600_000
+export const TCP_GIVES_UP_US = 924_600_000
 
 export interface WaitingFrame extends Queued {
   readonly channel: ChannelName
@@ -40,6 +40,10 @@ export class Peer {
   waiting: ChannelQueue<WaitingFrame> | undefined
   /** Whether the node trusts the peer. An untrusted peer may send neither snapshots nor frames of more than 64 KiB. */
   isTrusted = false
+  /** Whether the node trusts the peer as a member. Only members relay for each other. */
+  isMember = false
+  /** Whether the newest connection was relayed. */
+  wasRelayed = false
   /**
    * Whether the peer refuses this process, because the peer is already connected to another process with our peer id.
    * The peer will soon close the connection.
@@ -61,9 +65,10 @@ export interface EndOwner {
   closed(peer: Peer, reason: string): void
 }
 
-/** A snapshot stream on a connection. `SnapshotStream` implements this interface. */
+/** A stream on a connection: a `SnapshotStream`, or a relayed connection (`Circuit`). */
 export interface EndStream {
-  readonly receiver: End
+  /** The end that receives a snapshot; undefined for other streams. */
+  readonly receiver: End | undefined
   /** To be called when one side's connection has closed. */
   endClosed(end: End): void
 }
@@ -78,10 +83,12 @@ export interface EndParts {
 }
 
 /** Creates an open connection: each owner gets one end of it. */
-export function joinEnds(own: EndParts, others: EndParts): void {
+export function joinEnds(own: EndParts, others: EndParts): End {
   const end = new End(own, others)
   own.peer.ends.push(end)
   others.peer.ends.push(end.other)
+  own.peer.wasRelayed = others.peer.wasRelayed = own.link.relay !== undefined
+  return end
 }
 
 /**
@@ -225,3 +232,7 @@ export class End implements LinkEnd {
     for (const stream of [...this.streams]) stream.endClosed(this)
   }
 }
+
+/** Whether the other end of this connection would answer a ping. */
+export const answers = (end: End): boolean =>
+  end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut

@@ -68,6 +68,8 @@ const LOSS_NOTICED_US = 200_000
 export class Link {
   readonly from: string
   readonly to: string
+  /** The peer through which the link leads; undefined for a direct one. */
+  readonly relay: PeerId | undefined = undefined
   /** Whether nothing gets through. */
   isCut = false
   #options: LinkOptions

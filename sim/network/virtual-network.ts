@@ -2,7 +2,8 @@ import type { Multiaddr, PeerId, Prng } from '../../src/base/index.js'
 import { channelLimits, snapshotLimits } from '../../src/ports/index.js'
 import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
-import { joinEnds } from './connection.js'
+import { Circuit } from './circuit.js'
+import { answers, joinEnds } from './connection.js'
 import type { End } from './connection.js'
 import { Link } from './link.js'
 import type { LinkHost } from './link.js'
@@ -11,7 +12,7 @@ import type { LinkOptions } from './link-options.js'
 import { NameServer } from './name-server.js'
 import { SnapshotStream } from './snapshot-stream.js'
 import type { SnapshotHost } from './snapshot-stream.js'
-import type { TransportNetwork, VirtualTransport } from './virtual-transport.js'
+import type { Legs, TransportNetwork, VirtualTransport } from './virtual-transport.js'
 
 export { VirtualTransport } from './virtual-transport.js'
 
@@ -23,10 +24,6 @@ export { VirtualTransport } from './virtual-transport.js'
 const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
 const GARBLE_BYTES_MAX = 512
-
-/** Whether the other end of this connection would answer a ping. */
-const answers = (end: End): boolean =>
-  end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
 
 /**
  * All links between the addresses of one simulation. Open connections are ordered and reliable, like TCP. Each
@@ -47,6 +44,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   readonly #links = new Map<string, Map<string, Link>>()
   readonly #cuts = new Set<Link>()
   readonly #snapshots = new Map<number, SnapshotStream>()
+  /** The home of each address that is behind NAT. */
+  #homes: ReadonlyMap<string, number> | undefined
   #snapshotCount = 0
   #unsettledCount = 0
 
@@ -84,6 +83,35 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
 
   isUnreachable(address: string): boolean {
     return this.#unreachable.has(address)
+  }
+
+  /**
+   * Transports relay only once `setHomes` has been called. So other scenarios can test what happens to two nodes that
+   * no relay connects.
+   */
+  get hasRelays(): boolean {
+    return this.#homes !== undefined
+  }
+
+  /**
+   * Puts each group of addresses behind a NAT router of its own, and makes all others public. Connections that neither
+   * side could dial now are reset.
+   */
+  setHomes(homes: ReadonlyArray<readonly string[]>): void {
+    this.#homes = new Map(homes.flatMap((addresses, home) => addresses.map((address) => [address, home] as const)))
+    for (const endpoint of this.#endpoints.values())
+      for (const end of endpoint.ends())
+        if (end.link.relay === undefined && !this.hasDirectWay(end.link.from, end.link.to)) end.reset('reset')
+  }
+
+  isHidden(address: string, from: string): boolean {
+    const home = this.#homes?.get(address)
+    return home !== undefined && home !== this.#homes?.get(from)
+  }
+
+  /** Whether the homes let at least one of two addresses dial the other. */
+  hasDirectWay(one: string, other: string): boolean {
+    return !this.isHidden(one, other) || !this.isHidden(other, one)
   }
 
   /** From now on, dials to this address get no answer, not even a refusal. */
@@ -236,7 +264,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     if (this.#ends(link.from, link.to).some((end) => end.isSound)) receiver.receive(from, channel, payload)
   }
 
-  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void {
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean, legs?: Legs): void {
     const own = dialler.peer(dialled.self)
     const others = dialled.peer(dialler.self)
     const rivals = [
@@ -244,21 +272,37 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
       ...others.ends.filter((end) => end.other.owner !== dialler)
     ]
     if (rivals.length > 0) {
-      this.#compete(dialler, dialled, rivals, isAsked)
+      this.#compete(dialler, dialled, rivals, () => {
+        if (legs?.every(answers) !== false) this.connect(dialler, dialled, isAsked, legs)
+      })
       return
     }
-    const isConnected = own.ends.some((end) => end.isSound)
+    const isConnected = own.ends.some((end) => end.isSound && (legs !== undefined || end.link.relay === undefined))
     const dead = [...own.ends, ...others.ends]
     if (!isConnected) {
-      // Each side pings the other on the old connection, gets no answer, and closes it.
+      // Each side pings the other on the old connection, gets no answer, and closes it. A relayed connection is
+      // closed in favour of a direct one even if it answers.
       this.events.after(INCUMBENT_ANSWER_US, () => {
         for (const end of dead) end.close('this connection does not answer, but a newer one does')
       })
-      const otherEnd = { owner: dialled, peer: others, link: this.link(dialled.address, dialler.address) }
-      joinEnds({ owner: dialler, peer: own, link: this.link(dialler.address, dialled.address) }, otherEnd)
+      const back = legs && new Circuit(this, this.#seed, legs[1].other, legs[0].other)
+      const forth = legs && new Circuit(this, this.#seed, ...legs)
+      const otherEnd = { owner: dialled, peer: others, link: back ?? this.link(dialled.address, dialler.address) }
+      const end = joinEnds(
+        { owner: dialler, peer: own, link: forth ?? this.link(dialler.address, dialled.address) },
+        otherEnd
+      )
+      forth?.bind(end)
+      back?.bind(end.other)
+      if (legs !== undefined) {
+        dialler.seekDirectWay(end)
+        dialled.seekDirectWay(end.other)
+      }
     }
-    dialler.connected(own, dialled.address, isAsked || (!isConnected && own.ends.length === 1))
-    if (!isConnected) dialled.connected(others, dialler.address, others.ends.length === 1)
+    const remote = ({ address, self }: VirtualTransport): string =>
+      legs === undefined ? address : `${legs[0].link.to}/p2p/${legs[0].peer.id}/p2p-circuit/p2p/${self}`
+    dialler.connected(own, remote(dialled), isAsked || (!isConnected && own.ends.length === 1))
+    if (!isConnected) dialled.connected(others, remote(dialler), others.ends.length === 1)
   }
 
   /**
@@ -266,7 +310,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * the first one answers, it stays, and the second one is refused. Otherwise the second one replaces it, after the
    * same timeout as in the real transport.
    */
-  #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
+  #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], again: () => void): void {
     if (rivals.some(answers)) {
       if (rivals.some((end) => end.owner === dialler && answers(end))) this.#refuse(dialler, dialled)
       if (rivals.some((end) => end.owner === dialled && answers(end))) this.#refuse(dialled, dialler)
@@ -275,7 +319,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     const isSilent = rivals.some((end) => end.other.owner.isAlive || end.link.isCut || end.other.link.isCut)
     this.events.after(isSilent ? INCUMBENT_ANSWER_US : 0, () => {
       for (const end of rivals) end.close('replaced by a later process of this peer')
-      if (dialler.isAlive && dialled.isAlive) this.connect(dialler, dialled, isAsked)
+      if (dialler.isAlive && dialled.isAlive) again()
     })
   }
 

@@ -1,11 +1,11 @@
 import { assert, joinBytes } from '../../src/base/index.js'
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import { DIALLED_SELF } from '../../src/ports/index.js'
+import { DIALLED_SELF, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
 import type { AddressSource, ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
-import { Peer } from './connection.js'
+import { answers, Peer } from './connection.js'
 import type { End, EndOwner, WaitingFrame } from './connection.js'
 import type { Link } from './link.js'
 import type { NameServer } from './name-server.js'
@@ -17,6 +17,12 @@ const DIAL_TIMEOUT_US = 2_000_000
 const DIAL_TRIPS = 3
 /** Number of one-way delays that a search in the DHT takes. */
 const FIND_TRIPS = 10
+
+/** How often a relayed peer is dialled directly, in µs. */
+const DIRECT_EVERY_US = 5_000_000
+
+/** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
+export type Legs = readonly [End, End]
 
 /** Called when a dial has failed. @param refused whether the dialled machine refused the connection */
 type DialFailed = (reason: string, refused: boolean) => void
@@ -41,6 +47,10 @@ export interface TransportNetwork {
    * address.
    */
   isUnreachable(address: string): boolean
+  /** Whether a NAT router drops the dials to an address that come from another one. */
+  isHidden(address: string, from: string): boolean
+  /** Whether transports relay for each other. */
+  readonly hasRelays: boolean
   /** The process with this peer id, if a chain of working connections leads to it from `asker`; otherwise undefined. */
   lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
   /** One direction between two addresses. */
@@ -49,8 +59,9 @@ export interface TransportNetwork {
    * Connects two processes after a dial has succeeded, unless they are already connected.
    * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its
    * own to send a frame
+   * @param legs given if the connection is relayed
    */
-  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean, legs?: Legs): void
   openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
   /** Looks up one of the incoming snapshot streams of `receiver` by its number. */
   snapshot(receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
@@ -75,6 +86,9 @@ export class VirtualTransport implements Transport, EndOwner {
   readonly #dials = new Set<Multiaddr>()
   /** The process that answered the last `dial` of each address. */
   readonly #answered = new Map<string, VirtualTransport>()
+  #relays: readonly PeerId[] = []
+  /** How many members that are not among `#relays` have been asked to relay. */
+  #askedCount = 0
   #isAlive = true
 
   constructor(
@@ -137,6 +151,7 @@ export class VirtualTransport implements Transport, EndOwner {
   closed(peer: Peer, reason: string): void {
     if (peer.ends.length > 0) return
     peer.isTrusted = false
+    peer.isMember = false
     this.notify({ kind: 'peer-disconnected', peer: peer.id, reason })
   }
 
@@ -259,14 +274,71 @@ export class VirtualTransport implements Transport, EndOwner {
       peer.waiting = undefined
       this.notify({ kind: 'dial-failed', target: peer.id, reason, refused })
     }
+    const failedDirectly = (reason: string, refused: boolean): void => {
+      if (!this.#network.hasRelays || peer.waiting !== waiting) return failed(reason, refused)
+      this.#dialThrough(this.#relaysToAsk(), peer, () => {
+        failed(reason, refused && !peer.wasRelayed)
+      })
+    }
     if (peer.addresses.length === 0)
       this.events.after(0, () => {
-        failed('no address of this peer is known', false)
+        failedDirectly('no address of this peer is known', false)
       })
     else
-      this.#dial(peer.addresses, peer.id, failed, (other) => {
+      this.#dial(peer.addresses, peer.id, failedDirectly, (other) => {
         this.#network.connect(this, other, false)
       })
+  }
+
+  /** This side's end of the direct connection with a member. */
+  #legTo(member: PeerId): End | undefined {
+    const peer = this.#peers.get(member)
+    return peer?.isMember === true ? peer.ends.findLast(({ link }) => link.relay === undefined) : undefined
+  }
+
+  #relaysToAsk(): PeerId[] {
+    const others = [...this.#peers.keys()].filter((id) => !this.#relays.includes(id) && this.#legTo(id) !== undefined)
+    const from = this.#askedCount % Math.max(1, others.length)
+    this.#askedCount += OTHER_RELAYS_MAX
+    return [...this.#relays, ...[...others.slice(from), ...others.slice(0, from)].slice(0, OTHER_RELAYS_MAX)]
+  }
+
+  /** Asks one relay after the other to connect this process with a peer. */
+  #dialThrough([relay, ...later]: readonly PeerId[], peer: Peer, failed: () => void): void {
+    if (relay === undefined) return failed()
+    const first = this.#legTo(relay)
+    const next = (): void => {
+      if (this.#isAlive) this.#dialThrough(later, peer, failed)
+    }
+    if (first === undefined) return next()
+    this.events.after(2 * DIAL_TRIPS * first.link.controlDelayUs(), () => {
+      const via = this.#network.at(first.link.to)
+      const second = via !== undefined && first.other.peer.isMember ? via.#legTo(peer.id) : undefined
+      const other = second && this.#network.at(second.link.to)
+      // A reservation lives as long as the connection on which it was made, so it is lost when the relay restarts.
+      const isReserved = other !== undefined && other.#relays.includes(relay) && second?.other.peer.isMember === true
+      if (!answers(first) || (isReserved && !answers(second))) return this.events.after(DIAL_TIMEOUT_US, next)
+      if (!isReserved) return next()
+      this.#network.connect(this, other, false, [first, second])
+      // The connection may wait for an older one of the peer to time out, and lose its legs meanwhile.
+      if (peer.ends.length === 0) this.events.after(DIAL_TIMEOUT_US, failed)
+    })
+  }
+
+  /** Dials a peer directly now and then, for as long as this relayed connection is open. */
+  seekDirectWay(end: End): void {
+    this.events.after(DIRECT_EVERY_US, () => {
+      if (!end.isOpen) return
+      this.#dial(
+        end.peer.addresses,
+        end.peer.id,
+        () => {},
+        (other) => {
+          this.#network.connect(this, other, false)
+        }
+      )
+      this.seekDirectWay(end)
+    })
   }
 
   /** Dials all addresses in parallel. The first one that leads to the expected peer is used. */
@@ -306,7 +378,10 @@ export class VirtualTransport implements Transport, EndOwner {
       if (!this.#isAlive) return
       const other = this.#network.at(address)
       const isSilent =
-        link.isCut || this.#network.link(address, this.address).isCut || this.#network.isUnreachable(address)
+        link.isCut ||
+        this.#network.link(address, this.address).isCut ||
+        this.#network.isUnreachable(address) ||
+        this.#network.isHidden(address, this.address)
       if (isSilent)
         this.events.after(DIAL_TIMEOUT_US, () => {
           failed(`no answer within ${DIAL_TIMEOUT_US / 1000} ms`, false)
@@ -325,24 +400,23 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  /**
-   * Ignores `_isMember`: the real transport uses it to cap the memory for partly received frames of non-members, but
-   * here frames arrive whole.
-   */
-  trust(peer: PeerId, _isMember?: boolean): void {
-    this.peer(peer).isTrusted = true
+  /** The memory for partly received frames of non-members is not capped, because here frames arrive whole. */
+  trust(peer: PeerId, isMember = true): void {
+    Object.assign(this.peer(peer), { isTrusted: true, isMember })
+  }
+
+  useRelays(peers: readonly PeerId[]): void {
+    this.#relays = peers.slice(0, RELAYS_MAX)
+  }
+
+  relayOf(peer: PeerId): PeerId | undefined {
+    return this.#peers.get(peer)?.ends.at(-1)?.link.relay
   }
 
   /**
    * As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer
    * knows its current addresses.
    */
-  useRelays(_peers: readonly PeerId[]): void {}
-
-  relayOf(_peer: PeerId): PeerId | undefined {
-    return undefined
-  }
-
   findAddresses(peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)
     if (found === undefined) return

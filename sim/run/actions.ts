@@ -405,6 +405,7 @@ export class Actions {
       case 'chain':
       case 'flap':
       case 'heal':
+      case 'homes':
       case 'link':
       case 'lose-frames':
         this.#network.toNetwork(action, note, names)

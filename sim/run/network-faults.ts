@@ -13,7 +13,7 @@ type FlapAction = Extract<Action, { readonly do: 'flap' }>
 type AroundAction = Extract<Action, { readonly do: 'isolate' | 'bridge' | 'star' }>
 export type NetworkAction = Extract<
   Action,
-  { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' | 'lose-frames' }
+  { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'homes' | 'link' | 'lose-frames' }
 >
 export type LinkAction = Extract<
   Action,
@@ -103,6 +103,12 @@ export class NetworkFaults {
         note('heal')
         world.network.heal()
         return
+      case 'homes': {
+        const homes = action.groups.map((group) => names(group))
+        note(homes.length === 0 ? 'all nodes are public' : `behind NAT: ${homes.map(list).join(' | ')}`)
+        world.network.setHomes(homes.map((home) => home.map(({ address }) => address)))
+        return
+      }
       case 'lose-frames': {
         const nodes = names([action.to])
         const losses: Loss[] = nodes.map(({ peer }) => ({ to: peer, channel: action.channel }))

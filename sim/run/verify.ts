@@ -11,6 +11,7 @@ import { lag } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
 import { PlanWatch } from './plan-watch.js'
+import { dispensableRelay, routeProblem, spareRelays } from './relays.js'
 import { findReunionProblem } from './reunion.js'
 import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
 
@@ -123,6 +124,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       if (!(await settles(world, () => left() === '', CATCH_UP_MS)))
         context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
+    if (world.network.hasRelays) await checkRelays(context)
   } else await context.store?.verify(lost)
   if (clients.history.acknowledgedCount < expect.acknowledgedMin) {
     context.violate(
@@ -142,6 +144,26 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
   if (tooOld !== undefined && !clocksAreWild(scenario) && !replaysReplication(scenario))
     context.violate('stated-age', tooOld)
   return linearizable(context)
+}
+
+/**
+ * Checks how the nodes are connected. Then kills a relay if the reported tolerance allows it, and writes without it.
+ */
+async function checkRelays(context: VerifyContext): Promise<void> {
+  const { world, lost, violate } = context
+  const nodes = world.running().filter(({ name }) => !lost.has(name))
+  if (!(await settles(world, () => routeProblem(world, nodes) === undefined, CATCH_UP_MS)))
+    violate('routes', `after healing, ${routeProblem(world, nodes)}`)
+  const relay = dispensableRelay(nodes)
+  if (relay === undefined) return
+  world.lose(relay.name)
+  const left = nodes.filter((node) => node !== relay)
+  const without = (_invariant: string, text: string): void => {
+    violate('routes', `the relay ${relay.name} was killed, as the reported tolerance allowed: ${text}`)
+  }
+  await checkWrites({ ...context, lost: new Set([...lost, relay.name]), violate: without })
+  if (!(await settles(world, () => routeProblem(world, left) === undefined, CATCH_UP_MS)))
+    without('routes', `${routeProblem(world, left)}`)
 }
 
 /**
@@ -187,6 +209,7 @@ function statusProblem({ world, observer }: VerifyContext, compared: readonly st
   const tolerance = Math.max(
     0,
     Math.min(
+      spareRelays(world, nodes),
       ...groupsOf(nodes).map((partition) =>
         toleranceOf({ world, observer }, partition, isPresent, (node) => hasWholeReplica(node, partition))
       )

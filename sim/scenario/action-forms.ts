@@ -138,6 +138,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   star: onlyNode,
   flap: form({ groups, everyUs: required('every', period), forUs: required('for', period) }),
   heal: nothing,
+  homes: form({ groups: required('groups', listOf(selectors, 0, NODES_MAX)) }, 'groups'),
   readdress: onlyNode,
   link: link,
   reset: form({ from, to }),

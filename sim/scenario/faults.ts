@@ -75,6 +75,11 @@ export type Fault =
       readonly forUs: number
     }
   | { readonly do: 'heal' }
+  /**
+   * Puts each group behind a NAT router of its own: its nodes can dial out, and be dialled only by each other. All
+   * other nodes are public. From then on, members relay for each other. Healing leaves the homes as they are.
+   */
+  | { readonly do: 'homes'; readonly groups: readonly (readonly NodeSelector[])[] }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
   | { readonly do: 'readdress'; readonly node: NodeSelector }
   /**

@@ -126,6 +126,7 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('clock-jump'), node, byUs: periodUs }),
     fc.record({ do: fc.constant('clock-drift'), node, ppm: fc.integer({ min: -900_000, max: 9_000_000 }) }),
     fc.record({ do: fc.constant('cut'), groups }),
+    fc.record({ do: fc.constant('homes'), groups: fc.array(nodes, { maxLength: 4 }) }),
     fc.record({ do: fc.constant('cut-one-way'), from: nodes, to: nodes }),
     fc.record({ do: fc.constant('isolate'), node, direction: fc.constantFrom('both', 'in', 'out') }),
     fc.record({ do: fc.constant('flap'), groups, everyUs: periodUs, forUs: periodUs }),

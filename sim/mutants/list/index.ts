@@ -11,6 +11,7 @@ import { logMutants } from './log.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { readMutants } from './reads.js'
+import { relayMutants } from './relays.js'
 import { routingMutants } from './routing.js'
 import { scalingMutants } from './scaling.js'
 import { segmentLogMutants } from './segment-log.js'
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...snapshotMutants,
   ...membershipMutants,
   ...routingMutants,
+  ...relayMutants,
   ...mapMutants,
   ...scalingMutants,
   ...attendanceMutants,

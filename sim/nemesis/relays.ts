@@ -1,0 +1,76 @@
+import { Prng } from '../../src/base/index.js'
+import type { Action } from '../scenario/actions.js'
+import type { Scenario, Step } from '../scenario/scenario.js'
+import { nodeNames } from '../scenario/selector.js'
+import { drawFaults } from './draw-faults.js'
+import { drawScenario } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { pick } from './losses.js'
+
+const US_PER_S = 1_000_000
+/** Slow timers keep a seed cheap: most of its time passes while dials wait for their timeouts. */
+const TIMERS = {
+  heartbeatMs: 250,
+  electionTimeoutMsMin: 750,
+  electionTimeoutMsMax: 1500,
+  probeIntervalMs: 1000,
+  probeTimeoutMs: 500
+}
+
+/**
+ * One or two public nodes, and the others in homes behind NAT, among the usual faults. The public nodes restart, and
+ * homes open and close. Some nodes join from their homes. The last homes stay after healing.
+ */
+export function relayingScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/relays`)
+  const base = drawScenario(seed, {
+    ...options,
+    nodes: options.nodes ?? pick(random, [3, 3, 4, 4, 4, 5]),
+    operationsPerSecond: options.operationsPerSecond ?? 8
+  })
+  const { durationUs, nodes } = base
+  const names = random.shuffle(nodeNames(nodes))
+  const open = names.slice(0, nodes > 3 ? random.between(1, 2) : 1)
+  const hidden = names.slice(open.length)
+  const homes = hidden.slice(0, 2).map((name) => [name])
+  for (const name of hidden.slice(2)) {
+    if (random.chance(1, 2)) homes.push([name])
+    else pick(random, homes).push(name)
+  }
+  const steps: Array<Omit<Step, 'id'>> = []
+  const at = (atUs: number, action: Action): void => {
+    steps.push({ when: { kind: 'at', atUs: Math.min(durationUs - 1, atUs) }, action })
+  }
+  at(0, { do: 'homes', groups: homes })
+  const partitions = random.between(1, 2)
+  const electionUs = 1000 * TIMERS.electionTimeoutMsMax
+  const faults = drawFaults(new Prng(`${seed}/faults`), { names, partitions, durationUs, electionUs })
+  // With all of them, few connections would last long enough to be relayed.
+  steps.push(...faults.steps.filter(({ action }) => action.do === 'heal' || random.chance(1, 2)))
+  for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(US_PER_S, 6 * US_PER_S)) {
+    const node = pick(random, open)
+    at(
+      atUs,
+      pick<Action>(random, [
+        { do: 'crash', node, loses: 'tail', restartUs: random.between(1, 2 * US_PER_S), effects: 0 },
+        { do: 'stop', node },
+        { do: 'forget-flows', from: node, to: pick(random, names) },
+        { do: 'homes', groups: homes.filter(() => random.chance(1, 2)) },
+        { do: 'homes', groups: homes }
+      ])
+    )
+  }
+  at(durationUs, { do: 'homes', groups: random.chance(1, 4) ? homes.slice(1) : homes })
+  return {
+    ...base,
+    name: `relays ${seed}`,
+    about: 'Nodes behind NAT replicate through public ones.',
+
+    partitions,
+    groups: undefined,
+    replicas: 3,
+    late: nodes > 3 ? base.late.slice(0, 1) : [],
+    tuning: { ...base.tuning, ...TIMERS, replaceAfterMs: pick(random, [3000, 300_000]) },
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
+}

@@ -1,0 +1,74 @@
+import type { PeerId } from '../../src/base/index.js'
+import type { ChannelName } from '../../src/ports/index.js'
+import { TCP_GIVES_UP_US } from './connection.js'
+import type { End } from './connection.js'
+import type { LinkEnd } from './in-flight.js'
+import { Link } from './link.js'
+import type { LinkHost } from './link.js'
+
+/** Size of the message that ends a relayed connection. */
+const RESET_BYTES = 16
+
+/**
+ * One direction of a relayed connection. Its bytes travel over two ordinary connections, the legs, and share their
+ * delays and faults.
+ */
+export class Circuit extends Link {
+  override readonly relay: PeerId
+  /** The sender's end of its connection to the relay, and the relay's end of its connection to the receiver. */
+  readonly #legs: readonly [End, End]
+
+  constructor(host: LinkHost, seed: string, first: End, second: End) {
+    super(host, `${seed}/through ${first.link.to}`, first.link.from, second.link.to, first.link.options)
+    this.relay = first.peer.id
+    this.#legs = [first, second]
+  }
+
+  /** Makes the relayed connection end with either leg, and tells the receiver when `end` is closed. */
+  bind(end: End): void {
+    const [first, second] = this.#legs
+    const closeOther = (): void => {
+      end.other.close('the relayed connection was closed')
+    }
+    const whenClosed = (watched: End, then: () => void): void => {
+      watched.streams.push({ receiver: undefined, endClosed: then })
+    }
+    whenClosed(end, () => {
+      this.#relay(RESET_BYTES, closeOther)
+    })
+    whenClosed(first, () => {
+      end.owner.events.after(0, () => {
+        end.close('the connection to the relay was closed')
+      })
+    })
+    whenClosed(first.other, () => {
+      if (second.isOpen) second.link.carry(second, RESET_BYTES, closeOther)
+    })
+  }
+
+  /** The other side learns of the end through the legs, or not at all. */
+  override endDelayUs(): number {
+    return TCP_GIVES_UP_US
+  }
+
+  override send(end: LinkEnd, channel: ChannelName, payload: Uint8Array): void {
+    this.carry(end, payload.length, () => {
+      if (channel === 'values') end.other.peer.valueBytes += payload.length
+      end.other.receive(channel, payload)
+    })
+  }
+
+  override carry(end: LinkEnd, sizeBytes: number, onArrival: () => void): void {
+    this.#relay(sizeBytes, () => {
+      if (!end.isBroken && end.other.isOpen) onArrival()
+    })
+  }
+
+  #relay(sizeBytes: number, onArrival: () => void): void {
+    const [first, second] = this.#legs
+    if (!first.isOpen) return
+    first.link.carry(first, sizeBytes, () => {
+      if (second.isOpen) second.link.carry(second, sizeBytes, onArrival)
+    })
+  }
+}

@@ -1,0 +1,46 @@
+import type { VirtualNode, World } from '../world/world.js'
+
+/** The members that two nodes can both be connected to directly. */
+const possibleRelays = (
+  { network }: World,
+  nodes: readonly VirtualNode[],
+  pair: readonly VirtualNode[]
+): VirtualNode[] => nodes.filter((node) => pair.every(({ address }) => network.hasDirectWay(address, node.address)))
+
+const pairsOf = (nodes: readonly VirtualNode[]): Array<[VirtualNode, VirtualNode]> =>
+  nodes.flatMap((one, at) => nodes.slice(at + 1).map((other): [VirtualNode, VirtualNode] => [one, other]))
+
+/** How many of these nodes may fail while all others can still be connected. Infinity if no pair needs a relay. */
+export const spareRelays = (world: World, nodes: readonly VirtualNode[]): number =>
+  Math.min(
+    ...pairsOf(nodes)
+      .filter(([one, other]) => !world.network.hasDirectWay(one.address, other.address))
+      .map((pair) => possibleRelays(world, nodes, pair).length - 1)
+  )
+
+/**
+ * Finds two nodes that are not connected, that are relayed although a direct way is open, or about which a node reports
+ * something else than is true.
+ */
+export function routeProblem(world: World, nodes: readonly VirtualNode[]): string | undefined {
+  const reports = nodes.map(({ name, driver }) => ({ name, members: driver?.members() ?? [] }))
+  for (const [one, other] of pairsOf(nodes)) {
+    const pair = `${one.name} and ${other.name}`
+    if (one.transport?.isConnected(other.peer) !== true) return `${pair} are not connected`
+    const relay = nodes.find(({ peer }) => peer === one.transport?.relayOf(other.peer))?.name
+    if (relay !== undefined && world.network.hasDirectWay(one.address, other.address))
+      return `${pair} are relayed by ${relay}, although a direct way is open`
+    for (const { name, members } of reports) {
+      const said = members.find(({ peer }) => peer === one.peer)?.relayed.find(({ to }) => to === other.name)
+      if ((said === undefined) !== (relay === undefined) || said?.through !== relay)
+        return `${pair} are connected ${relay === undefined ? 'directly' : `through ${relay}`}, but ${name} says ${JSON.stringify(said)}`
+    }
+  }
+  return undefined
+}
+
+/** A node that relays, if some node says that any one node may fail. */
+export function dispensableRelay(nodes: readonly VirtualNode[]): VirtualNode | undefined {
+  if (!nodes.some(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)) return undefined
+  return nodes.find(({ peer }) => pairsOf(nodes).some(([one, other]) => one.transport?.relayOf(other.peer) === peer))
+}
