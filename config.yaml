@@ -88,6 +88,9 @@ network:
   # join: [/ip4/10.0.0.9/tcp/9080]
   #   Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node
   #   with this setting never founds a cluster. Default: none.
+  # mdns: true
+  #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
+  #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.
   # drain: 3s
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see

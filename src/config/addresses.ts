@@ -90,9 +90,11 @@ function placeNode(
 
 /** The libp2p listen addresses of the first node in a configuration file, or of a node that has no such file. */
 export function baseListen(keys: ConfigKeys): readonly TcpAddress[] {
+  // mDNS needs a secret, which guards the peer port. The ports for clients stay where they are.
+  const isOnLan = keys['network.mdns']?.value === true && keys['network.bind_ip'] === undefined
   return (
     keys['network.listen']?.value.map(({ value }) => value) ?? [
-      { ...ipAddress(effectiveBindIp(keys)), port: baseP2pPort(keys) }
+      { ...ipAddress(isOnLan ? '0.0.0.0' : effectiveBindIp(keys)), port: baseP2pPort(keys) }
     ]
   )
 }

@@ -35,6 +35,8 @@ export interface CommonSettings {
   readonly tls: TlsPaths | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
+  /** Whether the node looks for others on the local network. */
+  readonly hasMdns: boolean
   /** How long a stopping node keeps serving while it reports "not ready", in ms. Undefined if not given. */
   readonly drainMs: number | undefined
   /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
@@ -116,6 +118,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
     fallback: keys.fallback,
     tls: keys.tls,
     join: keys['network.join']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
+    hasMdns: keys['network.mdns']?.value === true,
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,

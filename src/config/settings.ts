@@ -251,6 +251,13 @@ export const SETTINGS = {
     comment:
       'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
   },
+  'network.mdns': {
+    usedIn: 'src/program/node-options.ts',
+    usedAs: 'hasMdns',
+    ...boolean,
+    comment:
+      'With true, the node also looks for nodes with its secret on the local network, and its peer port listens at 0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.'
+  },
   'network.announce': {
     usedIn: 'src/net/transport/libp2p-node.ts',
     usedAs: 'announce',

@@ -91,6 +91,11 @@ export interface OpenOptions {
    * cluster, so leave it out or empty for the first.
    */
   readonly join?: string | readonly string[] | undefined
+  /**
+   * Finds the nodes of the local network that have the same secret, as if they were in `join`. Needs `path` and a
+   * secret. Unless `listen` or `bind` is given, the port for other nodes is open on all addresses.
+   */
+  readonly mdns?: boolean | undefined
   /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
   /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */

@@ -1,11 +1,13 @@
 import { readFileSync, statSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { isOpenToOthers } from '../base/index.js'
 import type { Machine } from '../cli/index.js'
 import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from '../runtime/index.js'
 import { examineDirectory } from '../disk/level/index.js'
-import { IDENTITY_FILE, readIdentity, tryHandshakes } from '../net/transport/index.js'
+import { IDENTITY_FILE, Lan, lanRoute, readIdentity, resolveName, tryHandshakes } from '../net/transport/index.js'
+import { LAN } from '../ports/index.js'
 import { VERSION } from './version.js'
 
 /** This machine, as `gokeydb doctor` looks at it. */
@@ -26,6 +28,16 @@ export const thisMachine = (present: Machine['present']): Machine => ({
       () => undefined
     ),
   tryHandshakes,
+  resolve: async (source, settings) => {
+    if (source !== LAN) return await resolveName(source)
+    const lan = new Lan(settings, () => (settings.announce.length > 0 ? settings.announce : settings.listen))
+    return await lan.search().finally(() => lan.stop())
+  },
+  lanRoute,
+  cards: () =>
+    Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+      addresses.flatMap(({ address, family, internal }) => (family === 'IPv4' && !internal ? [{ name, address }] : []))
+    ),
   present,
   keyProofs
 })

@@ -16,6 +16,7 @@ export const nodeOptionsOf = (
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
   join: settings.join,
+  mdns: settings.hasMdns,
   memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
   version: VERSION,
   seed: randomSeed(),
@@ -28,16 +29,19 @@ export const nodeOptionsOf = (
  */
 const JOINED = 'join'
 
+/** A node that looks for others must not found a cluster alone: they may only be slow to answer. */
+const looksForOthers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
+
 /** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
-  settings.signature ?? (settings.join.length > 0 ? JOINED : (before ?? ''))
+  settings.signature ?? (looksForOthers(settings) ? JOINED : (before ?? ''))
 
 /** How the node comes to its cluster. `before` is as for `configurationOf`. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
-  const { nodes, partitions, groups, replicas, signature, join: addresses } = settings
+  const { nodes, partitions, groups, replicas, signature } = settings
   if (signature !== undefined)
     return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
-  return addresses.length > 0 || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
+  return looksForOthers(settings) || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
 }
 
 const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)

@@ -31,7 +31,8 @@ type Given = Readonly<Record<string, unknown>>
 export function openSettings(options: Given): NodeSettings {
   const given = flattened(options)
   const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
-  const peerOption = ['join', 'listen', 'p2pPort'].find(has)
+  const hasMdns = checkFlag('options.mdns', given.get('mdns'))
+  const peerOption = ['join', 'listen', 'p2pPort'].find(has) ?? (hasMdns ? 'mdns' : undefined)
   if (peerOption !== undefined && !has('path'))
     throw invalidArgument(
       `options.${peerOption}`,
@@ -50,7 +51,7 @@ export function openSettings(options: Given): NodeSettings {
   }
   const values = new Map(given)
   for (const [name, value] of Object.entries(defaults)) if (!has(name)) values.set(name, value)
-  if (!has('listen') && !has('p2pPort') && !has('bind')) values.set('listen', listenFor(given.get('join')))
+  if (!has('listen') && !has('p2pPort') && !has('bind') && !hasMdns) values.set('listen', listenFor(given.get('join')))
   const text = (name: string): { value: string; source: string } | undefined => {
     const value = given.get(name)
     if (value !== undefined && typeof value !== 'string') throw mustBe(`options.${name}`, 'a string', value)

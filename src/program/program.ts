@@ -167,7 +167,14 @@ async function runNode(options: Options): Promise<number> {
       stopSignals.stop('"gokeydb local", which started this node, has ended')
     })
     if (process.argv.length === 2)
-      tell(firstWords({ ...node, dataDirectory: settings.dataDirectory, joins: settings.join.length > 0 }), log)
+      tell(
+        firstWords({
+          ...node,
+          dataDirectory: settings.dataDirectory,
+          joins: settings.join.length > 0 || settings.hasMdns
+        }),
+        log
+      )
     printStartLines(
       { ...node, isReady: () => node.api.readiness().ready },
       {

@@ -28,6 +28,7 @@ const LIBP2P = [
   '@libp2p/crypto',
   '@libp2p/identify',
   '@libp2p/kad-dht',
+  '@libp2p/mdns',
   '@libp2p/peer-id',
   '@libp2p/ping',
   '@libp2p/tcp',

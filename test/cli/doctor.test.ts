@@ -90,6 +90,31 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
       }
     ))
 
+  test('names what keeps mDNS from working', async () => {
+    const problemsWith = (
+      ip: string,
+      route: Awaited<ReturnType<Machine['lanRoute']>>,
+      ...names: string[]
+    ): Promise<string> =>
+      problemsOf(
+        ['--mdns', '--port', '0', '--listen', `/ip4/${ip}/tcp/0`],
+        {
+          ...withDisk({}),
+          resolve: () => Promise.resolve({ multiaddrs: [], error: undefined }),
+          lanRoute: () => Promise.resolve(route),
+          cards: () => names.map((name, at) => ({ name, address: `10.0.${at}.1` }))
+        },
+        { GOKEYDB_CLUSTER_SECRET: 'a secret of a good length' }
+      )
+    const home = { from: '10.0.0.1' }
+    expect.is(await problemsWith('0.0.0.0', home, 'eth0', 'docker0'), '')
+    expect.is(await problemsWith('0.0.0.0', home, 'eth0', 'wg0'), 'warning mdns_several_cards')
+    expect.is(await problemsWith('127.0.0.1', home, 'eth0'), 'warning mdns_loopback_only')
+    expect.is(await problemsWith('0.0.0.0', { from: '203.0.113.7' }), 'warning mdns_public_address')
+    expect.is(await problemsWith('0.0.0.0', { error: 'no route' }, 'eth0'), 'critical mdns_unusable')
+    expect.is(await problemsOf(['--mdns']), 'critical configuration_invalid')
+  })
+
   test('finds that the node to join does not listen', async () => {
     for (const host of ['/ip4/127.0.0.1', '/dns4/localhost'])
       expect.is(await problemsOf([...ANY_PORTS, '--join', `${host}/tcp/${await freePorts(1)}`]), 'warning peers_down')

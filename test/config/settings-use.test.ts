@@ -32,6 +32,7 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'network.bind_ip': '0.0.0.0',
   'network.listen': ['/ip4/127.0.0.1/tcp/7000'],
   'network.join': ['/ip4/10.0.0.1/tcp/7000'],
+  'network.mdns': true,
   'network.announce': ['/ip4/10.0.0.1/tcp/7000'],
   'network.drain': '7s',
   'network.tls.cert': 'cert.pem',

@@ -8,6 +8,7 @@ import { configurationDiagnoses, invalid, secretFileDiagnoses } from '../doctor/
 import { diagnosesOf, reportOf } from '../doctor/diagnosis.js'
 import type { Diagnosis } from '../doctor/diagnosis.js'
 import { diskDiagnoses, examineInTime } from '../doctor/disk.js'
+import { lanDiagnoses } from '../doctor/lan.js'
 import type { Machine } from '../doctor/machine.js'
 import { DIALS_MAX, portDiagnoses, reachDiagnoses } from '../doctor/network.js'
 import { contact, runningDiagnoses } from '../doctor/running-node.js'
@@ -136,6 +137,7 @@ async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[
   const own = [
     ...configurationDiagnoses(settings, options.config, machine),
     ...secretFileDiagnoses(secretFiles, machine),
+    ...(await lanDiagnoses(settings, machine)),
     ...diskDiagnoses(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined

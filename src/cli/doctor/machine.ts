@@ -1,3 +1,4 @@
+import type { AddressSource, Resolution } from '../../ports/index.js'
 import type { WithToken } from '../asking/ask-node.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
@@ -45,6 +46,12 @@ export interface Machine {
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
+  /** What a name or the LAN stands for, for a node with these settings. Other nodes do not find the doctor by this. */
+  resolve(source: AddressSource, settings: StartSettings): Promise<Resolution>
+  /** The address from which mDNS is sent, or why it cannot be. */
+  lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
+  /** The IPv4 addresses of the network cards, without loopback. */
+  cards(): ReadonlyArray<{ readonly name: string; readonly address: string }>
   /**
    * Reads the command's token and client certificate.
    * @param withKey whether `--data` names a key, rather than a node's future directory

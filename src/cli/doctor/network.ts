@@ -2,6 +2,7 @@ import { connect, createServer } from 'node:net'
 import type { Server } from 'node:net'
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { dialableIp } from '../../config/index.js'
+import { LAN } from '../../ports/index.js'
 import { endpointOf, endpointText } from '../asking/addresses.js'
 import type { Endpoint } from '../asking/addresses.js'
 import { diagnosesOf } from './diagnosis.js'
@@ -103,12 +104,14 @@ export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: S
  * are of any use to them.
  */
 export async function reachDiagnoses(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
-  const { name, nodes, join, listen, announce } = settings
+  const { name, nodes, listen, announce } = settings
+  const { multiaddrs: join, found } = await resolveSources(settings, machine)
   const others = [
     ...nodes.filter((node) => node.name !== name),
     ...join.map((multiaddr) => ({ name: undefined, multiaddr }))
   ].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
-  if (others.length === 0) return [reach.ok('alone', 'No other node is named, so there is none to reach.')]
+  if (others.length === 0)
+    return found.length > 0 ? found : [reach.ok('alone', 'No other node is named, so there is none to reach.')]
   const dialled = await Promise.all(
     others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
       const endpoint = endpointOf(multiaddr)
@@ -122,10 +125,12 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
   const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) =>
     dialled.flatMap(({ label, result }) => (result === wanted ? label : []))
   )
-  const found = await handshakeDiagnoses(
-    dialled.filter(({ result }) => result === 'open'),
-    settings,
-    machine
+  found.push(
+    ...(await handshakeDiagnoses(
+      dialled.filter(({ result }) => result === 'open'),
+      settings,
+      machine
+    ))
   )
   // The nodes of a file start in any order, but a node without a file has to find a running one.
   if (refused.length > 0 && nodes.length === 0 && open.length === 0)
@@ -176,6 +181,31 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
     )
   }
   return found
+}
+
+/** The addresses that `--join` and `--mdns` stand for, and which name has given which. */
+async function resolveSources(
+  settings: StartSettings,
+  machine: Machine
+): Promise<{ readonly multiaddrs: readonly string[]; readonly found: Diagnosis[] }> {
+  const names = settings.join.filter((multiaddr) => multiaddr.startsWith('/dns'))
+  const answers = await Promise.all(
+    (settings.hasMdns ? ([...names, LAN] as const) : names).map(async (source) => ({
+      source,
+      ...(await machine.resolve(source, settings))
+    }))
+  )
+  const found = answers.flatMap(({ source, multiaddrs, error }): Diagnosis[] => {
+    const listed = someOf(multiaddrs.map((multiaddr) => endpointText(endpointOf(multiaddr))))
+    // `lanDiagnoses` reports the LAN's error.
+    if (source === LAN && multiaddrs.length > 0) return [reach.ok('mdns_found', `mDNS finds ${listed}.`)]
+    if (source === LAN) return [reach.skipped('mdns_none', 'mDNS finds no running node with this secret.')]
+    if (error === undefined && multiaddrs.length > 0) return [reach.ok('name', `${source} resolves to ${listed}.`)]
+    const what = error === undefined ? 'resolves to no address' : `cannot be resolved: ${error}`
+    return [reach.warning('peers_unnamed', `${source} ${what}.`, 'Correct the name, or add it to DNS.')]
+  })
+  const direct = settings.join.filter((multiaddr) => !names.includes(multiaddr))
+  return { multiaddrs: [...direct, ...answers.flatMap(({ multiaddrs }) => multiaddrs)], found }
 }
 
 /** An open port may still belong to another program, or to a node with another secret. */

@@ -80,7 +80,12 @@ export const START_FLAGS = {
   join: {
     value: 'HOST:PORT',
     key: 'network.join',
-    help: 'the peer port of a node of the cluster to join, or its multiaddr; repeatable'
+    help: 'the peer port of a node to join, or its multiaddr; a name means all its addresses; repeatable'
+  },
+  mdns: {
+    key: 'network.mdns',
+    sets: 'true',
+    help: 'finds the nodes with the same secret on the local network; only with --expect may it found a cluster'
   },
   announce: {
     value: 'MULTIADDR',
@@ -179,8 +184,10 @@ export function readOptions(args: Arguments): Options {
     ]
   })
   const flags = args.flagNames.flatMap((name): KeyOverride[] => {
-    const key = table[name]?.key
-    return key === undefined ? [] : [{ key, source: `--${name}`, rank: 2, texts: args.texts(name) }]
+    const { key, sets } = table[name] ?? {}
+    return key === undefined
+      ? []
+      : [{ key, source: `--${name}`, rank: 2, texts: sets === undefined ? args.texts(name) : [sets] }]
   })
   return {
     config: one('config')?.value,

@@ -67,6 +67,17 @@ export const SINGLE_NODE_KEYS: readonly string[] = [
  * files or directories.
  */
 export function resolveStart(options: Options, readFile: ReadFile): StartResult {
+  const result = resolveWithInvite(options, readFile)
+  if (result.ok && result.settings.hasMdns && result.settings.secret === undefined) {
+    const given = [...options.flags, ...options.environment].find(({ key }) => key === 'network.mdns')
+    const message =
+      'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
+    return { ok: false, problems: [{ ...originOf(given?.source ?? 'network.mdns'), message }] }
+  }
+  return result
+}
+
+function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const plain = resolveOwn(options, readFile)
   const given = options.invite ?? (plain.ok ? storedInvite(plain.settings.dataDirectory, readFile) : undefined)
   if (given === undefined || !plain.ok) return plain

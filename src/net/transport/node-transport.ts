@@ -3,7 +3,7 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
-import { DIALLED_SELF } from '../../ports/index.js'
+import { DIALLED_SELF, LAN } from '../../ports/index.js'
 import type { AddressSource, ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
 import { bareText, parseMultiaddr, peerOfMultiaddr, toMultiaddr } from './addresses.js'
@@ -16,6 +16,7 @@ import { Dialer } from './dialer.js'
 import { Discovery } from './discovery.js'
 import { messageOf } from './errors.js'
 import { IdleTurns } from './idle-turns.js'
+import { Lan } from './lan.js'
 import { startLibp2p } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
 import { READ_BUFFER_BYTES_MAX } from './muxer.js'
@@ -73,6 +74,7 @@ export class NodeTransport implements Libp2pTransport {
   readonly #snapshots: InboundSnapshots
   readonly #sendingPace: SnapshotPace
   readonly #discovery: Discovery
+  readonly #lan: Lan
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
   /**
@@ -91,7 +93,7 @@ export class NodeTransport implements Libp2pTransport {
   constructor(
     node: Node,
     limits: TransportLimits,
-    { logger: log, fallback, isDiskBehind = () => false }: TransportOptions,
+    { logger: log, secret, fallback, isDiskBehind = () => false }: TransportOptions,
     multiaddrs: () => readonly Multiaddr[],
     onInput: (input: TransportInput) => void
   ) {
@@ -113,6 +115,7 @@ export class NodeTransport implements Libp2pTransport {
       waitMsMax: limits.snapshotStallMs * DISK_WAIT_SHARE
     })
     this.#snapshots = new InboundSnapshots(limits, this.#counters, receivingPace, deliver)
+    this.#lan = new Lan({ secret, fallback }, () => this.multiaddrs(), this.self)
     this.#discovery = new Discovery({
       node,
       limits,
@@ -216,7 +219,7 @@ export class NodeTransport implements Libp2pTransport {
 
   resolve(source: AddressSource): void {
     if (this.#stopped !== undefined) return
-    void resolveName(source).then((resolution) => {
+    void (source === LAN ? this.#lan.search() : resolveName(source)).then((resolution) => {
       this.#deliver({ kind: 'resolved', source, ...resolution })
     })
   }
@@ -293,7 +296,7 @@ export class NodeTransport implements Libp2pTransport {
     const deadlineMs = performance.now() + FLUSH_TIMEOUT_MS
     await this.#links.flush(FLUSH_TIMEOUT_MS)
     await awaitPeersRead(this.#node.getConnections(), Math.max(0, deadlineMs - performance.now()))
-    await stopLibp2p(this.#node)
+    await Promise.all([this.#lan.stop(), stopLibp2p(this.#node)])
     this.#links.drop()
   }
 

@@ -2,9 +2,10 @@
 import { Options } from '../../bench/options.js'
 import { insideNamespace, ip } from '../../process/namespaces.js'
 import { runChecks } from '../checks.js'
+import { LAN_CHECKS } from './lan.js'
 import { NAME_CHECKS } from './names.js'
 
-const CHECKS = { ...NAME_CHECKS }
+const CHECKS = { ...NAME_CHECKS, ...LAN_CHECKS }
 
 const USAGE = `usage: npm run suite -- peers [CHECK...]
 

@@ -1,0 +1,58 @@
+import { isLoopbackMultiaddr } from '../../base/index.js'
+import { isWildcard } from '../../config/index.js'
+import { endpointOf } from '../asking/addresses.js'
+import { listText } from '../output/text.js'
+import type { StartSettings } from '../start/resolve-start.js'
+import { diagnosesOf } from './diagnosis.js'
+import type { Diagnosis } from './diagnosis.js'
+import type { Machine } from './machine.js'
+
+const reach = diagnosesOf('reachability')
+
+/** The cards that container engines and hypervisors make for their guests. */
+const GUEST_CARD = /^(docker|br-|veth|virbr|cni|podman|flannel|lxc|lxd|vmnet|vboxnet)/
+/** The addresses that `@libp2p/mdns` tells, as far as LANs use them. */
+const PRIVATE_IP =
+  /^(10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|^f[cd].*:/
+
+/** What keeps `--mdns` from working on this machine without any error. */
+export async function lanDiagnoses(
+  { hasMdns, listen, announce }: StartSettings,
+  machine: Pick<Machine, 'lanRoute' | 'cards'>
+): Promise<Diagnosis[]> {
+  if (!hasMdns) return []
+  const route = await machine.lanRoute()
+  if ('error' in route)
+    return [reach.critical('mdns_unusable', `${route.error}.`, 'Mend that, or use --join in place of --mdns.')]
+  const cards = machine.cards()
+  const used = cards.find(({ address }) => address === route.from)?.name ?? 'loopback'
+  const others = [...new Set(cards.map(({ name }) => name))].filter((name) => name !== used && !GUEST_CARD.test(name))
+  const found = [
+    others.length === 0
+      ? reach.ok('mdns', `mDNS is sent through ${used}.`)
+      : reach.warning(
+          'mdns_several_cards',
+          `mDNS is sent only through ${used}, not through ${listText(others)}.`,
+          'If the other nodes are behind another card, run "ip route add 224.0.0.251 dev CARD", or use --join.'
+        )
+  ]
+  const own = announce.length > 0 ? announce : listen
+  const hosts = own.map((multiaddr) => endpointOf(multiaddr).host).map((host) => (isWildcard(host) ? route.from : host))
+  if (own.length > 0 && own.every(isLoopbackMultiaddr))
+    found.push(
+      reach.warning(
+        'mdns_loopback_only',
+        'This node listens only at loopback, so mDNS finds only nodes on this machine that do the same.',
+        'For the LAN, leave out --bind and --listen, or use --listen /ip4/0.0.0.0/tcp/9080.'
+      )
+    )
+  else if (own.length > 0 && !hosts.some((host) => PRIVATE_IP.test(host)))
+    found.push(
+      reach.warning(
+        'mdns_public_address',
+        `mDNS tells only private IP addresses, so other nodes do not find this one at ${listText(hosts)}.`,
+        'Use --join with a name or an address.'
+      )
+    )
+  return found
+}

@@ -1,0 +1,170 @@
+import { createHash } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { hostname, networkInterfaces } from 'node:os'
+import { setTimeout } from 'node:timers/promises'
+import type { PeerInfo, Startable } from '@libp2p/interface'
+import type { MulticastDNSComponents } from '@libp2p/mdns'
+import { multiaddr } from '@multiformats/multiaddr'
+import { addressesToTell, isLoopbackMultiaddr, withPeer } from '../../base/index.js'
+import type { Multiaddr, PeerId } from '../../base/index.js'
+import { SOURCE_ADDRESSES_MAX } from '../../ports/index.js'
+import type { Resolution } from '../../ports/index.js'
+import { messageOf } from './errors.js'
+import type { TransportOptions } from './options.js'
+import { derivePrologue } from './secret.js'
+
+const GROUP = '224.0.0.251'
+const PORT = 5353
+/** How long answers are awaited after a question, in ms. */
+const ANSWER_MS = 400
+/** Multicast is lost easily, and a node may found a cluster after its first search. So that one asks several times. */
+const FIRST_QUESTION_COUNT = 3
+/**
+ * Every node answers each question, and all hear that. So a node does not ask if it has heard an answer within this
+ * many ms, and the traffic grows with the number of nodes instead of its square.
+ */
+const QUIET_MS = 3000
+/** A node is listed for this many ms after its last answer. Members ask every 10 s, so one answer may be lost. */
+const LISTED_MS = 25_000
+/** The most peers that are remembered, and the most addresses of each. */
+const PEERS_MAX = 256
+const PEER_ADDRESSES_MAX = 4
+/** The longest interval of a timer. The package asks when it starts, and must not go on by itself. */
+const NEVER_MS = 2 ** 31 - 1
+
+const isDirect = (address: string): boolean => /^\/ip[46]\/(?!fe80:)[^/]+\/tcp\/\d+$/.test(address)
+
+const nothing = (): void => {}
+const silent = { forComponent: () => Object.assign(() => {}, { error: nothing, trace: nothing }) }
+
+/**
+ * The name under which nodes with one secret ask for each other. It has 16 bits of the secret's scrypt, so testing a
+ * guess costs as much as against the handshake, and proves little. If two secrets collide, the handshake refuses.
+ * @param machine keeps nodes that only listen at loopback from being found by other machines
+ */
+export function serviceTag(prologue: Uint8Array, machine = ''): string {
+  const digest = createHash('sha256').update('gokeydb/mdns/1').update(prologue).update(machine).digest('hex')
+  return `_gokeydb-${digest.slice(0, 4)}._udp.local`
+}
+
+/**
+ * The address of this machine from which mDNS is sent, or why it cannot be. The package keeps its errors to itself, so
+ * this tries its port and route with a socket that sends nothing.
+ */
+export async function lanRoute(): Promise<{ readonly from: string } | { readonly error: string }> {
+  const socket = createSocket({ type: 'udp4', reuseAddr: true })
+  try {
+    await once(socket.bind(PORT), 'listening')
+    // Without a card, the package sends through loopback, which needs no route.
+    const cards = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
+    if (cards.every(({ internal, family }) => internal || family !== 'IPv4')) return { from: '127.0.0.1' }
+    socket.connect(PORT, GROUP)
+    await once(socket, 'connect')
+    return { from: socket.address().address }
+  } catch (error) {
+    return {
+      error:
+        (error as NodeJS.ErrnoException).syscall === 'bind'
+          ? `mDNS cannot use UDP port ${PORT} (${messageOf(error)}): stop the program that keeps it to itself`
+          : `mDNS has no route: add one with "ip route add ${GROUP} dev CARD"`
+    }
+  } finally {
+    socket.close()
+  }
+}
+
+/** Finds the nodes of the local network that have this node's secret or its fallback, and answers their questions. */
+export class Lan {
+  readonly #secrets: readonly string[]
+  #prologues: Uint8Array[] | undefined
+  readonly #ownAddresses: () => readonly Multiaddr[]
+  readonly #self: PeerId | undefined
+  /** By peer id, the one that was heard last at the end. */
+  readonly #heard = new Map<string, { readonly multiaddrs: readonly Multiaddr[]; readonly atMs: number }>()
+  #heardMs = -Infinity
+  #services: Startable[] = []
+  #search: Promise<Resolution> | undefined
+  #isStopped = false
+
+  /** @param self undefined for somebody who only asks */
+  constructor(
+    { secret, fallback }: Pick<TransportOptions, 'secret' | 'fallback'>,
+    ownAddresses: () => readonly Multiaddr[],
+    self?: PeerId
+  ) {
+    this.#secrets = [secret, fallback?.secret].filter((each) => each !== undefined)
+    this.#ownAddresses = ownAddresses
+    this.#self = self
+  }
+
+  /** The nodes that have answered lately. Never rejects. From the first call on, this node answers others. */
+  search(): Promise<Resolution> {
+    this.#search ??= this.#run()
+      .catch((error: unknown) => ({ multiaddrs: [], error: `mDNS failed: ${messageOf(error)}` }))
+      .finally(() => {
+        this.#search = undefined
+      })
+    return this.#search
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#stopServices()
+  }
+
+  async #run(): Promise<Resolution> {
+    const route = await lanRoute()
+    const isQuiet = performance.now() - this.#heardMs >= QUIET_MS
+    for (let left = this.#services.length === 0 ? FIRST_QUESTION_COUNT : Number(isQuiet); left > 0; left--) {
+      await this.#ask()
+      if (!this.#isStopped) await setTimeout(ANSWER_MS)
+    }
+    const listed = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < LISTED_MS)
+    return {
+      multiaddrs: listed
+        .flatMap(({ multiaddrs }) => multiaddrs)
+        .sort()
+        .slice(0, SOURCE_ADDRESSES_MAX),
+      error: 'error' in route ? route.error : undefined
+    }
+  }
+
+  /** The package can only be made to ask by starting it. A new socket also notices cards that have come up since. */
+  async #ask(): Promise<void> {
+    const { mdns } = await import('@libp2p/mdns')
+    this.#prologues ??= await Promise.all(this.#secrets.map(derivePrologue))
+    await this.#stopServices()
+    if (this.#isStopped) return
+    const self = this.#self
+    const told = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
+    const machine = told().length > 0 && told().every(isLoopbackMultiaddr) ? hostname() : ''
+    const getAddresses = (): unknown[] =>
+      self === undefined ? [] : told().map((each) => multiaddr(withPeer(each, self)))
+    // The package uses no more of libp2p than this.
+    const components = { addressManager: { getAddresses }, logger: silent } as unknown as MulticastDNSComponents
+    this.#services = this.#prologues.map((prologue) => {
+      const service = mdns({ serviceTag: serviceTag(prologue, machine), interval: NEVER_MS })(components)
+      service.addEventListener('peer', ({ detail }) => {
+        this.#hear(detail)
+      })
+      return service as unknown as Startable
+    })
+    await Promise.all(this.#services.map(async (service) => await service.start()))
+  }
+
+  async #stopServices(): Promise<void> {
+    await Promise.all(this.#services.splice(0).map(async (service) => await service.stop()))
+  }
+
+  #hear({ id, multiaddrs }: PeerInfo): void {
+    const peer = id.toString()
+    if (peer === this.#self) return
+    const direct = multiaddrs.map(String).filter(isDirect).slice(0, PEER_ADDRESSES_MAX)
+    this.#heardMs = performance.now()
+    this.#heard.delete(peer)
+    this.#heard.set(peer, { multiaddrs: direct.map((each) => `${each}/p2p/${peer}` as Multiaddr), atMs: this.#heardMs })
+    const [oldest = ''] = this.#heard.keys()
+    if (this.#heard.size > PEERS_MAX) this.#heard.delete(oldest)
+  }
+}
