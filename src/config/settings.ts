@@ -259,7 +259,7 @@ export const SETTINGS = {
       'With true, the node also looks for nodes with its secret on the local network, and its peer port listens at 0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.'
   },
   'network.announce': {
-    usedIn: 'src/net/transport/libp2p-node.ts',
+    usedIn: 'src/net/transport/transport.ts',
     usedAs: 'announce',
     ...list(multiaddrSchema('announce')),
     comment:
