@@ -21,6 +21,10 @@ cluster:
   #   Replicas of each partition if master_slaves is not given: 1 to 7, default 3. With 2n + 1 replicas any n may fail.
   #   If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for
   #   more disks.
+  # expect: 3
+  #   Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or
+  #   else found one once this many of them have met, 1 to 100. A file names its nodes, and the first of them founds the
+  #   cluster. Default: none.
   # name: gokeydb
   #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are
   #   refused. It cannot be changed once the cluster is founded.
@@ -87,7 +91,7 @@ network:
   #   nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.
   # join: [/ip4/10.0.0.9/tcp/9080]
   #   Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node
-  #   with this setting never founds a cluster. Default: none.
+  #   with this setting never founds a cluster, unless it has cluster.expect. Default: none.
   # mdns: true
   #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
   #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.

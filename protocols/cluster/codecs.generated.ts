@@ -5,6 +5,8 @@ import {
   CLUSTER_NAME_SIZE_BYTES_MAX,
   CONFIGURATION_SIZE_BYTES_MAX,
   FORWARD_MEMBER_COUNT_MAX,
+  FOUND_NEIGHBOUR_COUNT_MAX,
+  FOUND_PROMISE_COUNT_MAX,
   GROUP_MEMBER_COUNT_MAX,
   GROUP_VOTER_COUNT_MAX,
   INVITE_COUNT_MAX,
@@ -56,7 +58,10 @@ import type {
   Forward,
   ForwardableMessage,
   FoundAccept,
+  FoundNeighbour,
+  FoundPromise,
   FoundPropose,
+  FoundStatus,
   FreeSpace,
   GroupCopy,
   GroupPlacement,
@@ -188,7 +193,8 @@ export const helloCodec = message<Hello>('hello', {
     },
     { number: 13, name: 'knownClusterVersion', codec: uint(), absent: 'omitted' },
     { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
-    { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' }
+    { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' },
+    { number: 20, name: 'expected', codec: uint(), absent: 'omitted' }
   ]
 })
 
@@ -1250,6 +1256,42 @@ export const forwardCodec = message<Forward>('forward', {
   ]
 })
 
+export const foundPromiseCodec = message<FoundPromise>('found promise', {
+  fields: [
+    { number: 1, name: 'proposer', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'round', codec: uint() }
+  ]
+})
+
+export const foundNeighbourCodec = message<FoundNeighbour>('found neighbour', {
+  fields: [
+    { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'multiaddrs', codec: text(FORMATS.Multiaddr), list: 'repeated', countMax: MULTIADDR_COUNT_MAX }
+  ]
+})
+
+export const foundStatusCodec = message<FoundStatus>('found status', {
+  kind: 'found-status',
+  fields: [
+    { number: 1, name: 'configuration', codec: text(FORMATS.Reason) },
+    { number: 2, name: 'obstacle', codec: text(FORMATS.Reason) },
+    { number: 3, name: 'round', codec: uint() },
+    { number: 4, name: 'proposal', codec: clusterMapCodec, absent: 'undefined' },
+    { number: 5, name: 'promised', codec: text(FORMATS.ClusterId), absent: 'undefined' },
+    { number: 6, name: 'promises', codec: foundPromiseCodec, list: 'repeated', countMax: FOUND_PROMISE_COUNT_MAX },
+    { number: 7, name: 'isStranded', codec: bool },
+    { number: 8, name: 'isCandidate', codec: bool },
+    { number: 9, name: 'favourite', codec: text(FORMATS.PeerId), absent: 'undefined' },
+    {
+      number: 10,
+      name: 'neighbours',
+      codec: foundNeighbourCodec,
+      list: 'repeated',
+      countMax: FOUND_NEIGHBOUR_COUNT_MAX
+    }
+  ]
+})
+
 export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 1, kind: 'hello', codec: helloCodec },
   { number: 2, kind: 'refuse', codec: refuseCodec },
@@ -1278,7 +1320,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
-  { number: 40, kind: 'route-report', codec: routeReportCodec }
+  { number: 40, kind: 'route-report', codec: routeReportCodec },
+  { number: 30, kind: 'found-status', codec: foundStatusCodec }
 ])
 
 export const inviteCodec = message<Invite>('invite', {

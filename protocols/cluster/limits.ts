@@ -17,6 +17,12 @@ export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
  * designed for hundreds of nodes.
  */
 export const MAP_MEMBER_COUNT_MAX = 512
+/** The most nodes that `--expect` can wait for, and the most members of the first map that they found. */
+export const EXPECTED_NODE_COUNT_MAX = 100
+/** Promises that a node holds at once. Each one after the first needs the loss of a proposer. */
+export const FOUND_PROMISE_COUNT_MAX = 16
+/** The nodes that a waiting node tells the others of. It takes the lowest peer ids, so all meet at the same few. */
+export const FOUND_NEIGHBOUR_COUNT_MAX = 16
 /**
  * Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only
  * slow its writes.

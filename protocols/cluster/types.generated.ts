@@ -72,6 +72,8 @@ export interface Hello {
   readonly askedMs?: number
   /** Present if the sender has joined with an invite, or wants to. */
   readonly invite?: InviteProof
+  /** Present while the sender waits to found a cluster of this many nodes. It then sends `FoundStatus`. */
+  readonly expected?: number
   /**
    * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
    * disk from copies of it.
@@ -1190,6 +1192,47 @@ export interface Forward {
   readonly message: ForwardableMessage
 }
 
+/**
+ * A node counts towards the cluster that `proposer` proposes in `round`, and towards no other until that is withdrawn.
+ */
+export interface FoundPromise {
+  readonly proposer: PeerId
+  readonly round: number
+}
+
+export interface FoundNeighbour {
+  readonly peer: PeerId
+  readonly multiaddrs: readonly Multiaddr[]
+}
+
+/**
+ * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
+ * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is
+ * durable.
+ */
+export interface FoundStatus {
+  readonly kind: 'found-status'
+  /** The settings that all founding nodes must share, as text for operators. */
+  readonly configuration: string
+  /** Why the sender neither proposes nor promises, or empty. */
+  readonly obstacle: string
+  /** How many proposals the sender has made. All but the last are withdrawn. */
+  readonly round: number
+  /** The first map that the sender proposes in that round. Undefined if that proposal is withdrawn too. */
+  readonly proposal: ClusterMap | undefined
+  /** The cluster that all `promises` are for. */
+  readonly promised: ClusterId | undefined
+  readonly promises: readonly FoundPromise[]
+  /** Whether the sender has lost contact with a proposer that it has promised. */
+  readonly isStranded: boolean
+  /** Whether the sender has all that it needs to propose. */
+  readonly isCandidate: boolean
+  /** The only candidate that it would promise. */
+  readonly favourite: PeerId | undefined
+  /** Other waiting nodes that the sender is connected to. */
+  readonly neighbours: readonly FoundNeighbour[]
+}
+
 /** A `ForwardableMessage` may be passed on by another member. */
 export type ClusterMessage =
   | Hello
@@ -1220,6 +1263,7 @@ export type ClusterMessage =
   | ActivityRequest
   | ActivityReply
   | RouteReport
+  | FoundStatus
 
 /**
  * Everything that a new node needs to join. It passes from `gokeydb invite` to `gokeydb join`, after "gkdb_invite." and

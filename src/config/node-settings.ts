@@ -40,6 +40,8 @@ export interface NodeSettings extends CommonSettings {
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
   readonly signature: string | undefined
+  /** How many nodes that start alike found a cluster together (`cluster.expect`). Never with a file. */
+  readonly expectedCount?: number
 }
 
 /**
@@ -123,6 +125,7 @@ export function standaloneSettings(
   const keys = readKeys({ kind: 'scalar', at: originOf('the environment and flags'), value: null }, overrides, report)
   if (problems().length > 0) return { ok: false, problems: problems() }
   const bindIp = effectiveBindIp(keys)
+  const expected = keys['cluster.expect']
   const settings: NodeSettings = {
     ...commonSettings(keys),
     name,
@@ -136,7 +139,8 @@ export function standaloneSettings(
     nodes: [],
     partitions: keys['cluster.nodes']?.value ?? SETTINGS['cluster.nodes'].default,
     groups: undefined,
-    signature: undefined
+    signature: undefined,
+    ...(expected === undefined ? {} : { expectedCount: expected.value })
   }
   return { ok: true, settings }
 }

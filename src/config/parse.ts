@@ -33,7 +33,7 @@ export interface CommonSettings {
   readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Undefined if the ports for clients do not speak TLS. */
   readonly tls: TlsPaths | undefined
-  /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
+  /** Nodes of an existing cluster. If any are given, the node founds none, except with `expectedCount`. */
   readonly join: readonly Multiaddr[]
   /** Whether the node looks for others on the local network. */
   readonly hasMdns: boolean
@@ -92,6 +92,12 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   const partitions = keys['cluster.nodes']?.value
   if (!keys.partitionsGiven)
     report(keys.at.cluster, 'cluster.nodes is missing: give the number of partitions, a power of two')
+  const expect = keys['cluster.expect']
+  if (expect !== undefined)
+    report(
+      expect.at,
+      'cluster.expect is for nodes that start alike, but this file names its nodes, and the first of them founds the cluster; leave out one of the two'
+    )
   const named = namedNodes(keys, report)
   const nodes = named === undefined ? [] : placeNodes(named.names, keys)
   if (nodes.length > NODES_MAX) report(named?.at ?? keys.at.cluster, tooManyNodes(nodes.length, keys))

@@ -1,6 +1,6 @@
 import { PARTITION_COUNT_MAX } from '../base/index.js'
 import { TUNING } from '../ports/index.js'
-import { DATABASE_MAX } from '../../protocols/index.js'
+import { DATABASE_MAX, EXPECTED_NODE_COUNT_MAX } from '../../protocols/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
@@ -87,6 +87,12 @@ export const SETTINGS = {
     ...number(wholeNumber(1, REPLICAS_MAX)),
     default: 3,
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
+  },
+  'cluster.expect': {
+    usedIn: 'src/program/node-options.ts',
+    usedAs: 'expectedCount',
+    ...number(wholeNumber(1, EXPECTED_NODE_COUNT_MAX)),
+    comment: `Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or else found one once this many of them have met, 1 to ${EXPECTED_NODE_COUNT_MAX}. A file names its nodes, and the first of them founds the cluster. Default: none.`
   },
   'cluster.name': {
     usedIn: 'src/program/node-options.ts',
@@ -249,7 +255,7 @@ export const SETTINGS = {
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
-      'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
+      'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never founds a cluster, unless it has cluster.expect. Default: none.'
   },
   'network.mdns': {
     usedIn: 'src/program/node-options.ts',

@@ -88,7 +88,7 @@ export interface OpenOptions {
   readonly p2pPort?: number | undefined
   /**
    * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`. A node that has any never founds a
-   * cluster, so leave it out or empty for the first.
+   * cluster without `expect`.
    */
   readonly join?: string | readonly string[] | undefined
   /**
@@ -96,6 +96,11 @@ export interface OpenOptions {
    * secret. Unless `listen` or `bind` is given, the port for other nodes is open on all addresses.
    */
   readonly mdns?: boolean | undefined
+  /**
+   * Lets all instances start with the same options. A node joins the cluster that it finds. If there is none, the nodes
+   * found one once this many have met, 1 to 100, and `open` waits for that. Ignored once `path` has a cluster.
+   */
+  readonly expect?: number | undefined
   /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
   /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */

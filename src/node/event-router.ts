@@ -8,6 +8,7 @@ import type { Completion, StoreCall, TimeEstimate } from '../ports/index.js'
 import type { NodeParts, PartListener } from './assembly.js'
 import type { Admission, Joining } from './cluster/admission.js'
 import type { Hello } from './connections/link.js'
+import { unsearched } from './peers/unsearched.js'
 import type { ChangeListener } from './replicas/change-listener.js'
 import type { PendingRead, ReadMoment } from './replicas/pending-request.js'
 
@@ -126,6 +127,14 @@ export class EventRouter implements PartListener {
     }
     for (const { channel, payload } of this.#parts.early.take(peer))
       this.#parts.turn.input({ kind: 'frame', peer, channel, payload })
+  }
+
+  unsearched(): string | undefined {
+    const { cluster, peerManager } = this.#parts
+    return unsearched(
+      peerManager.bootstrap.sources.discovery(this.nowMs),
+      (peer) => cluster.disks.helloOf(peer) !== undefined
+    )
   }
 
   memberMarked(peer: PeerId): void {

@@ -30,6 +30,8 @@ export type NodeOrigin =
   | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
   /** Started with addresses to join: never founds a cluster. */
   | { readonly kind: 'joiner' }
+  /** Started with `expect`: joins a cluster that it finds, or else founds one once `count` such nodes have agreed. */
+  | { readonly kind: 'expecting'; readonly count: number; readonly partitions: number; readonly replicas: number }
   /** One of the nodes that the configuration lists. */
   | {
       readonly kind: 'named'

@@ -25,7 +25,7 @@ export const nodeOptionsOf = (
 
 /**
  * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
- * stores this marker instead. Such a node never bootstraps a cluster, even at a later start without `--join`.
+ * or `--expect` stores this marker instead. Such a node never founds a cluster alone at a later start without them.
  */
 const JOINED = 'join'
 
@@ -34,13 +34,15 @@ const looksForOthers = ({ join, hasMdns }: StartSettings): boolean => join.lengt
 
 /** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
-  settings.signature ?? (looksForOthers(settings) ? JOINED : (before ?? ''))
+  settings.signature ?? (looksForOthers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))
 
 /** How the node comes to its cluster. `before` is as for `configurationOf`. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
   const { nodes, partitions, groups, replicas, signature } = settings
   if (signature !== undefined)
     return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
+  const { expectedCount: count, invite } = settings
+  if (count !== undefined && invite === undefined) return { kind: 'expecting', count, partitions, replicas }
   return looksForOthers(settings) || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
 }
 

@@ -40,6 +40,8 @@ export function openSettings(options: Given): NodeSettings {
     )
   if (peerOption === undefined && has('announce'))
     throw invalidArgument('options.announce', 'needs options.listen: this node has no port for other nodes')
+  if (peerOption === undefined && Number(given.get('expect')) > 1)
+    throw invalidArgument('options.expect', 'needs options.join or options.listen: this node could meet no other')
   if (options['tls'] !== undefined && !(has('tls.cert') && has('tls.key')))
     throw invalidArgument('options.tls', 'needs both cert and key, the paths of PEM files')
 

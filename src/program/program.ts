@@ -171,6 +171,7 @@ async function runNode(options: Options): Promise<number> {
         firstWords({
           ...node,
           dataDirectory: settings.dataDirectory,
+          expectedCount: settings.expectedCount,
           joins: settings.join.length > 0 || settings.hasMdns
         }),
         log

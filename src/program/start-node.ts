@@ -222,7 +222,9 @@ async function open(
 }
 
 const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean =>
-  map === undefined ? origin.kind === 'joiner' : map.members.length > 1
+  map === undefined
+    ? origin.kind === 'joiner' || (origin.kind === 'expecting' && origin.count > 1)
+    : map.members.length > 1
 
 /** No turn may run while the database is closed. */
 const holdingTurns =

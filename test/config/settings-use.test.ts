@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { toNodeName } from '../../src/base/index.js'
-import { nodeSettings, parseConfig, SETTINGS } from '../../src/config/index.js'
+import { nodeSettings, parseConfig, SETTINGS, standaloneSettings } from '../../src/config/index.js'
 import type { SettingKey } from '../../src/config/settings.js'
 import { TUNING } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
@@ -10,6 +10,7 @@ import { expect, suite } from '../harness.js'
 const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'cluster.master_slaves': [{ master: 'node1', slaves: ['node2'] }],
   'cluster.replicas': 1,
+  'cluster.expect': 3,
   'cluster.name': 'other',
   'cluster.nodes': 4,
   'cluster.secret': 'the first secret',
@@ -64,7 +65,16 @@ function uses(source: string, name: string): boolean {
 }
 
 suite('the row of a setting', ({ test }) => {
+  test('says where cluster.expect is used, which a file refuses', () => {
+    const { usedIn, usedAs } = SETTINGS['cluster.expect']
+    const alone = standaloneSettings(undefined, [{ key: 'cluster.expect', source: '--expect', rank: 2, texts: ['3'] }])
+    expect.is(alone.ok && alone.settings.expectedCount, 3)
+    expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs))
+    expect.throws(() => settingsWith('cluster.expect'), /this file names its nodes/)
+  })
+
   for (const [key, { usedIn, usedAs }] of Object.entries(SETTINGS)) {
+    if (key === 'cluster.expect') continue
     test(`says where ${key} is used`, () => {
       const needed = key.startsWith('cluster.fallback') ? ['cluster.secret'] : []
       const pair = key.startsWith('network.tls') ? ['network.tls.cert', 'network.tls.key'] : []

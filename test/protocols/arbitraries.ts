@@ -960,6 +960,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       lineage,
       knownClusterVersion: count,
       askedMs: count,
+      expected: count,
       invite: inviteProof
     },
     {
@@ -1005,6 +1006,19 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
     supersedes: maybeClusterId
   }),
   fc.record({ kind: fc.constant('found-accept' as const), clusterId }),
+  fc.record({
+    kind: fc.constant('found-status' as const),
+    configuration: text(100),
+    obstacle: text(100),
+    round: count,
+    proposal: fc.option(clusterMap, { nil: undefined }),
+    promised: maybeClusterId,
+    promises: fc.array(fc.record({ proposer: peer, round: count }), { maxLength: 3 }),
+    isStranded: fc.boolean(),
+    isCandidate: fc.boolean(),
+    favourite: fc.option(peer, { nil: undefined }),
+    neighbours: fc.array(fc.record({ peer, multiaddrs }), { maxLength: 3 })
+  }),
   fc.record({
     kind: fc.constant('map-request' as const),
     epoch: fc.option(mapEpoch, { nil: undefined }),

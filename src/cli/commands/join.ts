@@ -8,7 +8,7 @@ export const joinCommand = defineCommand({
 gokeydb --data ITS_DIRECTORY If the cluster is on other machines, the node listens on all addresses.
 If it is on this one, the node takes free ports, and a directory of its own below ./data. Flags
 change that. To replace a node of a configuration file, add --config and -node.`,
-  flags: startFlagsWithout('join'),
+  flags: startFlagsWithout('join', 'expect'),
   notes: START_EXIT_TEXT,
   parse(args) {
     // Several words are one invite that was folded. No message may quote them.

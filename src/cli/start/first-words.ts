@@ -9,15 +9,19 @@ export interface Started {
    * variables.
    */
   readonly joins: boolean
+  /** How many nodes it was told to expect, if any. */
+  readonly expectedCount?: number | undefined
 }
 
 /** The sentences for a person who typed `gokeydb` alone, and who may have expected help instead of a running node. */
-export function firstWords({ dataDirectory, http, isNew, joins }: Started): readonly string[] {
+export function firstWords({ dataDirectory, http, isNew, joins, expectedCount }: Started): readonly string[] {
   const what = !isNew
     ? 'started its node again'
-    : joins
-      ? 'started a new node that joins a cluster'
-      : 'founded a new cluster of one node'
+    : expectedCount !== undefined
+      ? `started a new node that joins a cluster, or founds one of ${expectedCount}`
+      : joins
+        ? 'started a new node that joins a cluster'
+        : 'founded a new cluster of one node'
   return [
     `gokeydb ${what}, with data in ${dataDirectory}, at ${http}.`,
     'Open that address in a browser to see it. Ctrl-C stops it, and "gokeydb --help" shows what else it can do.'

@@ -87,6 +87,11 @@ export const START_FLAGS = {
     sets: 'true',
     help: 'finds the nodes with the same secret on the local network; only with --expect may it found a cluster'
   },
+  expect: {
+    value: 'COUNT',
+    key: 'cluster.expect',
+    help: 'for nodes that start alike: join the cluster that is found, or found one once COUNT nodes have met'
+  },
   announce: {
     value: 'MULTIADDR',
     key: 'network.announce',

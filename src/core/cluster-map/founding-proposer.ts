@@ -10,13 +10,14 @@ import {
   type FoundingRecord,
   type FoundingSetup,
   type FoundingState,
-  type FoundingStep
+  type FoundingStep,
+  type GatheringInput
 } from './founding-types.js'
 
 type Proposing = Extract<FoundingPhase, { readonly kind: 'proposing' }>
-type Settled = Extract<FoundingPhase, { readonly kind: 'promised' | 'joining' | 'member' }>
+type Settled = Extract<FoundingPhase, { readonly kind: 'promised' | 'joining' | 'gathering' | 'member' }>
 
-/** Whether this node will no longer propose or found a cluster. */
+/** Whether this node will no longer propose or found a cluster as the first-listed node. */
 function isSettled(phase: FoundingPhase): phase is Settled {
   return phase.kind !== 'waiting' && phase.kind !== 'proposing'
 }
@@ -55,7 +56,7 @@ export function acceptancesNeeded(setup: FoundingSetup, { accepted, contender }:
 export function stepProposing(
   setup: FoundingSetup,
   state: FoundingState,
-  input: FoundingInput,
+  input: Exclude<FoundingInput, GatheringInput>,
   nowMs: number
 ): FoundingStep | undefined {
   const { phase } = state

@@ -1,6 +1,7 @@
 import { unreachable } from '../../base/index.js'
+import { assess, expectedOf, hasQuorums, withOwnNames } from './founding-expected.js'
 import { acceptancesNeeded } from './founding-proposer.js'
-import type { FoundingRecord, FoundingSetup, FoundingState } from './founding-types.js'
+import type { FoundingRecord, FoundingSetup, FoundingState, Gathering } from './founding-types.js'
 
 /** Says in words how many other nodes have to accept a proposal to found the cluster: "2 of the 3 other nodes". */
 function describeElectorate(setup: FoundingSetup, record: FoundingRecord): string {
@@ -30,6 +31,8 @@ export function describeFounding(setup: FoundingSetup, { phase, record }: Foundi
       const founder = first === undefined || first === setup.ownName ? 'the node that founds it' : first
       return `accepted cluster ${phase.clusterId}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
     }
+    case 'gathering':
+      return describeGathering(setup, record, phase)
     case 'joining':
       return 'waiting for the map of the cluster to join'
     case 'member':
@@ -37,6 +40,47 @@ export function describeFounding(setup: FoundingSetup, { phase, record }: Foundi
     default:
       return unreachable(phase)
   }
+}
+
+/** How many of the nodes that were found are named. */
+const NAMES_SHOWN_MAX = 10
+
+/** Whom an `expecting` node has found, how many are missing, and what else keeps the cluster from being founded. */
+function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
+  const fellows = [...phase.fellows.values()]
+  const counted = withOwnNames(setup, fellows)
+  const names = [`${setup.ownName} (this node)`, ...counted.map(({ name }) => name).sort()]
+  const expected = expectedOf(setup)
+  const missing = expected - names.length
+  const shown = names.slice(0, NAMES_SHOWN_MAX).join(', ') + (names.length > NAMES_SHOWN_MAX ? ', …' : '')
+  const { obstacle, isStranded } = assess(setup, record, phase)
+  const twin = fellows.find((fellow) => !counted.includes(fellow))
+  const hindered = fellows.find(({ status }) => status.obstacle !== '')
+  const stranded = fellows.filter(({ status }) => status.isStranded).map(({ name }) => name)
+  return [
+    `waiting to found a cluster of ${expected}: found ${shown}; ${missing > 0 ? missing : 'none'} missing`,
+    twin === undefined ? '' : `two nodes are named ${twin.name}, and count as one: give each its own --name`,
+    obstacle === '' && hindered !== undefined ? `${hindered.name} says: ${hindered.status.obstacle}` : obstacle,
+    isStranded ? describeStranded(setup, record, phase) : '',
+    isStranded || stranded.length === 0
+      ? ''
+      : `an interrupted founding binds ${stranded.join(', ')}, whose log says what to do`
+  ]
+    .filter((part) => part !== '')
+    .join('; ')
+}
+
+function describeStranded({ ownPeer }: FoundingSetup, { promised }: FoundingRecord, { fellows }: Gathering): string {
+  if (promised === undefined) return ''
+  const { map, promises } = promised
+  const gone = promises
+    .filter(({ proposer }) => !fellows.has(proposer))
+    .map(({ proposer }) => map.members.find(({ peer }) => peer === proposer)?.name ?? proposer)
+    .join(', ')
+  const what = `this node has agreed to found cluster ${map.clusterId} with ${gone}, which is gone and may have founded it`
+  return hasQuorums(map, new Set([ownPeer, ...fellows.keys()]))
+    ? `${what}: start ${gone} again, or a new node in its place`
+    : `${what}: start the nodes of that cluster again (${map.members.map(({ name }) => name).join(', ')}). If their disks are lost for good, stop this node, empty its data directory, which holds no keys yet, and start it again`
 }
 
 const EXCERPT_LENGTH = 40

@@ -1,5 +1,11 @@
 import type { ClusterId, NodeName, PeerId } from '../../base/index.js'
-import type { ClusterMap, ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterMessage,
+  FoundPromise,
+  FoundStatus,
+  RefusalCode
+} from '../../../protocols/cluster/index.js'
 
 /**
  * How a node takes part in founding a cluster (`FOUNDING.md`, "Founding"):
@@ -7,8 +13,25 @@ import type { ClusterMap, ClusterMessage, RefusalCode } from '../../../protocols
  * - The other nodes in that file are `named`, and accept the proposal.
  * - A `lone` node has no configuration file, no `join` option and no data. It founds a cluster immediately.
  * - A `joiner` was started with `join`, and never founds a cluster.
+ * - An `expecting` node was started with `expect`, and founds a cluster together with others like it.
  */
-export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner'
+export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expecting'
+
+/** A node that could be a member in a first map, as its handshake describes it. */
+export interface FoundingNode {
+  readonly peer: PeerId
+  readonly name: NodeName
+  /** The highest cluster version that it knows. */
+  readonly clusterVersion: number
+}
+
+/** What a node tells its fellows, apart from whom it is connected to. */
+export type OwnStatus = Omit<FoundStatus, 'kind' | 'neighbours'>
+
+/** A connected node that was started with `expect` and has no cluster either, with its last status. */
+export interface Fellow extends FoundingNode {
+  readonly status: OwnStatus
+}
 
 /** The settings that a process takes from its configuration; constant while the process runs. */
 export interface FoundingSetup {
@@ -41,6 +64,13 @@ export interface FoundingSetup {
   readonly clusterVersion?: number
   /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
   readonly freshClusterId: ClusterId
+  /** Only for an `expecting` node. */
+  readonly expected?: {
+    /** How many nodes must agree, including this one. */
+    readonly count: number
+    /** For each partition, the positions in `members` of its first replicas, the preferred master first. */
+    readonly place: (members: readonly FoundingNode[]) => ReadonlyArray<readonly number[]>
+  }
 }
 
 /**
@@ -62,6 +92,12 @@ export interface FoundingRecord {
    * field is set, all nodes have to accept a proposal, not only a majority.
    */
   readonly contender: ClusterId | undefined
+  /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
+  readonly round?: number
+  /**
+   * The first map of cluster `accepted`, and the proposals of it that an `expecting` node has promised: at least one.
+   */
+  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly FoundPromise[] }
 }
 
 /** The records on disk at the start. */
@@ -71,7 +107,24 @@ export interface FoundingStored {
   readonly clusterId: ClusterId | undefined
 }
 
+/** The phase of an `expecting` node until it has a cluster. */
+export interface Gathering {
+  readonly kind: 'gathering'
+  readonly fellows: ReadonlyMap<PeerId, Fellow>
+  /** Why a cluster may exist already, as text for operators. Empty if the node has looked everywhere and found none. */
+  readonly obstacle: string
+  /** The first map that this node proposes in `FoundingRecord.round`. Undefined once that round is withdrawn. */
+  readonly proposal: ClusterMap | undefined
+}
+
+export type GatheringInput =
+  | { readonly kind: 'status'; readonly fellow: Fellow }
+  /** A fellow has disconnected, has fallen silent, or belongs to a cluster now. */
+  | { readonly kind: 'absence'; readonly peer: PeerId }
+  | { readonly kind: 'obstacle'; readonly obstacle: string }
+
 export type FoundingPhase =
+  | Gathering
   /**
    * This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a
    * proposal or a cluster map.
@@ -110,6 +163,7 @@ export interface FoundingState {
 
 /** An event. `name` is the name that the peer sent in its handshake. */
 export type FoundingInput =
+  | GatheringInput
   | {
       readonly kind: 'hello'
       readonly peer: PeerId
@@ -142,13 +196,15 @@ export type FoundingInput =
   | { readonly kind: 'tick' }
 
 /**
- * An action that the caller has to carry out. The order matters: the message of a `send` or `offer-map` may be sent
- * only when every `persist`, `found` and `adopt` before it is durable. If a message contains a promise, the `persist`
- * of that promise is in the same step.
+ * An action that the caller has to carry out. The order matters: the message of a `send`, `announce` or `offer-map` may
+ * be sent only when every `persist`, `found` and `adopt` before it is durable. If a message contains a promise, the
+ * `persist` of that promise is in the same step.
  */
 export type FoundingEffect =
   | { readonly kind: 'persist'; readonly record: FoundingRecord }
   | { readonly kind: 'send'; readonly peer: PeerId; readonly message: ClusterMessage }
+  /** Send `ownStatus` of the new state to all connected `expecting` nodes. */
+  | { readonly kind: 'announce' }
   /** Send this node's newest map to the peer. */
   | { readonly kind: 'offer-map'; readonly peer: PeerId }
   /** The cluster exists once this map and the cluster's id are durable. Both are written in one batch. */

@@ -1,6 +1,7 @@
 import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.js'
 import { clusterMapProblem, type RefusalCode } from '../../../protocols/cluster/index.js'
 import { refuse, requestMap, send } from './founding-effects.js'
+import { NOT_GATHERED, stepGathering } from './founding-expected.js'
 import { describeDifference } from './founding-report.js'
 import type {
   FoundingEffect,
@@ -38,6 +39,13 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
   const isAlone = role === 'lone' || (role === 'first-listed' && names.length === 1)
   if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
   switch (role) {
+    case 'expecting':
+      // A promise from a start with a configuration file still binds.
+      return at(
+        promise === undefined || promise === record.promised?.map.clusterId
+          ? NOT_GATHERED
+          : { kind: 'promised', clusterId: promise }
+      )
     case 'named':
       return at({ kind: 'waiting' })
     case 'lone':
@@ -68,6 +76,10 @@ export function stepFounding(
   input: FoundingInput,
   nowMs: number
 ): FoundingStep {
+  if (input.kind === 'status' || input.kind === 'absence' || input.kind === 'obstacle')
+    return state.phase.kind === 'gathering'
+      ? stepGathering(setup, state.record, state.phase, input)
+      : { state, effects: [] }
   const proposed = stepProposing(setup, state, input, nowMs)
   if (proposed !== undefined) return proposed
   switch (input.kind) {
@@ -140,6 +152,8 @@ function answerProposal(
   if (state.phase.kind === 'member') return refused('founding_refused', `this node belongs to cluster ${own}`, own)
   if (setup.role === 'joiner' || setup.role === 'lone')
     return refused('founding_refused', 'this node was told to join a cluster, not to found one')
+  if (setup.role === 'expecting')
+    return refused('founding_refused', 'this node was started with --expect, not with the configuration file')
   if (configuration !== setup.configuration) {
     return refused(
       'configuration_differs',
@@ -232,6 +246,7 @@ function considerMap(setup: FoundingSetup, state: FoundingState, { peer, map }: 
   const isExpected =
     own !== undefined ||
     state.phase.kind === 'joining' ||
+    state.phase.kind === 'gathering' ||
     map.clusterId === state.record.contender ||
     known.some((name) => memberByName(map, name) !== undefined)
   if (!isExpected)

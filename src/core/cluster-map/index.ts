@@ -5,16 +5,21 @@
 export {
   FOUNDING_GRACE_MS,
   PROPOSAL_RETRY_MS,
+  type Fellow,
   type FoundingEffect,
   type FoundingInput,
+  type FoundingNode,
   type FoundingPhase,
   type FoundingRecord,
   type FoundingRole,
   type FoundingSetup,
   type FoundingState,
   type FoundingStep,
-  type FoundingStored
+  type FoundingStored,
+  type GatheringInput,
+  type OwnStatus
 } from './founding-types.js'
+export { ownStatus } from './founding-expected.js'
 export { describeFounding } from './founding-report.js'
 export { startFounding, stepFounding } from './founding.js'
 export { recoveryCountOf, remainingMembers } from './lost-members.js'

@@ -17,8 +17,13 @@ import {
   type PeerId,
   type Reader
 } from '../../base/index.js'
-import { readSettingEdit, writeSettingEdits } from '../../../protocols/cluster/index.js'
-import type { SettingEdit } from '../../../protocols/cluster/index.js'
+import {
+  decodeClusterMap,
+  encodeClusterMap,
+  readSettingEdit,
+  writeSettingEdits
+} from '../../../protocols/cluster/index.js'
+import type { ClusterMap, FoundPromise, SettingEdit } from '../../../protocols/cluster/index.js'
 import { batchKey, foundingKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
 import {
   decodeWithChecksum,
@@ -206,6 +211,10 @@ export interface FoundingRecord {
   readonly accepted: ClusterId | undefined
   /** The id of another cluster that may have been founded. */
   readonly contender: ClusterId | undefined
+  /** How many proposals this node has made with `--expect`. */
+  readonly round?: number
+  /** The first map of cluster `accepted`, and the proposals of it that this node has promised, with `--expect`. */
+  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly FoundPromise[] }
 }
 
 export function encodeFoundingRecord(record: FoundingRecord): Buffer {
@@ -213,6 +222,12 @@ export function encodeFoundingRecord(record: FoundingRecord): Buffer {
     if (record.proposed !== undefined) writer.string(1, record.proposed)
     if (record.accepted !== undefined) writer.string(2, record.accepted)
     if (record.contender !== undefined) writer.string(3, record.contender)
+    if (record.round !== undefined) writer.uint(4, record.round)
+    if (record.promised !== undefined) writer.bytes(5, encodeClusterMap(record.promised.map))
+    for (const { proposer, round } of record.promised?.promises ?? []) {
+      writer.string(6, proposer)
+      writer.uint(7, round)
+    }
   })
 }
 
@@ -222,6 +237,10 @@ export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
     let proposed: ClusterId | undefined
     let accepted: ClusterId | undefined
     let contender: ClusterId | undefined
+    let round: number | undefined
+    let map: ClusterMap | undefined
+    let proposer: PeerId | undefined
+    const promises: FoundPromise[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1:
@@ -233,11 +252,29 @@ export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
         case 3:
           contender = readClusterId(reader)
           break
+        case 4:
+          round = reader.uint()
+          break
+        case 5:
+          map = decodeClusterMap(reader.bytes())
+          break
+        case 6:
+          proposer = readPeerId(reader)
+          break
+        case 7:
+          promises.push({ proposer: required(proposer, 'proposer'), round: reader.uint() })
+          break
         default:
           reader.skip()
       }
     }
-    return { proposed, accepted, contender }
+    return {
+      proposed,
+      accepted,
+      contender,
+      ...(round === undefined ? {} : { round }),
+      ...(map === undefined ? {} : { promised: { map, promises } })
+    }
   })
 }
 

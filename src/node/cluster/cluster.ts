@@ -120,7 +120,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       stored: boot.clusterVersion
     })
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
-    this.#founder = new Founder(node, this, this.#exchange, this.#setup)
+    this.#founder = new Founder(node, this, this.#exchange, this.#handshakes, this.#setup)
   }
 
   /** Starts founding a cluster or asking for admission, depending on the disk and the configuration. */
@@ -289,9 +289,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** This node's description of itself in its handshakes. */
   get introduction(): SelfIntroduction {
     const { known } = this.clusterVersions
+    const { expected } = this.#founder
     return {
       version: this.clusterVersion,
       ...(known > 1 ? { knownClusterVersion: known } : {}),
+      ...(expected === undefined ? {} : { expected }),
       ...this.#time.question(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
       clusterId: this.#clusterId,
@@ -361,6 +363,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   disconnected(peer: PeerId): void {
     this.#handshakes.disconnected(peer)
+    this.#founder.disconnected(peer)
     this.#exchange.disconnected(peer)
     this.#time.disconnected(peer)
   }
@@ -486,6 +489,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#founder.limitClusterVersion(clusterVersionKnownBy(hello))
         this.#founder.step({ kind: 'acceptance', peer: from, name, clusterId: message.clusterId }, this.#nowMs)
         return
+      case 'found-status':
+        this.#founder.statusArrived(from, hello, message, nowMs)
+        return
       case 'map-request':
         // Peers of this cluster get the changes. A node that is still joining needs the whole map.
         if (message.epoch === undefined || this.epoch > message.epoch)
@@ -531,6 +537,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   peerIntroduced(from: PeerId, hello: Hello): void {
+    this.#founder.introduced(from, hello, this.#nowMs)
     this.#founder.step(
       {
         kind: 'hello',

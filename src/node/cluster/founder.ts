@@ -1,10 +1,16 @@
 import type { BatchNumber, PeerId } from '../../base/index.js'
-import { describeFounding, startFounding, stepFounding } from '../../core/cluster-map/index.js'
+import { describeFounding, ownStatus, startFounding, stepFounding } from '../../core/cluster-map/index.js'
 import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../core/cluster-map/index.js'
 import { encodeFoundingRecord, foundingKey } from '../../core/disk-format/index.js'
-import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, FoundStatus, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { Handshakes } from '../connections/handshakes.js'
+import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
+import { Fellows } from './fellows.js'
 import type { MapExchange } from './map-exchange.js'
+
+/** Milliseconds after which a node that was started with `expect` repeats its status, in case it was lost. */
+const STATUS_EVERY_MS = 500
 
 /** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
 export interface FounderOwner {
@@ -27,18 +33,28 @@ export class Founder {
   readonly #node: NodeContext
   readonly #cluster: FounderOwner
   readonly #exchange: MapExchange
+  readonly #fellows: Fellows
   #setup: FoundingSetup
   #state: FoundingState
   /** The effects that `startFounding` returned. `begin` carries them out, once the rest of the node exists. */
   #firstEffects: readonly FoundingEffect[]
   #promiseBatch: BatchNumber
   #wakeAtMs = Infinity
+  /** What the log has last said that this node is waiting for. */
+  #logged = ''
 
-  constructor(node: NodeContext, cluster: FounderOwner, exchange: MapExchange, setup: FoundingSetup) {
+  constructor(
+    node: NodeContext,
+    cluster: FounderOwner,
+    exchange: MapExchange,
+    handshakes: Handshakes,
+    setup: FoundingSetup
+  ) {
     const { boot, turn } = node
     this.#node = node
     this.#cluster = cluster
     this.#exchange = exchange
+    this.#fellows = new Fellows(node, handshakes)
     this.#setup = setup
     this.#promiseBatch = node.commit.durable
     const { state, effects } = startFounding(
@@ -59,16 +75,54 @@ export class Founder {
     return describeFounding(this.#setup, this.#state)
   }
 
+  /** How many nodes this one waits for to found a cluster with. Undefined without `expect`, or with a durable map. */
+  get expected(): number | undefined {
+    const isWaiting = this.#node.cluster.clusterId === undefined && this.#state.phase.kind !== 'promised'
+    return isWaiting ? this.#setup.expected?.count : undefined
+  }
+
+  get #isGathering(): boolean {
+    return this.#state.phase.kind === 'gathering'
+  }
+
   begin(nowMs: number): void {
     this.#carryOut(this.#firstEffects)
     this.#firstEffects = []
-    if (this.#state.phase.kind === 'proposing') this.#wakeAtMs = nowMs
+    if (this.#state.phase.kind === 'proposing' || this.#isGathering) this.#wakeAtMs = nowMs
   }
 
   tick(nowMs: number): void {
+    if (this.#isGathering) for (const input of this.#fellows.take(nowMs)) this.step(input, nowMs)
     if (nowMs < this.#wakeAtMs) return
     this.#wakeAtMs = Infinity
     this.step({ kind: 'tick' }, nowMs)
+    if (!this.#isGathering) return
+    this.#wakeAtMs = nowMs + STATUS_EVERY_MS
+    this.#announce(this.#fellows.peers)
+    const { waiting } = this
+    if (waiting !== this.#logged) this.#node.log.info(waiting)
+    this.#logged = waiting
+  }
+
+  introduced(peer: PeerId, hello: Hello, nowMs: number): void {
+    if (this.#isGathering && this.#fellows.introduced(peer, hello, nowMs)) this.#announce([peer])
+  }
+
+  statusArrived(peer: PeerId, hello: Hello, status: FoundStatus, nowMs: number): void {
+    if (this.#isGathering) this.#fellows.heard(peer, hello, status, nowMs)
+  }
+
+  disconnected(peer: PeerId): void {
+    if (this.#isGathering) this.#fellows.forget(peer)
+  }
+
+  #announce(peers: readonly PeerId[]): void {
+    const { record, phase } = this.#state
+    if (phase.kind !== 'gathering') return
+    const status = this.#fellows.message(ownStatus(this.#setup, record, phase))
+    this.#node.commit.afterBatch(this.#promiseBatch, () => {
+      for (const peer of peers) if (this.#node.transport.isConnected(peer)) this.#node.outbox.cluster(peer, status)
+    })
   }
 
   /**
@@ -86,7 +140,7 @@ export class Founder {
   }
 
   #carryOut(effects: readonly FoundingEffect[]): void {
-    const { commit, outbox } = this.#node
+    const { commit, outbox, log } = this.#node
     for (const effect of effects) {
       switch (effect.kind) {
         case 'persist':
@@ -95,8 +149,20 @@ export class Founder {
           break
         case 'found':
         case 'adopt':
+          if (effect.kind === 'found') {
+            const { clusterId, members } = effect.map
+            commit.afterUrgentFlush(() => {
+              log.info('this node has founded a cluster', {
+                clusterId,
+                members: members.map(({ name }) => name).join(' ')
+              })
+            })
+          }
           this.#cluster.belong(effect.map)
           this.#promiseBatch = commit.gathering
+          break
+        case 'announce':
+          this.#announce(this.#fellows.peers)
           break
         case 'send':
           if (effect.message.kind === 'refuse')

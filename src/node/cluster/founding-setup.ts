@@ -1,7 +1,7 @@
 import type { NodeName } from '../../base/index.js'
 import { placementOf } from '../../core/cluster-map/index.js'
 import type { FoundingRole, FoundingSetup } from '../../core/cluster-map/index.js'
-import { placeGroups } from '../../core/placement/index.js'
+import { balance, placeGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
@@ -47,6 +47,27 @@ export function foundingSetup(options: NodeOptions): FoundingSetup {
         replicaSets: undefined,
         replicaCount: 0
       }
+    case 'expecting': {
+      const { count, partitions, replicas } = origin
+      return {
+        ...own,
+        role: 'expecting',
+        names: [name],
+        configuration: `--expect ${count}, ${partitions} partitions, ${replicas} replicas and the cluster name ${clusterName}`,
+        partitionCount: partitions,
+        replicaSets: undefined,
+        replicaCount: replicas,
+        expected: {
+          count,
+          place: (members) =>
+            balance({
+              partitions: Array.from({ length: partitions }, () => []),
+              members: [...members.keys()],
+              replicaCount: replicas
+            })
+        }
+      }
+    }
     case 'named': {
       const names = origin.peers.map((named) => named.name)
       const role: FoundingRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'

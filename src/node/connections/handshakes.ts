@@ -63,6 +63,8 @@ export interface SelfIntroduction {
   readonly knownClusterVersion?: number
   /** Asks for the peer's clock (`ClusterTime`). */
   readonly askedMs?: number
+  /** Present while the node waits to found a cluster of this many nodes. */
+  readonly expected?: number
   readonly clusterName: string
   /** Undefined if the node does not belong to a cluster yet. */
   readonly clusterId: ClusterId | undefined

@@ -24,6 +24,8 @@ export interface NodeEvents {
    * `ReplicaSet.start` may now be able to create the replicas that were waiting for that.
    */
   replicasMayStart(): void
+  /** A name or address behind which a cluster may exist unseen, as text for operators. Undefined if there is none. */
+  unsearched(): string | undefined
   /** A peer of the same cluster has connected. */
   peerAccepted(peer: PeerId, hello: Hello): void
   /**

@@ -173,9 +173,12 @@ export class Bootstrap {
     const isAnyAbsent = map?.members.some(
       ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
     )
-    if (isAnyAbsent !== true && !this.sources.canChange) return
+    // Where all nodes start alike, the one that they all name may be back without its disk, and know of nobody.
+    const isAlike = this.#options.origin.kind === 'expecting'
+    if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)
-    const known = new Set(this.#membership.members().flatMap(({ record }) => record.multiaddrs))
+    const members = this.#membership.members().filter((view) => !isAlike || isAliveOrSuspect(view))
+    const known = new Set(members.flatMap(({ record }) => record.multiaddrs))
     for (const multiaddr of this.sources.toDial(nowMs))
       if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }

@@ -6,7 +6,8 @@ import {
   type FoundingRecord,
   type FoundingSetup,
   type FoundingState,
-  type FoundingStep
+  type FoundingStep,
+  type GatheringInput
 } from '../../../src/core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
@@ -43,7 +44,7 @@ export interface NodeWorld {
 export interface Message {
   readonly id: number
   readonly to: PeerId | 'all'
-  readonly input: FoundingInput
+  readonly input: Exclude<FoundingInput, GatheringInput>
 }
 
 /** A node's reaction to one event. It is deterministic, so it is computed only once. */
@@ -249,7 +250,7 @@ function withAll(messages: string, added: readonly Message[]): string {
 }
 
 /** Replaces equal values by the same object, numbered from 0. */
-class Interned<Value extends { readonly id: number }> {
+export class Interned<Value extends { readonly id: number }> {
   readonly #values = new Map<string, Value>()
   readonly #byId: Value[] = []
 

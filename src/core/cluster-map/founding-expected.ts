@@ -1,0 +1,220 @@
+/**
+ * Founding among nodes that start alike (`FOUNDING.md`, "Nodes that start alike"). Each node tells the others its
+ * `FoundStatus`, and derives all that it does from the last status of each. So a lost status only delays.
+ */
+import { toClusterId, type ClusterId, type PeerId } from '../../base/index.js'
+import {
+  clusterMapProblem,
+  EXPECTED_NODE_COUNT_MAX,
+  FOUND_PROMISE_COUNT_MAX,
+  type ClusterMap,
+  type FoundPromise
+} from '../../../protocols/cluster/index.js'
+import type {
+  Fellow,
+  FoundingEffect,
+  FoundingRecord,
+  FoundingSetup,
+  FoundingStep,
+  Gathering,
+  GatheringInput,
+  OwnStatus
+} from './founding-types.js'
+import { memberById } from './lookup.js'
+import { foundMap } from './map.js'
+
+/** A node that has not looked around yet. It resumes no proposal: a restart withdraws it. */
+export const NOT_GATHERED: Gathering = {
+  kind: 'gathering',
+  fellows: new Map(),
+  obstacle: 'this node is starting',
+  proposal: undefined
+}
+
+/** Handles an input on a node that was started with `expect`, and has no cluster yet. */
+export function stepGathering(
+  setup: FoundingSetup,
+  before: FoundingRecord,
+  earlier: Gathering,
+  input: GatheringInput
+): FoundingStep {
+  let phase = withInput(earlier, input)
+  let record = withoutWithdrawn(before, phase)
+  const { favourite, partners, isStranded } = assess(setup, record, phase)
+  const isChosen = favourite === setup.ownPeer && partners.every(({ status }) => status.favourite === setup.ownPeer)
+  if (!isChosen || (phase.proposal !== undefined && !isStillPossible(setup, phase.proposal, partners, isStranded)))
+    phase = { ...phase, proposal: undefined }
+  if (isChosen && phase.proposal === undefined && (record.promised === undefined || isStranded)) {
+    const round = (record.round ?? 0) + 1
+    phase = { ...phase, proposal: record.promised?.map ?? firstMap(setup, round, partners) }
+    record = { ...record, round }
+  }
+  if (favourite !== undefined && phase.proposal === undefined) record = withPromise(setup, record, phase, favourite)
+
+  const effects: FoundingEffect[] = record === before ? [] : [{ kind: 'persist', record }]
+  const { proposal: map } = phase
+  const isToThis = ({ proposer, round }: FoundPromise): boolean => proposer === setup.ownPeer && round === record.round
+  if (map !== undefined && partners.every(({ status }) => status.promises.some(isToThis))) {
+    return {
+      state: { record, phase: { kind: 'member', clusterId: map.clusterId } },
+      effects: [
+        ...effects,
+        { kind: 'found', map },
+        ...partners.map(({ peer }): FoundingEffect => ({ kind: 'offer-map', peer }))
+      ]
+    }
+  }
+  if (record !== before || gistOf(setup, record, phase) !== gistOf(setup, before, earlier))
+    effects.push({ kind: 'announce' })
+  return { state: { record, phase }, effects }
+}
+
+function withInput(phase: Gathering, input: GatheringInput): Gathering {
+  if (input.kind === 'obstacle') return { ...phase, obstacle: input.obstacle }
+  const fellows = new Map(phase.fellows)
+  if (input.kind === 'status') fellows.set(input.fellow.peer, input.fellow)
+  else fellows.delete(input.peer)
+  return { ...phase, fellows }
+}
+
+/** What this node tells its fellows. It may be sent only when the record is durable. */
+export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): OwnStatus {
+  const { obstacle, isStranded, isCandidate, favourite } = assess(setup, record, phase)
+  return {
+    configuration: setup.configuration,
+    obstacle,
+    round: record.round ?? 0,
+    proposal: phase.proposal,
+    promised: record.promised?.map.clusterId,
+    promises: record.promised?.promises ?? [],
+    isStranded,
+    isCandidate,
+    favourite
+  }
+}
+
+/** The part of a status that others act on, apart from the record. A change of it is announced at once. */
+function gistOf(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
+  const { obstacle, isStranded, isCandidate, favourite } = assess(setup, record, phase)
+  return [obstacle === '', isStranded, isCandidate, favourite, phase.proposal === undefined].join()
+}
+
+export interface Assessment {
+  /** Why this node neither proposes nor promises, by its own knowledge. Empty if nothing keeps it. */
+  readonly obstacle: string
+  /** Whether this node has promised a proposer that is no longer its fellow, and so may never release it. */
+  readonly isStranded: boolean
+  /** The fellows that can promise what this node would propose, in the order of their peer ids. All of them must. */
+  readonly partners: readonly Fellow[]
+  /** Whether this node has all that it needs to propose. */
+  readonly isCandidate: boolean
+  /** The candidate that should propose, of this node and its fellows. */
+  readonly favourite: PeerId | undefined
+}
+
+export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase: Gathering): Assessment {
+  const fellows = [...phase.fellows.values()].sort(byPeer)
+  const unlike = fellows.find(({ status }) => status.configuration !== setup.configuration)
+  const obstacle =
+    unlike === undefined
+      ? phase.obstacle
+      : `${unlike.name} was started with ${unlike.status.configuration}, but ${setup.ownName} with ${setup.configuration}: give all nodes the same`
+  const isStranded = promised?.promises.some(({ proposer }) => !phase.fellows.has(proposer)) === true
+  const resumed = isStranded ? promised?.map : undefined
+  const partners = fellows.filter(
+    ({ status }) => !status.isStranded || (resumed !== undefined && status.promised === resumed.clusterId)
+  )
+  const isCandidate =
+    obstacle === '' &&
+    fellows.every(({ status }) => status.obstacle === '') &&
+    (resumed === undefined ? withOwnNames(setup, partners) : partners).length + 1 >= expectedOf(setup) &&
+    (resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))
+  const candidates = [
+    ...(isCandidate ? [{ peer: setup.ownPeer, status: { isStranded } }] : []),
+    ...fellows.filter(({ status }) => status.isCandidate)
+  ].sort(byPeer)
+  // A cluster that may exist already goes before a new one.
+  const favourite = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
+  return { obstacle, isStranded, partners, isCandidate, favourite }
+}
+
+export const expectedOf = (setup: FoundingSetup): number => setup.expected?.count ?? Infinity
+
+const byPeer = (a: { readonly peer: PeerId }, b: { readonly peer: PeerId }): number => (a.peer < b.peer ? -1 : 1)
+
+const peersOf = (setup: FoundingSetup, partners: readonly Fellow[]): ReadonlySet<PeerId | undefined> =>
+  new Set([setup.ownPeer, ...partners.map(({ peer }) => peer)])
+
+/** Leaves out each fellow whose name this node or an earlier fellow has. */
+export function withOwnNames({ ownName }: FoundingSetup, fellows: readonly Fellow[]): Fellow[] {
+  const taken = new Set([ownName])
+  return fellows.filter(({ name }) => !taken.has(name) && taken.add(name))
+}
+
+/** Whether every Raft group of a first map has a majority among these peers. */
+export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefined>): boolean {
+  return [map.systemVoters, ...map.partitions.map(({ initialVoters }) => initialVoters)].every(
+    (voters) => 2 * voters.filter((voter) => peers.has(memberById(map, voter)?.peer)).length > voters.length
+  )
+}
+
+/** A new cluster begins with all its members present, so a proposal that has lost one gives way to the next. */
+function isStillPossible(
+  setup: FoundingSetup,
+  { members }: ClusterMap,
+  partners: readonly Fellow[],
+  isStranded: boolean
+): boolean {
+  const present = peersOf(setup, partners)
+  return isStranded || members.every(({ peer }) => present.has(peer))
+}
+
+/** Drops the promises whose proposers have said that they will never found the cluster in that round. */
+function withoutWithdrawn(record: FoundingRecord, { fellows }: Gathering): FoundingRecord {
+  const { promised, ...rest } = record
+  if (promised === undefined) return record
+  const promises = promised.promises.filter(({ proposer, round }) => {
+    const status = fellows.get(proposer)?.status
+    return status === undefined || status.round < round || (status.round === round && status.proposal !== undefined)
+  })
+  if (promises.length === promised.promises.length) return record
+  return promises.length === 0 ? { ...rest, accepted: undefined } : { ...rest, promised: { ...promised, promises } }
+}
+
+/** Promises what `proposer` proposes, unless this node is bound to another cluster or has an obstacle. */
+function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gathering, proposer: PeerId): FoundingRecord {
+  const status = phase.fellows.get(proposer)?.status
+  const map = status?.proposal
+  const promises = record.promised?.promises ?? []
+  if (status === undefined || map === undefined || assess(setup, record, phase).obstacle !== '') return record
+  if (record.accepted !== undefined && record.accepted !== map.clusterId) return record
+  if (promises.length >= FOUND_PROMISE_COUNT_MAX || promises.some((promise) => promise.proposer === proposer))
+    return record
+  if (clusterMapProblem(map) !== undefined) return record
+  return {
+    ...record,
+    accepted: map.clusterId,
+    promised: { map, promises: [...promises, { proposer, round: status.round }] }
+  }
+}
+
+function firstMap(setup: FoundingSetup, round: number, partners: readonly Fellow[]): ClusterMap {
+  const own = { name: setup.ownName, peer: setup.ownPeer, clusterVersion: setup.clusterVersion ?? 1 }
+  const members = [own, ...withOwnNames(setup, partners)].slice(0, EXPECTED_NODE_COUNT_MAX)
+  const map = foundMap({
+    ...setup,
+    clusterId: clusterIdOfRound(setup.freshClusterId, round),
+    names: members.map(({ name }) => name),
+    bound: new Map(members.map(({ name, peer }) => [name, peer])),
+    replicaSets: setup.expected?.place(members),
+    clusterVersion: Math.min(...members.map(({ clusterVersion }) => clusterVersion))
+  })
+  // Only the first placement is given. From then on the coordinator places the replicas.
+  return { ...map, replicaCount: setup.replicaCount }
+}
+
+/** Each first map has an id of its own, so that equal ids mean equal maps. */
+function clusterIdOfRound(fresh: ClusterId, round: number): ClusterId {
+  const tail = (Number.parseInt(fresh.slice(-8), 16) + round) % 2 ** 32
+  return toClusterId(fresh.slice(0, -8) + tail.toString(16).padStart(8, '0'))
+}

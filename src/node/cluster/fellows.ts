@@ -1,0 +1,118 @@
+import { withPeer } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import type { Fellow, GatheringInput, OwnStatus } from '../../core/cluster-map/index.js'
+import { FOUND_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { FoundNeighbour, FoundStatus } from '../../../protocols/cluster/index.js'
+import { clusterVersionKnownBy, type Handshakes } from '../connections/handshakes.js'
+import type { Hello } from '../connections/link.js'
+import type { NodeContext } from '../context/node-context.js'
+
+/** A fellow that has sent no status for this many ms is disconnected. It should have sent ten. */
+const SILENT_MS = 5000
+/** How long founding waits for a node that a fellow has named, and how often that node is dialled, in ms. */
+const NEIGHBOUR_MS = 1000
+/** A member that has disconnected still keeps this node from founding for this many ms: it may be restarting. */
+const MEMBER_REMEMBERED_MS = 10_000
+
+/**
+ * Tells a node that was started with `expect` and has no cluster which other such nodes, its fellows, are
+ * connected, and whether a cluster may exist already (`src/node/cluster/DESIGN.md`, "Looking before founding").
+ */
+export class Fellows {
+  readonly #node: NodeContext
+  readonly #handshakes: Handshakes
+  /** When each connected fellow was last heard, and its last status, if one has arrived. */
+  readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: FoundStatus | undefined }>()
+  /** The nodes that fellows name: since when, and when each was last dialled. */
+  #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
+  #member: { readonly obstacle: string; readonly atMs: number } | undefined
+  #inputs: GatheringInput[] = []
+
+  constructor(node: NodeContext, handshakes: Handshakes) {
+    this.#node = node
+    this.#handshakes = handshakes
+  }
+
+  get peers(): PeerId[] {
+    return [...this.#heard.keys()]
+  }
+
+  /** A handshake has arrived. Returns whether it is that of a fellow. */
+  introduced(peer: PeerId, hello: Hello, nowMs: number): boolean {
+    const isFellow = hello.expected !== undefined && hello.clusterId === undefined
+    if (!isFellow) this.forget(peer)
+    else if (!this.#heard.has(peer)) this.#heard.set(peer, { atMs: nowMs, status: undefined })
+    this.#noteMember(hello, nowMs)
+    return isFellow
+  }
+
+  heard(peer: PeerId, hello: Hello, status: FoundStatus, nowMs: number): void {
+    if (hello.expected === undefined || hello.clusterId !== undefined) return
+    this.#heard.set(peer, { atMs: nowMs, status })
+    const fellow: Fellow = { peer, name: hello.name, clusterVersion: clusterVersionKnownBy(hello), status }
+    this.#inputs.push({ kind: 'status', fellow })
+  }
+
+  forget(peer: PeerId): void {
+    if (this.#heard.delete(peer)) this.#inputs.push({ kind: 'absence', peer })
+  }
+
+  /** A status as it is sent: with the nodes that the receiver should meet too. */
+  message(status: OwnStatus): FoundStatus {
+    const neighbours = this.peers
+      .sort()
+      .slice(0, FOUND_NEIGHBOUR_COUNT_MAX)
+      .map((peer): FoundNeighbour => ({ peer, multiaddrs: this.#handshakes.helloOf(peer)?.multiaddrs ?? [] }))
+    return { kind: 'found-status', ...status, neighbours }
+  }
+
+  /** What has happened since the last call. An obstacle comes before all other news, and its end after them. */
+  take(nowMs: number): GatheringInput[] {
+    for (const [peer, { atMs }] of this.#heard) {
+      if (nowMs - atMs < SILENT_MS) continue
+      this.forget(peer)
+      this.#node.effects.ask({ kind: 'hang-up', peer })
+    }
+    this.#dialNeighbours(nowMs)
+    const obstacle = this.#obstacle(nowMs)
+    const news = this.#inputs
+    this.#inputs = []
+    return obstacle === '' ? [...news, { kind: 'obstacle', obstacle }] : [{ kind: 'obstacle', obstacle }, ...news]
+  }
+
+  #noteMember(hello: Hello | undefined, atMs: number): void {
+    if (hello?.clusterId !== undefined)
+      this.#member = { obstacle: `${hello.name} belongs to cluster ${hello.clusterId} already`, atMs }
+  }
+
+  #obstacle(nowMs: number): string {
+    for (const peer of this.#handshakes.peers) this.#noteMember(this.#handshakes.helloOf(peer), nowMs)
+    if (this.#member !== undefined && nowMs - this.#member.atMs < MEMBER_REMEMBERED_MS) return this.#member.obstacle
+    const unsearched = this.#node.events.unsearched()
+    if (unsearched !== undefined) return unsearched
+    for (const [peer, { status }] of this.#heard)
+      if (status === undefined)
+        return `${this.#handshakes.helloOf(peer)?.name ?? peer} has not said yet what it has found`
+    for (const [peer, { sinceMs }] of this.#neighbours)
+      if (nowMs - sinceMs < NEIGHBOUR_MS && !this.#heard.has(peer))
+        return 'a node that others have found is being dialled'
+    return ''
+  }
+
+  /** Nodes that know only some of the others so come to know all. */
+  #dialNeighbours(nowMs: number): void {
+    const { transport, effects } = this.#node
+    const before = this.#neighbours
+    this.#neighbours = new Map()
+    for (const { status } of this.#heard.values()) {
+      for (const { peer, multiaddrs } of status?.neighbours ?? []) {
+        if (peer === transport.self) continue
+        const known = this.#neighbours.get(peer) ?? before.get(peer) ?? { sinceMs: nowMs, dialledMs: -Infinity }
+        this.#neighbours.set(peer, known)
+        if (transport.isConnected(peer) || nowMs - known.dialledMs < NEIGHBOUR_MS) continue
+        known.dialledMs = nowMs
+        for (const multiaddr of multiaddrs) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+      }
+    }
+  }
+}
