@@ -51,6 +51,7 @@ What to run
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
+  --expect             nodes start alike, and found one cluster among crashes, cuts and lost disks
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --revocations        nodes restart and are cut off while tokens are revoked, whose holders go on trying
   --relays             nodes behind NAT replicate through one or two public ones, which restart
@@ -155,6 +156,7 @@ const FLAGGED_KINDS = [
   'leases',
   'losses',
   'edits',
+  'expect',
   'access',
   'relays',
   'revocations'
@@ -172,6 +174,7 @@ const FLAGS: ReadonlySet<string> = new Set([
   '--leases',
   '--losses',
   '--edits',
+  '--expect',
   '--access',
   '--relays',
   '--revocations',

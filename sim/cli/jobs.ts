@@ -3,6 +3,7 @@ import {
   accessScenario,
   drawScenario,
   editingScenario,
+  expectingScenario,
   leasingScenario,
   losingScenario,
   lyingScenario,
@@ -38,6 +39,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
  * - `relays`: nodes behind NAT.
+ * - `expect`: nodes start alike, and found their cluster among faults.
  * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
  * - `store=KIND`: one of them.
  */
@@ -50,6 +52,7 @@ export type ScenarioKind =
   | 'leases'
   | 'losses'
   | 'edits'
+  | 'expect'
   | 'access'
   | 'revocations'
   | 'relays'
@@ -115,6 +118,8 @@ function loadOrDraw(job: Job): Scenario {
       return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'relays':
       return relayingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'expect':
+      return expectingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

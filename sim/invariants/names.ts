@@ -125,6 +125,9 @@ export const RUN_PROMISES = {
    * it starts.
    */
   'one-self': 'a copy of a node is never ready',
+  /** Only with `alike`, like the next. Such a scenario has fewer than 2N starts on an empty disk, or no faults. */
+  'one-cluster': 'nodes that start alike found one cluster',
+  'founding-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
   /** Covers the scenario's `check` steps, the answers that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
   /** No applied value stays only in memory for ever. */

@@ -56,6 +56,7 @@ export interface Mutant extends Edit {
     | 'moving'
     | 'losses'
     | 'edits'
+    | 'expect'
     | 'access'
     | 'revocations'
     | 'relays'

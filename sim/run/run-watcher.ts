@@ -4,6 +4,7 @@ import type { TraceHash } from '../kernel/trace-hash.js'
 import type { Fact, Observer, Violation } from '../observe/index.js'
 import type { StoreRun } from '../store/index.js'
 import type { Watcher } from '../world/watcher.js'
+import type { FoundingWatch } from './founding-watch.js'
 import type { RecordedFault, RecordedOperation } from './recording.js'
 
 /** Receives everything that happens in a run, for a trace or a report. */
@@ -28,8 +29,16 @@ export class RunWatcher implements Watcher {
   readonly #observer: Observer
   readonly #sink: RunSink | undefined
   readonly #store: StoreRun | undefined
+  readonly #founding: FoundingWatch | undefined
 
-  constructor(hash: TraceHash, observer: Observer, sink: RunSink | undefined, store: StoreRun | undefined) {
+  constructor(
+    hash: TraceHash,
+    observer: Observer,
+    sink: RunSink | undefined,
+    store: StoreRun | undefined,
+    founding?: FoundingWatch
+  ) {
+    this.#founding = founding
     this.#hash = hash
     this.#observer = observer
     this.#sink = sink
@@ -59,6 +68,7 @@ export class RunWatcher implements Watcher {
 
   durable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#mark(MARK.durable, atUs, node)
+    this.#founding?.durable(node, operations)
     this.#observer.durable(atUs, node, operations)
   }
 

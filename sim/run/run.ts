@@ -6,6 +6,7 @@ import { SegmentDisk } from '../disk/segment-disk.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import { LeakError } from '../kernel/guards.js'
 import { calmLink } from '../network/link-options.js'
+import { NODES_NAME } from '../network/name-server.js'
 import { Observer } from '../observe/index.js'
 import type { Fact, Violation } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
@@ -16,6 +17,7 @@ import type { VirtualNode } from '../world/world.js'
 import { Actions } from './actions.js'
 import { Clients } from './clients.js'
 import { Commands } from './commands.js'
+import { FoundingWatch } from './founding-watch.js'
 import type { History } from './history.js'
 import { RunWatcher } from './run-watcher.js'
 import type { RunSink } from './run-watcher.js'
@@ -149,7 +151,19 @@ class Run {
               this.#violated({ invariant, atUs, node: undefined, partition: undefined, text })
             }
           })
-    world.watch(new RunWatcher(this.#hash, this.#observer, options.sink, this.#store))
+    const founding =
+      scenario.alike &&
+      new FoundingWatch({
+        world,
+        expected: scenario.alike.expected,
+        violate: (invariant, text, node) => {
+          this.#violate(invariant, text, node)
+        },
+        occurred: (event, node) => {
+          this.#occurred({ event, node, partition: undefined })
+        }
+      })
+    world.watch(new RunWatcher(this.#hash, this.#observer, options.sink, this.#store, founding))
     this.#clients = new Clients(
       world,
       seed,
@@ -288,8 +302,9 @@ class Run {
    * the initial nodes.
    */
   #origin(name: string): NodeOrigin {
-    const { partitions, groups, replicas, joiners } = this.#scenario
+    const { partitions, groups, replicas, joiners, alike } = this.#scenario
     if (joiners.includes(name)) return { kind: 'joiner' }
+    if (alike !== undefined) return { kind: 'expecting', count: alike.expected, partitions, replicas }
     const named = this.#names.filter((each) => !joiners.includes(each))
     if (named.length === 1 && joiners.length > 0) return { kind: 'lone', partitions, replicas: Math.max(1, replicas) }
     return namedOrigin(named, {
@@ -303,6 +318,15 @@ class Run {
 
   /** The addresses that a joining node is given: those of all other nodes, since any of them may be down. */
   #join(name: string): Multiaddr[] {
+    const { alike, nodes } = this.#scenario
+    const next = Math.min(this.#names.indexOf(name) + 1, nodes - 1)
+    if (alike !== undefined)
+      return {
+        name: [NODES_NAME],
+        list: this.#names.map((_, i) => addressAt(i)),
+        chain: [addressAt(next)],
+        first: [addressAt(0)]
+      }[alike.finds]
     return this.#scenario.joiners.includes(name)
       ? this.#names.filter((other) => other !== name).map((other) => this.#addressOf(other))
       : []
@@ -314,6 +338,7 @@ class Run {
   }
 
   async #warmUp(): Promise<void> {
+    if (this.#scenario.alike !== undefined) return
     const world = this.#world
     const { late, joiners } = this.#scenario
     const early = this.#names.filter((name) => !late.includes(name) && !joiners.includes(name))

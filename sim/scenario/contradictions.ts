@@ -39,6 +39,11 @@ export function findContradictions(
     const twice = group.find((name, index) => group.indexOf(name) < index)
     if (twice !== undefined) report(at('groups'), `a group names ${twice} twice`)
   }
+  if (
+    scenario.alike !== undefined &&
+    (scenario.replicas === 0 || scenario.alike.expected > nodes - scenario.joiners.length)
+  )
+    report(at('alike'), 'nodes that start alike need replicas, and there must be as many of them as they expect')
   reportLate(scenario, (message) => {
     report(at('late'), message)
   })

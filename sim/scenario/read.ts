@@ -10,6 +10,7 @@ import type { Problem, Report } from './problem.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
 import {
+  alike,
   clientLoad,
   clock,
   defaultDisk,
@@ -68,6 +69,7 @@ export const setupFields: Fields<Setup> = {
   slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
   clients: defaulted('clients', optional(clientLoad), undefined),
   store: defaulted('store', optional(storeLoad), undefined),
+  alike: defaulted('alike', optional(alike), undefined),
   late: defaulted('late', listOf(nodeName, 0, NODES_MAX), []),
   joiners: defaulted('joiners', listOf(nodeName, 0, NODES_MAX), [])
 }
@@ -109,12 +111,14 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   mapping.finish(context)
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
+  const { alike: starts, ...common } = setup.value
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
     nodes: nodes.value,
     partitions: partitions.value,
-    ...setup.value,
+    ...common,
+    ...(starts === undefined ? {} : { alike: starts }),
     durationUs: duration.value,
     steps: read.map(({ step }) => step),
     expect: expect.value,

@@ -71,8 +71,17 @@ export interface Scenario {
    * alone.
    */
   readonly joiners: readonly string[]
+  /** If given, all nodes start with `--expect`. There is no warm-up then: steps start the nodes. */
+  readonly alike?: Alike | undefined
   readonly steps: readonly Step[]
   readonly expect: Expectation
+}
+
+export interface Alike {
+  /** The N of `--expect N`. */
+  readonly expected: number
+  /** What each node joins: a name of all nodes, a list of their addresses, only the next node, or only node1. */
+  readonly finds: 'name' | 'list' | 'chain' | 'first'
 }
 
 /** The time of one flush (write and fsync), which is uniformly distributed between these limits. */
@@ -191,8 +200,9 @@ export type When =
     }
 
 /**
- * The events that a step can wait for. `answered` means that a client's write was acknowledged. The others are
- * described in `sim/observe/facts.ts`.
+ * The events that a step can wait for. `answered` means that a client's write was acknowledged. With `alike`, a node's
+ * proposal is `promised` by another, and it has `founded` its cluster. The others are described in
+ * `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
   | 'started'
@@ -205,4 +215,6 @@ export type TriggerEvent =
   | 'installing'
   | 'installed'
   | 'answered'
+  | 'promised'
+  | 'founded'
   | `${CommandName}-${CommandStage}`

@@ -26,7 +26,7 @@ import {
 } from './kinds.js'
 import type { Kind } from './kinds.js'
 import { WORKLOADS } from './scenario.js'
-import type { ClientLoad, Clock, DiskSpeed, Expectation, SegmentSetup, StoreLoad } from './scenario.js'
+import type { Alike, ClientLoad, Clock, DiskSpeed, Expectation, SegmentSetup, StoreLoad } from './scenario.js'
 import { nodeName } from './selector.js'
 
 const COUNT_MAX = 1_000_000
@@ -160,6 +160,11 @@ export const storeLoad: Kind<StoreLoad> = mapped(
 const NODES_MAX = 16
 const NAMES_MAX = 100
 const TEXT_SIZE_MAX = 1000
+
+export const alike: Kind<Alike> = form<Alike>({
+  expected: required('expected', count(1, NODES_MAX)),
+  finds: defaulted('finds', oneOf(['name', 'list', 'chain', 'first'] as const), 'name')
+})
 
 export const segmentSetup: Kind<SegmentSetup> = form<SegmentSetup>({
   segmentBytes: defaulted('bytes', count(1024, 2 ** 30), 16_384),

@@ -59,6 +59,8 @@ export const EVENTS: readonly TriggerEvent[] = [
   'installing',
   'installed',
   'answered',
+  'promised',
+  'founded',
   ...SLICE_COMMANDS.flatMap(
     (command) => [`${command}-appended`, `${command}-committed`, `${command}-applied`] as const
   ),

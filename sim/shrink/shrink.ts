@@ -149,7 +149,7 @@ const simplifications: ReadonlyArray<(scenario: Scenario) => Scenario | undefine
   (scenario) => (scenario.partitions === 1 ? undefined : { ...scenario, partitions: scenario.partitions / 2 }),
   (scenario) => (scenario.groups === undefined ? undefined : { ...scenario, groups: undefined }),
   (scenario) =>
-    scenario.nodes <= 1 ||
+    scenario.nodes <= (scenario.alike?.expected ?? 1) ||
     scenario.groups !== undefined ||
     scenario.late.length > lateMax(scenario.nodes - 1) ||
     mentions(scenario, `node${scenario.nodes}`)

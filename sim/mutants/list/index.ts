@@ -8,6 +8,7 @@ import { electionMutants } from './election.js'
 import { fitnessMutants } from './fitness.js'
 import { leaseMutants } from './leases.js'
 import { logMutants } from './log.js'
+import { foundingMutants } from './founding.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { readMutants } from './reads.js'
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...routingMutants,
   ...relayMutants,
   ...mapMutants,
+  ...foundingMutants,
   ...scalingMutants,
   ...attendanceMutants,
   ...fitnessMutants,

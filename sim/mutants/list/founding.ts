@@ -1,0 +1,74 @@
+import type { Mutant } from '../mutant.js'
+
+const CORE = 'src/core/cluster-map/founding-expected.ts'
+const common = { area: 'map', scenarioKind: 'expect', seedsMax: 100 } as const
+
+/** Bugs in how nodes that start alike found their cluster. */
+export const foundingMutants: readonly Mutant[] = [
+  {
+    ...common,
+    id: 'founds-one-short',
+    about: 'A cluster is founded by one node fewer than expected.',
+    breaks: 'a cluster needs the agreement of N identities',
+    file: CORE,
+    find: '.length + 1 >= expectedOf(setup)',
+    replace: '.length + 2 >= expectedOf(setup)'
+  },
+  {
+    ...common,
+    id: 'promise-sent-before-flush',
+    about: 'A node tells the proposer of its promise before that is durable.',
+    breaks: 'a promise outlives a crash',
+    file: 'src/node/cluster/founder.ts',
+    find: 'this.#node.commit.afterBatch(this.#promiseBatch, () => {',
+    replace: 'this.#node.commit.afterBatch(this.#node.commit.durable, () => {'
+  },
+  {
+    ...common,
+    id: 'absent-proposer-releases',
+    about: 'A node gives up its promise when it loses contact with the proposer.',
+    breaks: 'a promise is released only if its cluster can never be founded',
+    file: CORE,
+    find: 'return status === undefined || status.round < round ||',
+    replace: 'if (status === undefined) return false\n    return status.round < round ||',
+    scenario: 'alike-founder-loses-its-disk'
+  },
+  {
+    ...common,
+    id: 'resumed-with-another-map',
+    about: 'A node whose proposer is gone proposes a new cluster instead of the one that it has promised.',
+    breaks: 'an identity counts towards one cluster',
+    file: CORE,
+    find: 'record.promised?.map ?? firstMap(setup, round, partners)',
+    replace: 'firstMap(setup, round, partners)',
+    more: [
+      {
+        file: CORE,
+        find: 'if (record.accepted !== undefined && record.accepted !== map.clusterId) return record',
+        replace: ''
+      }
+    ],
+    scenario: 'alike-founder-loses-its-disk'
+  },
+  {
+    ...common,
+    id: 'untried-address-ignored',
+    about: 'Nodes found a cluster while the dial to a discovered address is still under way.',
+    breaks: 'nobody founds while an address may lead to a member',
+    file: 'src/node/cluster/fellows.ts',
+    find: 'if (unsearched !== undefined) return unsearched',
+    replace: "if (unsearched?.includes('no answer yet') === true) return unsearched",
+    scenario: 'alike-late-crowd'
+  },
+  {
+    ...common,
+    id: 'founding-never-resumed',
+    about: 'Nodes wait for ever for a proposer that has lost its disk.',
+    breaks: 'an interrupted founding goes on where that is safe',
+    file: CORE,
+    find: '(record.promised === undefined || isStranded)',
+    replace: 'record.promised === undefined',
+    scenario: 'alike-founder-loses-its-disk',
+    liveness: true
+  }
+]

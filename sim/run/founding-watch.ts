@@ -1,0 +1,66 @@
+import type { ClusterId, PeerId } from '../../src/base/index.js'
+import { decodeFoundingRecord, foundingKey, mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
+import type { FoundingRecord } from '../../src/core/disk-format/index.js'
+import type { DiskOperation } from '../../src/ports/index.js'
+import { decodeClusterMap } from '../../protocols/cluster/index.js'
+import type { World } from '../world/world.js'
+
+export interface FoundingWatchContext {
+  readonly world: World
+  /** How many nodes must agree. */
+  readonly expected: number
+  violate(invariant: 'one-cluster' | 'founding-agreed', text: string, node: string): void
+  /** `node` is the proposer. */
+  occurred(event: 'promised' | 'founded', node: string): void
+}
+
+/** Checks on the disks how nodes that start alike found their cluster (`src/core/cluster-map/FOUNDING.md`). */
+export class FoundingWatch {
+  readonly #context: FoundingWatchContext
+  /** The last durable record of each identity, also of those whose disks are lost. */
+  readonly #records = new Map<PeerId, FoundingRecord>()
+  /** Who first stored a map of each cluster. */
+  readonly #founders = new Map<ClusterId, PeerId>()
+
+  constructor(context: FoundingWatchContext) {
+    this.#context = context
+  }
+
+  durable(node: string, operations: readonly DiskOperation[]): void {
+    for (const operation of operations) {
+      if (operation.kind !== 'put') continue
+      const { key, value } = operation
+      if (Buffer.compare(key, foundingKey()) === 0) this.#recorded(node, decodeFoundingRecord(value))
+      else if (Buffer.compare(key, mapKey()) === 0)
+        this.#stored(node, decodeClusterMap(verifiedPayload(key, value)).clusterId)
+    }
+  }
+
+  #recorded(node: string, record: FoundingRecord): void {
+    const { world, violate, occurred } = this.#context
+    const { peer } = world.node(node)
+    const before = this.#records.get(peer)
+    this.#records.set(peer, record)
+    const founder = before?.accepted && this.#founders.get(before.accepted)
+    const round = founder && this.#records.get(founder)?.round
+    const hasCounted = before?.promised?.promises.some((each) => each.proposer === founder && each.round === round)
+    if (hasCounted === true && record.accepted !== before?.accepted)
+      violate('founding-agreed', `it has given up its promise for cluster ${before?.accepted}, which is founded`, node)
+    const proposer = world.running().find((each) => each.peer === record.promised?.promises.at(-1)?.proposer)
+    if (proposer !== undefined) occurred('promised', proposer.name)
+  }
+
+  #stored(node: string, clusterId: ClusterId): void {
+    if (this.#founders.has(clusterId)) return
+    const { world, expected, violate, occurred } = this.#context
+    const { peer } = world.node(node)
+    const [first] = this.#founders.keys()
+    if (first !== undefined) violate('one-cluster', `it has founded cluster ${clusterId} after ${first}`, node)
+    this.#founders.set(clusterId, peer)
+    const count =
+      1 + [...this.#records].filter(([other, { accepted }]) => other !== peer && accepted === clusterId).length
+    if (count < expected)
+      violate('founding-agreed', `only ${count} of ${expected} nodes have durably agreed to cluster ${clusterId}`, node)
+    occurred('founded', node)
+  }
+}

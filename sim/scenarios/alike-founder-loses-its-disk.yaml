@@ -1,0 +1,15 @@
+about: |-
+  Given three nodes that start alike,
+  when the founder loses its disk before anybody else has the first map,
+  then the others found that same cluster with its successor, which joins under the old name.
+alike: {expected: 3}
+replicas: 3
+tuning: {replace-after: 2s}
+steps:
+  - {at: 0s, start: node1}
+  - {at: 0s, start: node2}
+  - {at: 1s, start: node3}
+  - {on: founded, wipe: it}
+  - at: 2s
+    set: {key: k, value: v, through: node3, timeout: 8s, answer: ok}
+duration: 10s
