@@ -37,6 +37,7 @@ const SEED_COUNTS = {
   '--scaling': 20,
   '--losses': 20,
   '--edits': 8,
+  '--expect': 10,
   '--store': 10,
   '--revocations': 8,
   '--relays': 8,
@@ -92,6 +93,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('peers/main'),
     'how nodes find each other: names, LANs, NAT (needs root, iproute2, curl)'
   ),
+  founding: row('rest', 10, acceptance('founding/main'), 'five nodes that start alike, 20 times, and a lost disk'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),

@@ -61,6 +61,7 @@ const SLOW: readonly string[] = [
 /** `npm run suite -- long`, which runs with the rest. */
 const LONG: readonly string[] = [
   'core/cluster-map/founding-exploration.',
+  'core/cluster-map/gathering-exploration.',
   'embedded/host.',
   'embedded/members.',
   'embedded/in-memory.',

@@ -1,5 +1,5 @@
 import { assert, Prng } from '../../../src/base/index.js'
-import { describeEvent, rulesOf, type Event, type Faults, type NodeWorld, type World } from './worlds.js'
+import { describeEvent, rulesOf, type Faults, type World } from './worlds.js'
 
 /**
  * The result of exploring all ways in which nodes may create a cluster together (its founding). A world is the state of
@@ -28,51 +28,90 @@ export interface Exploration {
   readonly boundCounts: ReadonlySet<number>
 }
 
+/** The rules of a model check. */
+export interface Model<State> {
+  begin(): State
+  /** Visits every world that is one event away. No world may depend on an event that `isFault` to become complete. */
+  successors(world: State, visit: (next: State, event: string, isFault: boolean) => void): void
+  /** Equal for equal worlds. */
+  keyOf(world: State): string
+  isSplit(world: State): boolean
+  isComplete(world: State): boolean
+}
+
 interface Edge {
   readonly from: number
-  readonly node: NodeWorld
-  readonly event: Event
+  readonly event: string
 }
 
 const WORLD_COUNT_MAX = 1_000_000
 
-/** Visits every world that can occur during a founding. */
-export function explore(faults: Faults): Exploration {
-  const { begin, successors } = rulesOf(faults)
-  const first = begin()
-  const numbers = new Map<string, number>([[keyOf(first), 0]])
+/** Visits every world of a model. */
+export function search<State>(
+  model: Model<State>
+): Pick<Exploration, 'worldCount' | 'split' | 'deadEndCount' | 'deadEnd'> & { readonly worlds: readonly State[] } {
+  const first = model.begin()
+  const numbers = new Map<string, number>([[model.keyOf(first), 0]])
   const worlds = [first]
   const parents: Array<Edge | undefined> = [undefined]
   const predecessors: number[][] = [[]]
   let split: number | undefined
   for (let at = 0; at < worlds.length; at++) {
-    const world = worlds[at] as World
-    if (isSplit(world)) {
+    const world = worlds[at] as State
+    if (model.isSplit(world)) {
       split ??= at
       continue // one such world is enough, and the worlds after it are not needed
     }
-    successors(world, (next, node, event) => {
-      const key = keyOf(next)
+    model.successors(world, (next, event, isFault) => {
+      const key = model.keyOf(next)
       let known = numbers.get(key)
       if (known === undefined) {
         known = worlds.length
         assert(known < WORLD_COUNT_MAX, 'the exploration does not end')
         numbers.set(key, known)
         worlds.push(next)
-        parents.push({ from: at, node, event })
+        parents.push({ from: at, event })
         predecessors.push([])
       }
-      if (event !== 'wipe') predecessors[known]!.push(at)
+      if (!isFault) predecessors[known]!.push(at)
     })
   }
-  const maps = new Set(worlds.flatMap(({ founded }) => founded))
-  const deadEnds = deadEndsOf(worlds, predecessors)
+  const deadEnds = deadEndsOf(
+    worlds.map((world) => model.isComplete(world)),
+    predecessors
+  )
   return {
+    worlds,
     worldCount: worlds.length,
-    foundedSets: new Set(worlds.map(({ founded }) => founded.map(({ clusterId }) => clusterId).join(' '))),
     split: split === undefined ? undefined : wayTo(split, parents),
     deadEndCount: deadEnds.length,
-    deadEnd: deadEnds[0] === undefined ? undefined : wayTo(deadEnds[0], parents),
+    deadEnd: deadEnds[0] === undefined ? undefined : wayTo(deadEnds[0], parents)
+  }
+}
+
+/** The founding among the nodes of a configuration file. */
+export function listedNodes(faults: Faults): Model<World> {
+  const { begin, successors } = rulesOf(faults)
+  return {
+    begin,
+    successors: (world, visit) => {
+      successors(world, (next, { position }, event) => {
+        visit(next, `node${position + 1}: ${describeEvent(event)}`, event === 'wipe')
+      })
+    },
+    keyOf,
+    isSplit,
+    isComplete
+  }
+}
+
+/** Visits every world that can occur while the nodes of a configuration file found their cluster. */
+export function explore(faults: Faults): Exploration {
+  const { worlds, ...found } = search(listedNodes(faults))
+  const maps = new Set(worlds.flatMap(({ founded }) => founded))
+  return {
+    ...found,
+    foundedSets: new Set(worlds.map(({ founded }) => founded.map(({ clusterId }) => clusterId).join(' '))),
     boundCounts: new Set([...maps].map(({ members }) => members.filter(({ peer }) => peer !== undefined).length))
   }
 }
@@ -93,7 +132,7 @@ const isSplit = ({ nodes }: World): boolean => new Set(nodes.flatMap(({ clusterI
 function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
   const actions: string[] = []
   for (let edge = edges[world]; edge !== undefined; edge = edges[edge.from]) {
-    actions.unshift(`node${edge.node.position + 1}: ${describeEvent(edge.event)}`)
+    actions.unshift(edge.event)
   }
   return actions
 }
@@ -102,15 +141,15 @@ function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] 
  * The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from
  * the complete worlds.
  */
-function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
+function deadEndsOf(complete: readonly boolean[], predecessors: ReadonlyArray<readonly number[]>): number[] {
   const reached = new Set<number>()
-  const waiting = worlds.flatMap((world, at) => (isComplete(world) ? [at] : []))
+  const waiting = complete.flatMap((isSo, at) => (isSo ? [at] : []))
   for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
     if (reached.has(at)) continue
     reached.add(at)
     for (const before of predecessors[at] as readonly number[]) waiting.push(before)
   }
-  return worlds.flatMap((_, at) => (reached.has(at) ? [] : [at]))
+  return complete.flatMap((_, at) => (reached.has(at) ? [] : [at]))
 }
 
 /**
@@ -118,28 +157,27 @@ function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readon
  * belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns the events that led to
  * this.
  */
-export function wander(
-  faults: Faults,
+export function wander<State>(
+  model: Model<State>,
   { lives, steps }: { readonly lives: number; readonly steps: number }
 ): { readonly completed: number; readonly split: readonly string[] | undefined } {
-  const { begin, successors } = rulesOf(faults)
   const random = new Prng('wander')
   let completed = 0
   for (let life = 0; life < lives; life++) {
     const way: string[] = []
-    let world = begin()
+    let world = model.begin()
     for (let step = 0; step < steps; step++) {
-      const found: Array<{ readonly world: World; readonly event: string }> = []
-      successors(world, (next, { position }, event) => {
-        found.push({ world: next, event: `node${position + 1}: ${describeEvent(event)}` })
+      const found: Array<{ readonly world: State; readonly event: string }> = []
+      model.successors(world, (next, event) => {
+        found.push({ world: next, event })
       })
       const taken = found[random.below(found.length)]
       if (taken === undefined) break
       way.push(taken.event)
       world = taken.world
-      if (isSplit(world)) return { completed, split: way }
+      if (model.isSplit(world)) return { completed, split: way }
     }
-    if (isComplete(world)) completed++
+    if (model.isComplete(world)) completed++
   }
   return { completed, split: undefined }
 }

@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { explore, wander, type Exploration } from './explorer.js'
+import { explore, listedNodes, wander, type Exploration } from './explorer.js'
 import { clusterIdOf } from './harness.js'
 
 /**
@@ -45,10 +45,10 @@ suite('founding, with every order of lost, repeated and late messages and restar
     'makes one cluster even if the founder loses its disk repeatedly',
     () => {
       for (const nodeCount of [3, 4]) {
-        const { split, completed } = wander(
-          { nodeCount, founderWipesMax: 2, otherWipesMax: 0 },
-          { lives: 2000, steps: 60 }
-        )
+        const { split, completed } = wander(listedNodes({ nodeCount, founderWipesMax: 2, otherWipesMax: 0 }), {
+          lives: 2000,
+          steps: 60
+        })
         expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
         expect.ok(completed > 500, `only ${completed} lives ended with a cluster of all nodes`)
       }

@@ -1,0 +1,58 @@
+import { expect, suite } from '../../harness.js'
+import { search, wander } from './explorer.js'
+import { gatherings, type Gatherers } from './gatherings.js'
+
+const EXHAUSTED: readonly Gatherers[] = [
+  { expected: 2, nodeCount: 2, faultsMax: 4, wipesMax: 1 },
+  { expected: 2, nodeCount: 3, faultsMax: 1, wipesMax: 0, holdsBack: false },
+  { expected: 3, nodeCount: 3, faultsMax: 1, wipesMax: 1, holdsBack: false }
+]
+
+suite('founding with fewer than twice the expected starts', ({ test }) => {
+  for (const gatherers of EXHAUSTED) {
+    const { expected, nodeCount, faultsMax } = gatherers
+    test(
+      `by ${expected} of ${nodeCount} nodes with up to ${faultsMax} faults makes one cluster, and can go on from every state`,
+      () => {
+        const { split, deadEnd, worldCount } = search(gatherings(gatherers))
+        expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
+        expect.is(deadEnd, undefined, `never complete after ${deadEnd?.join(', ')}`)
+        expect.ok(worldCount > 1000, `only ${worldCount} worlds were explored`)
+      },
+      { limitMs: 240_000 }
+    )
+  }
+
+  test(
+    'makes one cluster in random runs with more nodes and faults',
+    () => {
+      for (const [expected, nodeCount, wipesMax] of [
+        [2, 3, 0],
+        [3, 4, 1],
+        [3, 5, 0]
+      ] as const) {
+        const { split, completed } = wander(gatherings({ expected, nodeCount, faultsMax: 8, wipesMax }), {
+          lives: 40,
+          steps: 200
+        })
+        expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
+        expect.ok(completed > 20, `only ${completed} lives ended with a cluster`)
+      }
+    },
+    { limitMs: 240_000 }
+  )
+})
+
+suite('the exploration of nodes that start alike', ({ test }) => {
+  test(
+    'finds two clusters from twice the expected starts',
+    () => {
+      expect.ok(search(gatherings({ expected: 1, nodeCount: 2, faultsMax: 0, wipesMax: 0 })).split !== undefined)
+      expect.ok(
+        wander(gatherings({ expected: 2, nodeCount: 4, faultsMax: 40, wipesMax: 0 }), { lives: 300, steps: 200 })
+          .split !== undefined
+      )
+    },
+    { limitMs: 240_000 }
+  )
+})

@@ -1,0 +1,71 @@
+import { describeFounding, ownStatus, startFounding, stepFounding } from '../../../src/core/cluster-map/index.js'
+import type { FoundingInput, FoundingSetup, FoundingState } from '../../../src/core/cluster-map/index.js'
+import { decodeFoundingRecord, encodeFoundingRecord } from '../../../src/core/disk-format/index.js'
+import { expect, suite } from '../../harness.js'
+import { expectingSetup } from './gatherings.js'
+import { NO_PROMISES, nodeName } from './harness.js'
+
+class Node {
+  readonly setup: FoundingSetup
+  state: FoundingState
+
+  constructor(setup: FoundingSetup, record = NO_PROMISES) {
+    this.setup = setup
+    this.state = startFounding(setup, { record, clusterId: undefined }, 0).state
+    this.step({ kind: 'obstacle', obstacle: '' })
+  }
+
+  get waiting(): string {
+    return describeFounding(this.setup, this.state)
+  }
+
+  step(input: FoundingInput): void {
+    this.state = stepFounding(this.setup, this.state, input, 0).state
+  }
+
+  hear({ setup, state: { record, phase } }: Node): void {
+    if (phase.kind !== 'gathering') return
+    const status = ownStatus(setup, record, phase)
+    this.step({ kind: 'status', fellow: { peer: setup.ownPeer, name: setup.ownName, clusterVersion: 1, status } })
+  }
+}
+
+/** Lets all hear each other, until the condition holds or nothing more can happen. */
+function talk(nodes: readonly Node[], isOver = (): boolean => false): void {
+  for (let round = 0; round < 8; round++)
+    for (const node of nodes) for (const other of nodes) if (other !== node && !isOver()) node.hear(other)
+}
+
+/** The second of two nodes, after it has promised the first, and has been restarted. */
+function promised(): Node {
+  const [first, second] = [new Node(expectingSetup(1, 2)), new Node(expectingSetup(2, 2))]
+  talk([first, second], () => second.state.record.promised !== undefined)
+  return new Node(second.setup, decodeFoundingRecord(encodeFoundingRecord(second.state.record)))
+}
+
+suite('a node that expects others', ({ test }) => {
+  test('counts two nodes of the same name once, and says so', () => {
+    const nodes = [new Node(expectingSetup(1, 2)), new Node({ ...expectingSetup(2, 2), ownName: nodeName(1) })]
+    talk(nodes)
+    for (const { waiting } of nodes) expect.match(waiting, '1 missing; two nodes are named node1')
+  })
+
+  test('founds nothing while a fellow has an obstacle, even if the others are enough', () => {
+    const nodes = [1, 2, 3].map((number) => new Node(expectingSetup(number, 2)))
+    nodes[2]!.step({ kind: 'obstacle', obstacle: 'not tried' })
+    talk(nodes)
+    expect.match(nodes[0]!.waiting, 'none missing; node3 says: not tried')
+  })
+
+  test('asks for the operator if its promised cluster would have no quorum without the lost proposer', () => {
+    const [stranded, successor] = [promised(), new Node(expectingSetup(1, 2, 1))]
+    talk([stranded, successor])
+    expect.match(stranded.waiting, /with node1, which is gone.*empty its data directory/)
+    expect.match(successor.waiting, 'an interrupted founding binds node2')
+  })
+
+  test('does not found a cluster alone after it has promised, when it is started without expect', () => {
+    const { setup, state } = promised()
+    expect.is(new Node({ ...setup, role: 'lone' }, state.record).state.phase.kind, 'promised')
+  })
+})

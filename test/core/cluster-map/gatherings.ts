@@ -1,0 +1,165 @@
+import type { ClusterId, PeerId } from '../../../src/base/index.js'
+import { describeFounding, ownStatus, startFounding, stepFounding } from '../../../src/core/cluster-map/index.js'
+import type {
+  Fellow,
+  FoundingInput,
+  FoundingRecord,
+  FoundingSetup,
+  FoundingState
+} from '../../../src/core/cluster-map/index.js'
+import type { Model } from './explorer.js'
+import { NO_PROMISES, setupOf } from './harness.js'
+import { Interned } from './worlds.js'
+
+export const expectingSetup = (number: number, count: number, wipes = 0): FoundingSetup => ({
+  ...setupOf(number, { role: 'expecting', wipes, partitionCount: 1 }),
+  expected: { count, place: (members) => [[...members.keys()].slice(0, 3)] }
+})
+
+/**
+ * The nodes of a model check of founding with `expect`. At any time a node may hear the present status of any other, or
+ * not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is held back and
+ * then arrives at any later time, after newer ones, even if its sender is long gone.
+ */
+export interface Gatherers {
+  readonly expected: number
+  readonly nodeCount: number
+  readonly faultsMax: number
+  /** How many of the faults may be lost disks. */
+  readonly wipesMax: number
+  /** False leaves out statuses that are held back, which make for too many worlds with three nodes. */
+  readonly holdsBack?: boolean
+}
+
+interface Gatherer {
+  readonly id: number
+  readonly number: number
+  readonly wipes: number
+  readonly state: FoundingState
+}
+
+interface Status {
+  readonly id: number
+  readonly fellow: Fellow
+}
+
+export interface GatheringWorld {
+  readonly nodes: readonly Gatherer[]
+  readonly held: readonly Status[]
+  readonly faults: number
+  /** All clusters that were ever founded, also on disks that are lost now. */
+  readonly founded: readonly ClusterId[]
+}
+
+/**
+ * The rules of that check. No node ever hears of a founded cluster, because joining it would only leave it fewer ways
+ * to found another. A world is complete if some node has a cluster, or if one of two rightly asks for the operator.
+ */
+export function gatherings({
+  expected,
+  nodeCount,
+  faultsMax,
+  wipesMax,
+  holdsBack = true
+}: Gatherers): Model<GatheringWorld> {
+  const gatherers = new Interned<Gatherer>()
+  const statuses = new Interned<Status>()
+  const setups: FoundingSetup[] = []
+  const setup = ({ number, wipes }: Omit<Gatherer, 'id' | 'state'>): FoundingSetup =>
+    (setups[wipes * nodeCount + number] ??= expectingSetup(number, expected, wipes))
+  const known: Array<Map<number | string, Gatherer>> = []
+  const remembered = (node: Gatherer, event: number | string, react: () => Gatherer): Gatherer => {
+    const reactions = (known[node.id] ??= new Map())
+    if (!reactions.has(event)) reactions.set(event, react())
+    return reactions.get(event) as Gatherer
+  }
+  const after = ({ number, wipes, state }: Omit<Gatherer, 'id'>, input: FoundingInput): Gatherer =>
+    gatherers.of({ number, wipes, state: stepFounding(setup({ number, wipes }), state, input, 0).state })
+  const started = (number: number, wipes: number, record: FoundingRecord): Gatherer => {
+    const { state } = startFounding(setup({ number, wipes }), { record, clusterId: undefined }, 0)
+    return after({ number, wipes, state }, { kind: 'obstacle', obstacle: '' })
+  }
+  const told: Status[] = []
+  const statusOf = (node: Gatherer): Status | undefined => {
+    const { record, phase } = node.state
+    if (phase.kind !== 'gathering') return undefined
+    const { ownPeer: peer, ownName: name } = setup(node)
+    return (told[node.id] ??= statuses.of({
+      fellow: { peer, name, clusterVersion: 1, status: ownStatus(setup(node), record, phase) }
+    }))
+  }
+  const isWaiting = ({ nodes }: GatheringWorld, peer: PeerId): boolean =>
+    nodes.some((node) => statusOf(node)?.fellow.peer === peer)
+
+  return {
+    begin: () => ({
+      nodes: Array.from({ length: nodeCount }, (_, position) => started(position + 1, 0, NO_PROMISES)),
+      held: [],
+      faults: 0,
+      founded: []
+    }),
+    keyOf: ({ nodes, held, faults, founded }) =>
+      `${nodes.map(({ id }) => id).join()} ${held.map(({ id }) => id).join()} ${faults} ${founded.join()}`,
+    isSplit: ({ founded }) => founded.length > 1,
+    isComplete: (world) =>
+      world.nodes.some(({ state }) => state.phase.kind === 'member') ||
+      (expected < 3 &&
+        world.nodes.some(
+          (node) =>
+            describeFounding(setup(node), node.state).includes('empty its data directory') &&
+            node.state.record.promised?.promises.some(({ proposer }) => !isWaiting(world, proposer))
+        )),
+    successors(world, visit) {
+      const mayFail = world.faults < faultsMax
+      const mayWipe = mayFail && world.nodes.reduce((sum, { wipes }) => sum + wipes, 0) < wipesMax
+      for (const node of world.nodes) {
+        const { number, wipes, state } = node
+        const become = (next: Gatherer, event: string, isFault: boolean, held = world.held): void => {
+          if (next === node) return
+          const { phase } = next.state
+          const isNew = phase.kind === 'member' && !world.founded.includes(phase.clusterId)
+          const nodes = world.nodes.with(number - 1, next)
+          const founded = isNew ? [...world.founded, phase.clusterId] : world.founded
+          visit({ nodes, held, faults: world.faults + Number(isFault), founded }, `node${number}: ${event}`, isFault)
+        }
+        if (mayWipe)
+          become(
+            remembered(node, 'wipe', () => started(number, wipes + 1, NO_PROMISES)),
+            'wipe',
+            true
+          )
+        const own = statusOf(node)
+        if (own === undefined || state.phase.kind !== 'gathering') continue
+        for (const { id, fellow } of [...world.nodes.flatMap((other) => statusOf(other) ?? []), ...world.held]) {
+          const isLate = !world.nodes.some((other) => statusOf(other)?.id === id)
+          if (fellow.peer !== own.fellow.peer)
+            become(
+              remembered(node, id, () => after(node, { kind: 'status', fellow })),
+              `hears ${fellow.name}`,
+              false,
+              isLate ? world.held.filter((each) => each.id !== id) : world.held
+            )
+        }
+        for (const { peer, name } of state.phase.fellows.values()) {
+          const isFault = isWaiting(world, peer)
+          if (mayFail || !isFault)
+            become(
+              remembered(node, peer, () => after(node, { kind: 'absence', peer })),
+              `loses ${name}`,
+              isFault
+            )
+        }
+        if (!mayFail) continue
+        become(
+          remembered(node, 'restart', () => started(number, wipes, state.record)),
+          'restart',
+          true
+        )
+        // To keep the worlds few, only a status with a proposal or a promise is held back.
+        const { proposal, promised } = own.fellow.status
+        if (holdsBack && (proposal ?? promised) !== undefined && !world.held.includes(own))
+          visit({ ...world, held: [...world.held, own], faults: world.faults + 1 }, `node${number}: held back`, true)
+      }
+    }
+  }
+}
