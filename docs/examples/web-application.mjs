@@ -10,7 +10,8 @@ import { GoKeyDbError, open } from 'gokeydb'
 const { DATA = './data', PORT = '3000', PEER_PORT = '9080', HOST = '127.0.0.1', JOIN, SECRET } = process.env
 const SESSION_TTL_MS = 30 * 60_000
 
-const db = await open({ path: DATA, listen: `/ip4/${HOST}/tcp/${PEER_PORT}`, join: JOIN?.split(','), secret: SECRET })
+// All instances start alike. The first three that meet found the cluster, and any others join it.
+const db = await open({ path: DATA, listen: `${HOST}:${PEER_PORT}`, join: JOIN?.split(','), expect: 3, secret: SECRET })
 const sessions = db.json()
 
 async function answer(request, response) {

@@ -75,7 +75,7 @@ suite('the examples', ({ test, before, after, afterEach }) => {
         PORT: String(port + index),
         PEER_PORT: String(port + 3 + index),
         SECRET: 'the secret of three applications in a test',
-        ...(index === 0 ? {} : { JOIN: `127.0.0.1:${port + 3}` })
+        JOIN: [3, 4, 5].map((offset) => `127.0.0.1:${port + offset}`).join()
       })
     )
     await Promise.all(instances.map((each) => prints(each, /serving/)))
