@@ -73,6 +73,7 @@ const LONG: readonly string[] = [
   'node/tolerance.',
   'overview/simulated.',
   'process/machine-lost-page.',
+  'process/two-clusters.',
   'sim/kept-seeds.',
   'sim/lying-membership.',
   'sim/membership-interval.',

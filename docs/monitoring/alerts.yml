@@ -56,6 +56,14 @@ groups:
 
   - name: gokeydb-replication
     rules:
+      - alert: GoKeyDBTwoClusters
+        expr: gokeydb_other_clusters > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} knows of a second cluster with the same name. Each has its own data.'
+          action: Run `gokeydb check` to see its nodes. Send all clients to one cluster, and let the other nodes join it with empty data directories.
+
       - alert: GoKeyDBMembersSeparated
         expr: gokeydb_members_separated > 0
         for: 5m

@@ -25,6 +25,8 @@ import {
   SETTING_NAME_COUNT_MAX,
   SETTING_REQUEST_COUNT_MAX,
   SETTING_VALUE_SIZE_BYTES_MAX,
+  SIGHTING_ADDRESS_COUNT_MAX,
+  SIGHTING_COUNT_MAX,
   SURVEY_PARTITION_COUNT_MAX,
   SYSTEM_VOTER_COUNT_MAX,
   TOKEN_COUNT_MAX,
@@ -128,6 +130,8 @@ import type {
   SettingState,
   SettingsReply,
   SettingsRequest,
+  Sighting,
+  Sightings,
   SliceReport,
   SlowKey,
   SurveyReply,
@@ -194,7 +198,8 @@ export const helloCodec = message<Hello>('hello', {
     { number: 13, name: 'knownClusterVersion', codec: uint(), absent: 'omitted' },
     { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
     { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' },
-    { number: 20, name: 'expected', codec: uint(), absent: 'omitted' }
+    { number: 20, name: 'expected', codec: uint(), absent: 'omitted' },
+    { number: 25, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }), absent: 'omitted' }
   ]
 })
 
@@ -1221,6 +1226,28 @@ export const routeReportCodec = message<RouteReport>('route report', {
   ]
 })
 
+export const sightingCodec = message<Sighting>('sighting', {
+  fields: [
+    { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'clusterId', codec: text(FORMATS.ClusterId) },
+    { number: 3, name: 'name', codec: text(FORMATS.NodeName) },
+    {
+      number: 4,
+      name: 'multiaddrs',
+      codec: text(FORMATS.Multiaddr),
+      list: 'repeated',
+      countMax: SIGHTING_ADDRESS_COUNT_MAX
+    },
+    { number: 5, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }) },
+    { number: 6, name: 'agoMs', codec: uint() }
+  ]
+})
+
+export const sightingsCodec = message<Sightings>('sightings', {
+  kind: 'sightings',
+  fields: [{ number: 1, name: 'sightings', codec: sightingCodec, list: 'repeated', countMax: SIGHTING_COUNT_MAX }]
+})
+
 export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable message', [
   { number: 8, kind: 'placement-report', codec: placementReportCodec },
   { number: 9, kind: 'change-request', codec: changeRequestCodec },
@@ -1237,7 +1264,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
-  { number: 40, kind: 'route-report', codec: routeReportCodec }
+  { number: 40, kind: 'route-report', codec: routeReportCodec },
+  { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
 
 export const forwardCodec = message<Forward>('forward', {
@@ -1321,7 +1349,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
-  { number: 30, kind: 'found-status', codec: foundStatusCodec }
+  { number: 30, kind: 'found-status', codec: foundStatusCodec },
+  { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
 
 export const inviteCodec = message<Invite>('invite', {

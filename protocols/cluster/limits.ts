@@ -151,3 +151,7 @@ export const ACTIVITY_LOAD_COUNT_MAX = 128
 export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 1e6].flatMap((scale) =>
   [10, 15, 20, 25, 30, 40, 50, 60, 80].map((step) => (step * scale) / 1000)
 )
+
+/** How many nodes of other clusters a node remembers, and how many addresses of each. */
+export const SIGHTING_COUNT_MAX = 8
+export const SIGHTING_ADDRESS_COUNT_MAX = 4

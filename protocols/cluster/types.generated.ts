@@ -74,6 +74,8 @@ export interface Hello {
   readonly invite?: InviteProof
   /** Present while the sender waits to found a cluster of this many nodes. It then sends `FoundStatus`. */
   readonly expected?: number
+  /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
+  readonly memberCount?: number
   /**
    * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
    * disk from copies of it.
@@ -1073,8 +1075,7 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start
-   * there.
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
    */
   readonly promise: number
 }
@@ -1161,6 +1162,23 @@ export interface RouteReport {
   readonly relayed: readonly RelayedMember[]
 }
 
+/** A node of another cluster, as its handshake described it. */
+export interface Sighting {
+  readonly peer: PeerId
+  readonly clusterId: ClusterId
+  readonly name: NodeName
+  readonly multiaddrs: readonly Multiaddr[]
+  readonly memberCount: number
+  /** The time since a member was last connected to it. */
+  readonly agoMs: number
+}
+
+/** The nodes of other clusters with this cluster's name that the sender or another member has met lately. */
+export interface Sightings {
+  readonly kind: 'sightings'
+  readonly sightings: readonly Sighting[]
+}
+
 /** Some kinds of `ClusterMessage`. */
 export type ForwardableMessage =
   | PlacementReport
@@ -1179,6 +1197,7 @@ export type ForwardableMessage =
   | ActivityRequest
   | ActivityReply
   | RouteReport
+  | Sightings
 
 /**
  * Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it
@@ -1207,8 +1226,7 @@ export interface FoundNeighbour {
 
 /**
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is
- * durable.
+ * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is durable.
  */
 export interface FoundStatus {
   readonly kind: 'found-status'
@@ -1264,6 +1282,7 @@ export type ClusterMessage =
   | ActivityReply
   | RouteReport
   | FoundStatus
+  | Sightings
 
 /**
  * Everything that a new node needs to join. It passes from `gokeydb invite` to `gokeydb join`, after "gkdb_invite." and

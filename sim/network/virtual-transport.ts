@@ -1,6 +1,6 @@
 import { assert, joinBytes } from '../../src/base/index.js'
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import { DIALLED_SELF, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
+import { DIALLED_SELF, OTHER_NODE_ANSWERS, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
 import type { AddressSource, ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
@@ -388,7 +388,7 @@ export class VirtualTransport implements Transport, EndOwner {
         })
       else if (other === this) failed(DIALLED_SELF, false)
       else if (other === undefined) failed(`nothing listens at ${address}`, true)
-      else if (expected !== undefined && other.self !== expected) failed('another node answers at this address', false)
+      else if (expected !== undefined && other.self !== expected) failed(OTHER_NODE_ANSWERS, false)
       else reached(other)
     })
   }

@@ -46,6 +46,11 @@ export function problemOf(
     }
     case 'caught-up':
       return lag(world, check.partition)
+    case 'other-clusters': {
+      const countAt = ({ driver }: VirtualNode): number => driver?.clusterState()?.otherClusters.length ?? 0
+      const wrong = world.running().find((node) => countAt(node) !== check.count)
+      return wrong && `${wrong.name} knows of ${countAt(wrong)} other clusters instead of ${check.count}`
+    }
     case 'partitions':
       return observer.planProblem(
         world.running().map(({ name }) => name),

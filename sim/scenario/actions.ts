@@ -98,5 +98,7 @@ export type Check =
   | { readonly kind: 'running'; readonly node: NodeSelector; readonly running: boolean }
   /** Within `withinUs`, all running replicas of the partition have applied the same entries. */
   | { readonly kind: 'caught-up'; readonly partition: number; readonly withinUs: number }
+  /** Within `withinUs`, every running node knows of this number of other clusters. */
+  | { readonly kind: 'other-clusters'; readonly count: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows this number of partitions, and no plan is running. */
   | { readonly kind: 'partitions'; readonly count: number; readonly withinUs: number }

@@ -52,6 +52,10 @@ const partitions: CheckForm<CheckOf<'partitions'>> = {
   constants: { kind: 'partitions' },
   fields: { count: required('partitions', partitionCount), withinUs: within }
 }
+const otherClusters: CheckForm<CheckOf<'other-clusters'>> = {
+  constants: { kind: 'other-clusters' },
+  fields: { count: required('other-clusters', count(0, NODES_MAX)), withinUs: within }
+}
 const running: CheckForm<{ readonly node: NodeSelector }> = {
   constants: { kind: 'running', running: true },
   fields: { node: required('running', selector) }
@@ -68,6 +72,7 @@ const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
   master,
   'caught-up': caughtUp,
   partitions,
+  'other-clusters': otherClusters,
   running,
   stopped
 } satisfies Record<Check['kind'] | 'stopped', unknown>

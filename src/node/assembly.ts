@@ -29,6 +29,7 @@ import { ExportCalls } from './operations/export-calls.js'
 import { StoreCalls } from './operations/store-calls.js'
 import { FitnessMonitor } from './peers/fitness-monitor.js'
 import { MemberHealth } from './peers/member-health.js'
+import { OtherClusters } from './peers/other-clusters.js'
 import { PeerManager } from './peers/peer-manager.js'
 import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
@@ -78,6 +79,7 @@ export class NodeParts implements StoreContext {
   readonly peerManager: PeerManager
   readonly health: MemberHealth
   readonly routes: Routes
+  readonly otherClusters: OtherClusters
   readonly calls: Calls
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
@@ -151,8 +153,12 @@ export class NodeParts implements StoreContext {
     this.peerManager = new PeerManager(this, peersRandom)
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)
     this.routes = new Routes(this, this.peerManager)
+    this.otherClusters = new OtherClusters(this, this.peerManager)
     this.calls = new Calls(this, rebalancerRandom)
     this.calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) => this.routes.heard(from, report, nowMs))
+    this.calls.on('sightings', FROM_MEMBERS, ({ sightings }, _from, nowMs) =>
+      this.otherClusters.heard(sightings, nowMs)
+    )
     this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
@@ -173,6 +179,7 @@ export class NodeParts implements StoreContext {
       this.time,
       this.peerManager,
       this.routes,
+      this.otherClusters,
       this.rebalancer,
       this.calls,
       this.activity,

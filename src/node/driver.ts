@@ -179,6 +179,7 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'dial-failed':
         if (this.parts.peerManager.bootstrap.sources.dialFailed(input.target, input.reason, nowMs)) return
         this.parts.cluster.dialFailed(input.target, input.reason, nowMs, this.parts.peerManager)
+        this.parts.otherClusters.dialFailed(input.target, input.reason, nowMs)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
         if (!isPeerId(input.target)) return
         this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)
@@ -281,6 +282,7 @@ export class NodeDriver extends LocalApi implements Turn {
       commit: this.parts.commit,
       health: this.parts.health,
       routes: this.parts.routes,
+      otherClusters: this.parts.otherClusters,
       rebalancer: this.parts.rebalancer,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,

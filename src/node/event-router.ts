@@ -137,6 +137,10 @@ export class EventRouter implements PartListener {
     )
   }
 
+  foreignerMet(peer: PeerId, hello: Hello): void {
+    this.#parts.otherClusters.met(peer, hello, this.nowMs)
+  }
+
   memberMarked(peer: PeerId): void {
     this.#parts.peerManager.remember(peer)
   }

@@ -2,7 +2,7 @@ import { relayedOf } from '../ports/index.js'
 import type { ClusterState } from '../ports/index.js'
 import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
-import { agreementFindings, conditionFindings, presenceFindings } from './member-findings.js'
+import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
 import { availabilityFindings, safetyFindings } from './partition-findings.js'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
@@ -45,6 +45,7 @@ export function overviewOf(gathered: Facts): Overview {
   })
   const failureTolerance = toleranceOf(facts, state, votes)
   const findings = [
+    ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
     ...ownFindings(facts),
     ...presenceFindings(state, votes),

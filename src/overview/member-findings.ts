@@ -2,7 +2,7 @@ import type { ClusterState, GroupState, MemberState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
 import { type Votes, healthOf, isWorking } from './votes.js'
-import { agreeing, listed, roughly, sentence } from './words.js'
+import { agreeing, counted, listed, roughly, sentence } from './words.js'
 
 /** A clock is reported from this distance to the cluster's time, as in the node's own log. */
 const CLOCK_FAR_SECONDS = 2
@@ -170,5 +170,20 @@ export function* agreementFindings(
       `The cluster version stays at ${clusterVersion.current} of ${clusterVersion.known} because of ${namesOf(clusterVersion.heldBackBy)}.`,
       sentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
     )
+  }
+}
+
+/** The finding about other clusters with this one's name. It is critical because each lacks the other's writes. */
+export function* otherClusterFindings({ status }: Facts, { members, otherClusters }: ClusterState): Iterable<Finding> {
+  if (otherClusters.length === 0) return
+  const others = otherClusters.map(({ memberCount, nodes }) => {
+    const met = listed(nodes.map(({ name, multiaddr }) => (multiaddr === undefined ? name : `${name} at ${multiaddr}`)))
+    return `another has ${counted(memberCount, 'member')} (${nodes.length < memberCount ? 'among them ' : ''}${met})`
+  })
+  yield {
+    code: 'two_clusters',
+    severity: 'critical',
+    what: `There are ${otherClusters.length + 1} clusters named "${status.clusterName}", each with its own data: this one has ${counted(members.length, 'member')} (${namesOf(members)}), ${others.join(', ')}. Keep one, and let the other nodes join it with empty data directories.`,
+    next: 'Nothing is merged or deleted by itself. Send all clients to one cluster. Save what you need from the other, stop its nodes, move their data directories away, and start them with --join. Clusters that are meant to be separate need different secrets (docs/how-to/is-it-well.md).'
   }
 }

@@ -59,7 +59,7 @@ export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
   yield {
     code: 'single_relay',
     severity: 'warning',
-    what: `${listed(relays)} must not fail: ${agreeing(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${listed(pairs)}).`,
-    next: 'Add another node that all can reach. Or forward the peer port to a hidden node, and give it that address with --announce.'
+    what: `${listed(relays)} must not fail: ${agreeing(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${listed(pairs)}). Add a second node that all can reach.`,
+    next: 'A hidden node becomes one if its router forwards the peer port, and it is given that address with --announce.'
   }
 }

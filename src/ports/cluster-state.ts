@@ -50,6 +50,14 @@ export const relayedOf = (links: readonly RelayedLink[], name: string): RelayedP
     .map(({ members: [one, other], through }) => ({ to: one === name ? other : one, through }))
     .sort((a, b) => (a.to < b.to ? -1 : 1))
 
+/** Another cluster with the same name and secret, which a member has met within the last minute. */
+export interface OtherCluster {
+  readonly id: string
+  readonly memberCount: number
+  /** Some of its members: those that were met. */
+  readonly nodes: ReadonlyArray<{ readonly name: string; readonly multiaddr: string | undefined }>
+}
+
 /** A Raft group, with members by name. */
 export interface GroupState {
   /** The last known master. Undefined if there is none, or if it is believed to be gone. */
@@ -93,6 +101,7 @@ export interface ClusterState {
   /** By name. */
   readonly members: readonly MemberState[]
   readonly relayed: readonly RelayedLink[]
+  readonly otherClusters: readonly OtherCluster[]
   /** In the order of the key space. */
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */

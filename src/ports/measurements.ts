@@ -65,6 +65,8 @@ export interface GossipMeasurement {
   readonly members: Readonly<Record<MemberState['health'], number>>
   /** Those that this node has failed to connect to for ten seconds, although they answer other members. */
   readonly separated: number
+  /** Other clusters with the same name and secret that a member has met lately. */
+  readonly otherClusters: number
   readonly connectedPeers: number
   readonly localHealth: number
   /** The longest smoothed round trip to a member that is alive. */

@@ -64,6 +64,8 @@ export interface NodeOptions {
   readonly join: readonly Multiaddr[]
   /** Whether the node also looks for others on the local network. */
   readonly mdns?: boolean | undefined
+  /** Whether the transport lets only those connect who know a secret. */
+  readonly hasSecret?: boolean | undefined
   readonly invite?: OwnInvite | undefined
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string

@@ -14,6 +14,9 @@ export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 
 export const WRONG_SECRET =
   "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/the-secret.md"
 
+/** The reason of a `dial-failed` if a node with the same secret has answered, but not the expected one. */
+export const OTHER_NODE_ANSWERS = 'another node answers at this address'
+
 /** A node keeps reservations at no more than this many relays (`Transport.useRelays`). */
 export const RELAYS_MAX = 3
 /** How many members besides its own relays a node asks in one dial. The peer may have chosen other relays. */

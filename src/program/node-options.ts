@@ -17,6 +17,8 @@ export const nodeOptionsOf = (
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
   join: settings.join,
   mdns: settings.hasMdns,
+  hasSecret:
+    settings.secret !== undefined && (settings.fallback === undefined || settings.fallback.secret !== undefined),
   memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
   version: VERSION,
   seed: randomSeed(),

@@ -38,11 +38,13 @@ class HandshakeNode {
           durableBatch: toBatchNumber(1),
           lineage: { length: 1, marks: [7] }
         },
+        memberCount: undefined,
         isMember: (peer) => this.members.has(peer),
         entryVerdict: () => 'accept',
         welcomeFor: () => ({ kind: 'welcome' }),
         peerIntroduced() {},
         peerAccepted() {},
+        foreignerMet() {},
         memberMarked() {},
         peerRefused() {}
       },

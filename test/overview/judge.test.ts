@@ -35,6 +35,11 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['two nodes run', factsOf(wellState(2, 4)), 'ok'],
   ['two members have one relay', relayedBy('n2'), 'warning single_relay'],
   ['they could use another', relayedBy('n2', 'n3'), 'ok'],
+  [
+    'there is a second cluster',
+    factsOf({ ...seven, otherClusters: [{ id: 'f0', memberCount: 1, nodes: [{ name: 'a', multiaddr: undefined }] }] }),
+    'critical two_clusters'
+  ],
   ['a new partition has no master yet', factsOf(withPartition(seven, 1, { master: undefined })), 'ok'],
   [
     'that lasts',

@@ -23,6 +23,7 @@ export function wellState(memberCount: number, partitionCount: number): ClusterS
   return {
     epoch: 7,
     relayed: [],
+    otherClusters: [],
     hearsMasters: true,
     replaceAfterMs: 300_000,
     isPlacedByFile: false,

@@ -828,6 +828,25 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   }),
   fc.record({ kind: fc.constant('cluster-version-request' as const), promise: count }),
   fc.record({ kind: fc.constant('cluster-version-reply' as const), known: count, promised: count }),
+  fc.record({
+    kind: fc.constant('route-report' as const),
+    direct: fc.array(member, { maxLength: 4 }),
+    relayed: fc.array(fc.record({ member, relay: fc.option(member, { nil: undefined }) }), { maxLength: 4 })
+  }),
+  fc.record({
+    kind: fc.constant('sightings' as const),
+    sightings: fc.array(
+      fc.record({
+        peer,
+        clusterId,
+        name: nodeName,
+        multiaddrs: fc.array(multiaddr, { maxLength: 4 }),
+        memberCount: fc.nat(512),
+        agoMs: count
+      }),
+      { maxLength: 3 }
+    )
+  }),
   fc.record({ kind: fc.constant('activity-request' as const), id: count }),
   fc.record({
     kind: fc.constant('activity-reply' as const),

@@ -96,6 +96,7 @@ function checkOf(sizes: Sizes, node: fc.Arbitrary<string>): fc.Arbitrary<Check> 
     fc.record({ kind: fc.constant('no-master-among'), partition, nodes: fc.array(node, { maxLength: 4 }), withinUs }),
     fc.record({ kind: fc.constant('master'), partition, node, withinUs }),
     fc.record({ kind: fc.constant('running'), node, running: fc.boolean() }),
+    fc.record({ kind: fc.constant('other-clusters'), count: fc.nat({ max: 3 }), withinUs }),
     fc.record({ kind: fc.constant('caught-up'), partition, withinUs }),
     fc.record({ kind: fc.constant('partitions'), count: powerOfTwo(sizes.partitions), withinUs })
   )

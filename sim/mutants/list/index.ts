@@ -11,6 +11,7 @@ import { logMutants } from './log.js'
 import { foundingMutants } from './founding.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
+import { otherClusterMutants } from './other-clusters.js'
 import { readMutants } from './reads.js'
 import { relayMutants } from './relays.js'
 import { routingMutants } from './routing.js'
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...relayMutants,
   ...mapMutants,
   ...foundingMutants,
+  ...otherClusterMutants,
   ...scalingMutants,
   ...attendanceMutants,
   ...fitnessMutants,

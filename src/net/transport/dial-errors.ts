@@ -1,4 +1,4 @@
-import { DIALLED_SELF, WRONG_SECRET } from '../../ports/index.js'
+import { DIALLED_SELF, OTHER_NODE_ANSWERS, WRONG_SECRET } from '../../ports/index.js'
 import { messageOf } from './errors.js'
 
 /** The error text if `PeerLink.mayDial` has left no address. */
@@ -55,7 +55,7 @@ function reasonOf(error: unknown, message: string, timeoutMs: number): string {
   if (/dial self/i.test(message)) return DIALLED_SELF
   if (name === 'DialDeniedError') return LOOPBACK_ELSEWHERE
   if (isWrongSecret(error)) return WRONG_SECRET
-  if (isWrongIdentity(error)) return 'another node answers at this address'
+  if (isWrongIdentity(error)) return OTHER_NODE_ANSWERS
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message))
     return `no answer within ${timeoutMs} ms`
   if (name === 'EncryptionFailedError') {

@@ -278,6 +278,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.memberOf(peer) !== undefined
   }
 
+  get memberCount(): number | undefined {
+    return this.map?.members.length
+  }
+
   get hasOthers(): boolean {
     return this.map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer) === true
   }
@@ -561,6 +565,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (this.map !== undefined && this.selfMember === undefined) this.#admission.askSoon(this.#nowMs)
     this.#noteWelcome()
     this.#node.events.peerAccepted(peer, hello)
+  }
+
+  foreignerMet(peer: PeerId, hello: Hello): void {
+    this.#node.events.foreignerMet(peer, hello)
   }
 
   memberMarked(peer: PeerId): void {

@@ -84,6 +84,8 @@ export interface SelfIntroduction {
  */
 export interface HandshakesOwner {
   readonly introduction: SelfIntroduction
+  /** The number of members in this node's map; undefined without one. */
+  readonly memberCount: number | undefined
   /**
    * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but
    * what it says about this node is ignored.
@@ -95,6 +97,8 @@ export interface HandshakesOwner {
   welcomeFor(hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
   peerIntroduced(peer: PeerId, hello: Hello): void
+  /** A peer's handshake names another cluster than this node's. The peer may be refused afterwards. */
+  foreignerMet(peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
   peerAccepted(peer: PeerId, hello: Hello): void
   /**
@@ -314,7 +318,15 @@ export class Handshakes {
       link.sinceMs = nowMs
       this.#introduce(peer, link, nowMs)
       this.#acceptIfSameCluster(peer, link)
+      if (link.hello !== undefined) this.#noteIfForeign(peer, link.hello)
     }
+  }
+
+  #noteIfForeign(peer: PeerId, hello: Hello): void {
+    const { cluster } = this.#parts
+    const { clusterId } = cluster.introduction
+    if (clusterId !== undefined && hello.clusterId !== undefined && hello.clusterId !== clusterId)
+      cluster.foreignerMet(peer, hello)
   }
 
   /**
@@ -353,6 +365,7 @@ export class Handshakes {
   hello(from: PeerId, hello: Hello, nowMs: number): void {
     const link = this.#links.get(from)
     if (link === undefined || link.isShutOut) return
+    this.#noteIfForeign(from, hello)
     const { durableBatch, version, knownClusterVersion: known = 1 } = this.#parts.cluster.introduction
     if (hello.version < 1 || hello.version > known) {
       this.refuse(
@@ -581,11 +594,13 @@ export class Handshakes {
 
   /** The handshake that this node sends to a peer. */
   introduction(peer: PeerId): Hello {
-    const { transport } = this.#parts
+    const { transport, cluster } = this.#parts
+    const { memberCount } = cluster
     const { invite } = this.#options
     return {
       kind: 'hello',
       ...(invite === undefined ? {} : { invite: invite.proof }),
+      ...(memberCount === undefined || cluster.isMember(peer) ? {} : { memberCount }),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: addressesToTell(transport.multiaddrs()),

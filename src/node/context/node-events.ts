@@ -28,6 +28,8 @@ export interface NodeEvents {
   unsearched(): string | undefined
   /** A peer of the same cluster has connected. */
   peerAccepted(peer: PeerId, hello: Hello): void
+  /** A peer of another cluster has sent its handshake. */
+  foreignerMet(peer: PeerId, hello: Hello): void
   /**
    * Called when a member reports a new mark, which this node then has to store. A mark is a random number that a node
    * adds to its disk at every start, so that a disk can be told from a copy of it.

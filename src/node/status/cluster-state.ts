@@ -29,12 +29,14 @@ export class ClusterStates {
     const members = memberStates(view, map)
     const mayLead = possibleMasters(view, map)
     const relayed = relayedLinks(view)
-    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed]))) return this.#state
+    const otherClusters = view.otherClusters.all
+    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters]))) return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))
     this.#state = {
       epoch: map.epoch,
       members,
       relayed,
+      otherClusters,
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // A plan may want a new partition elsewhere before its first report has come.

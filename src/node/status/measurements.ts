@@ -72,7 +72,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
   return found
 }
 
-function gossipOf({ cluster, peerManager, nowMs }: NodeView): GossipMeasurement {
+function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): GossipMeasurement {
   const known = new Map(peerManager.members().map((member) => [member.record.peer, member]))
   const members = { alive: 0, suspect: 0, dead: 0, left: 0, unknown: 0 }
   let separated = 0
@@ -87,6 +87,7 @@ function gossipOf({ cluster, peerManager, nowMs }: NodeView): GossipMeasurement 
   return {
     members,
     separated,
+    otherClusters: otherClusters.all.length,
     connectedPeers: [...cluster.connectedPeers].length,
     localHealth: peerManager.localHealth,
     rttMsMax,

@@ -14,6 +14,7 @@ import type { MemberHealth } from '../peers/member-health.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
+import type { OtherClusters } from '../peers/other-clusters.js'
 import type { PeerManager } from '../peers/peer-manager.js'
 import type { Routes } from '../peers/routes.js'
 import type { Gateway } from '../requests/gateway.js'
@@ -36,6 +37,7 @@ export interface NodeView {
   readonly commit: GroupCommit
   readonly health: MemberHealth
   readonly routes: Routes
+  readonly otherClusters: OtherClusters
   readonly rebalancer: Rebalancer
   readonly unstoredBytes: number
   readonly logBytes: number

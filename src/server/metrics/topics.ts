@@ -247,10 +247,15 @@ function queues({ node, budgets, sendQueue }: Readings): Family[] {
 
 function gossip({ node, peers }: Readings): Family[] {
   if (node === undefined) return []
-  const { members, separated, connectedPeers, localHealth, rttMsMax, events } = node.gossip()
+  const { members, separated, otherClusters, connectedPeers, localHealth, rttMsMax, events } = node.gossip()
   return [
     gauge('members', 'Members of the cluster, by their health as this node sees it.', by('health', members)),
     gauge('members_separated', 'Members that answer others, but that this node cannot connect to.', separated),
+    gauge(
+      'other_clusters',
+      'Other clusters with the same name and secret that a member has met lately.',
+      otherClusters
+    ),
     counter('member_events_total', "Changes of members' health that this node has seen.", by('event', events)),
     gauge(
       'gossip_local_health',

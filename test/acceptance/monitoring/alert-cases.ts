@@ -71,6 +71,7 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
   GoKeyDBNodeNotReady: on('gokeydb_ready', 0, 1),
   GoKeyDBMemberMissing: on('gokeydb_members{health="dead"}', 1, 0, { 'gokeydb_members{health="alive"}': steady(4) }),
   GoKeyDBNoFailureTolerance: { firing: members(3), quiet: members(1) },
+  GoKeyDBTwoClusters: on('gokeydb_other_clusters', 1, 0),
   GoKeyDBMembersSeparated: on('gokeydb_members_separated', 1, 0),
   GoKeyDBSlavesBehind: on('gokeydb_slaves_behind', 1, 0),
   GoKeyDBFrequentElections: { firing: elections(10), quiet: elections(3) },

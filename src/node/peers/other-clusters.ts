@@ -1,0 +1,156 @@
+import { isPeerId, withoutPeer, withPeer } from '../../base/index.js'
+import type { ClusterId, Multiaddr, PeerId } from '../../base/index.js'
+import { isClosed } from '../../core/cluster-map/index.js'
+import { SIGHTING_ADDRESS_COUNT_MAX, SIGHTING_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { Sighting } from '../../../protocols/cluster/index.js'
+import { OTHER_NODE_ANSWERS } from '../../ports/index.js'
+import type { OtherCluster } from '../../ports/index.js'
+import type { Hello } from '../connections/link.js'
+import type { ClusterContext } from './cluster-context.js'
+import type { PeerManager } from './peer-manager.js'
+
+/** Every so many ms, sightings are renewed and told to the members. */
+const ROUND_MS = 10_000
+/** A node of another cluster is dialled once no member is known to have seen it for this many ms. */
+const DIAL_AFTER_MS = 25_000
+/** Older sightings are not passed on, so that none comes back to a member at which it has expired. */
+const TOLD_MS_MAX = 45_000
+/** A sighting expires after this many ms, which leaves time for three dials. */
+const EXPIRES_MS = 60_000
+/**
+ * A stranger at a member's address is dialled only when it has been there for this many ms. By then a node that was
+ * just started has found the cluster that it was told to join, and cannot take this one for it.
+ */
+const SETTLED_MS = 3000
+
+type Seen = Omit<Sighting, 'agoMs'> & { seenMs: number }
+
+/**
+ * Knows the other clusters with this cluster's name that any member has met lately (`DESIGN.md`, "Two clusters"). It
+ * only reports them.
+ */
+export class OtherClusters {
+  /** `tick` is called at least once a second anyway. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #peers: PeerManager
+  /** By peer id. At most `SIGHTING_COUNT_MAX`. */
+  readonly #seen = new Map<PeerId, Seen>()
+  /** The members at whose addresses another node answers, each with the time at which to ask who that is. */
+  readonly #displaced = new Map<PeerId, number>()
+  #roundAtMs = 0
+
+  constructor(node: ClusterContext, peers: PeerManager) {
+    this.#node = node
+    this.#peers = peers
+  }
+
+  get all(): OtherCluster[] {
+    const seen = [...this.#seen.values()]
+    return [...new Set(seen.map(({ clusterId }) => clusterId))].sort().map((id) => {
+      const nodes = seen.filter(({ clusterId }) => clusterId === id).sort((a, b) => (a.name < b.name ? -1 : 1))
+      return {
+        id,
+        memberCount: Math.max(nodes.length, ...nodes.map(({ memberCount }) => memberCount)),
+        nodes: nodes.map(({ name, multiaddrs: [multiaddr] }) => ({ name, multiaddr }))
+      }
+    })
+  }
+
+  /** A peer has sent a handshake with another cluster's id. The transport has checked its secret. */
+  met(peer: PeerId, { clusterId, clusterName, name, multiaddrs, memberCount = 1 }: Hello, nowMs: number): void {
+    const { cluster, options, transport } = this.#node
+    if (clusterId === undefined || clusterName !== cluster.map?.clusterName || cluster.entry.isRevoked(peer)) return
+    const dialled = multiaddrs.filter((multiaddr) => transport.peerAt(multiaddr) === peer)
+    // Invites keep out those who need no secret to connect. Such a cluster believes only whom it has dialled itself.
+    if (options.hasSecret !== true && isClosed(cluster.map) && dialled.length === 0 && !this.#seen.has(peer)) return
+    const addresses = [...new Set([...dialled, ...multiaddrs])].slice(0, SIGHTING_ADDRESS_COUNT_MAX)
+    this.#take({ peer, clusterId, name, multiaddrs: addresses, memberCount, seenMs: nowMs })
+  }
+
+  /** Takes the sightings of a member. */
+  heard(sightings: readonly Sighting[], nowMs: number): void {
+    for (const { agoMs, ...sighting } of sightings)
+      if (agoMs < TOLD_MS_MAX && sighting.clusterId !== this.#node.cluster.clusterId)
+        this.#take({ ...sighting, seenMs: nowMs - agoMs })
+  }
+
+  #take(seen: Seen): void {
+    const known = this.#seen.get(seen.peer)
+    if (known === undefined ? this.#seen.size >= SIGHTING_COUNT_MAX : known.seenMs > seen.seenMs) return
+    // A disk never changes its cluster. A peer that says otherwise must not fill the log.
+    if (known !== undefined && known.clusterId !== seen.clusterId) return
+    if (!this.#has(seen.clusterId)) this.#warn(seen)
+    if (known === undefined) this.#roundAtMs = 0
+    this.#seen.set(seen.peer, seen)
+  }
+
+  #has(id: ClusterId): boolean {
+    return [...this.#seen.values()].some(({ clusterId }) => clusterId === id)
+  }
+
+  #warn({ clusterId, name, multiaddrs, memberCount }: Seen): void {
+    const { cluster, log } = this.#node
+    log.warn(
+      'there are two clusters with this name, each with its own data, and nothing merges them: keep one; stop the nodes of the other, move their data directories away, and start them with --join (docs/how-to/is-it-well.md, "Two clusters")',
+      {
+        clusterId: cluster.clusterId,
+        members: cluster.map?.members.length,
+        otherClusterId: clusterId,
+        otherMembers: memberCount,
+        otherNode: name,
+        otherAddresses: multiaddrs.join(' ')
+      }
+    )
+  }
+
+  /** A dial that expects one peer is broken off before a handshake, so it does not show whose node has answered. */
+  dialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
+    const peer = (isPeerId(target) ? target : target.split('/p2p/').at(-1)) as PeerId
+    if (reason.includes(OTHER_NODE_ANSWERS) && this.#node.cluster.isMember(peer) && !this.#displaced.has(peer))
+      this.#displaced.set(peer, nowMs + SETTLED_MS)
+  }
+
+  tick(nowMs: number): void {
+    for (const [peer, atMs] of this.#displaced) {
+      if (nowMs < atMs) continue
+      this.#displaced.delete(peer)
+      if (!this.#node.transport.isConnected(peer)) this.#examine(peer)
+    }
+    if (nowMs < this.#roundAtMs) return
+    this.#roundAtMs = nowMs + ROUND_MS
+    for (const seen of this.#seen.values()) this.#renew(seen, nowMs)
+    const sightings = [...this.#seen.values()]
+      .map(({ seenMs, ...sighting }) => ({ ...sighting, agoMs: Math.ceil(nowMs - seenMs) }))
+      .filter(({ agoMs }) => agoMs < TOLD_MS_MAX)
+    if (sightings.length === 0) return
+    for (const peer of this.#peers.audience()) this.#node.outbox.cluster(peer, { kind: 'sightings', sightings })
+  }
+
+  /**
+   * Dials whoever is at a member's addresses, unless that is known: this node, or one that is connected or was seen.
+   */
+  #examine(member: PeerId): void {
+    const { transport, effects } = this.#node
+    const records = this.#peers.members().map(({ record }) => record)
+    const known = new Set([
+      ...transport.multiaddrs().map(withoutPeer),
+      ...records.flatMap(({ peer, multiaddrs }) => (transport.isConnected(peer) ? multiaddrs : [])),
+      ...[...this.#seen.values()].flatMap(({ multiaddrs }) => multiaddrs)
+    ])
+    for (const multiaddr of records.find(({ peer }) => peer === member)?.multiaddrs ?? [])
+      if (!known.has(multiaddr)) effects.ask({ kind: 'dial', multiaddr })
+  }
+
+  #renew(seen: Seen, nowMs: number): void {
+    const { transport, effects, log } = this.#node
+    const { peer, clusterId, multiaddrs, seenMs } = seen
+    // `Handshakes` closes such a connection within half a minute, even if it is dead.
+    if (transport.isConnected(peer)) seen.seenMs = nowMs
+    else if (nowMs - seenMs >= EXPIRES_MS) {
+      this.#seen.delete(peer)
+      if (!this.#has(clusterId)) log.info('the other cluster with this name is gone', { otherClusterId: clusterId })
+    } else if (nowMs - seenMs >= DIAL_AFTER_MS)
+      for (const multiaddr of multiaddrs) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+  }
+}

@@ -1,0 +1,40 @@
+import { toClusterId, toPeerId } from '../../src/base/index.js'
+import { SIGHTING_COUNT_MAX } from '../../protocols/cluster/index.js'
+import { strangerAddressAt } from '../../sim/world/identities.js'
+import { askForInvite } from '../../sim/world/invites.js'
+import { Stranger } from '../../sim/world/stranger.js'
+import type { Hello } from '../../sim/world/stranger.js'
+import { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+
+/** How many other clusters a lone node knows of after `count` strangers have each claimed one. */
+async function afterVisits(count: number, said: Partial<Hello>, isClosed = false): Promise<number | undefined> {
+  const world = new World({ seed: 'visits' })
+  const node = world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
+  world.start('a')
+  expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
+  if (isClosed) askForInvite(world, 'a', 'one', 60_000, () => {})
+  expect.ok(await world.until(() => node.driver?.status().needsInvites === isClosed, 5000))
+  for (let number = 1; number <= count; number++) {
+    const peer = toPeerId('12D3KooW'.padEnd(52, 'abcdefghijk'.charAt(number)))
+    const stranger = new Stranger(world, 'a', { peer, address: strangerAddressAt(number) })
+    await world.run(10)
+    stranger.greet({ clusterId: toClusterId(String(number).padStart(32, '0')), ...said })
+    await world.run(10)
+  }
+  return node.driver?.clusterState()?.otherClusters.length
+}
+
+suite('handshakes of other clusters', ({ test }) => {
+  test('are remembered up to a limit', async () => {
+    expect.is(await afterVisits(SIGHTING_COUNT_MAX + 2, {}), SIGHTING_COUNT_MAX)
+  })
+
+  test('do not count if the cluster has another name', async () => {
+    expect.is(await afterVisits(1, { clusterName: 'other' }), 0)
+  })
+
+  test('do not count if a stranger dials a cluster that has invites instead of a secret', async () => {
+    expect.is(await afterVisits(1, {}, true), 0)
+  })
+})
