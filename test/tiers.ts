@@ -55,6 +55,7 @@ const SLOW: readonly string[] = [
   'sim/linearizability-histories.',
   'testing/process/cluster.',
   'net/transport/dialing.',
+  'net/transport/relays.',
   'net/transport/strangers.'
 ]
 

@@ -158,6 +158,7 @@ async function open(
           clusterName: settings.clusterName,
           limits: {
             connectionsMax: connections.peers,
+            reservationMs: Number(process.env['GOKEYDB_TEST_RESERVATION_MS'] ?? transportLimits.reservationMs),
             sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax
           },
           isDiskBehind: () => files?.isBehind === true,

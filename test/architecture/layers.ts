@@ -25,6 +25,7 @@ const PURE_MODULES = ['node:buffer', 'node:zlib']
 const LIBP2P = [
   'libp2p',
   '@libp2p/interface',
+  '@libp2p/circuit-relay-v2',
   '@libp2p/crypto',
   '@libp2p/identify',
   '@libp2p/kad-dht',

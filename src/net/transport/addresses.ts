@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { isLoopbackMultiaddr } from '../../base/index.js'
-import type { Multiaddr } from '../../base/index.js'
+import type { Multiaddr, PeerId } from '../../base/index.js'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../../protocols/index.js'
 
 /** Longer texts are not accepted as addresses. */
@@ -21,6 +21,10 @@ export function parseMultiaddr(text: string): Libp2pMultiaddr | undefined {
 /** The peer in an address's last `/p2p/…`, or undefined if the address names no peer. */
 export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
   address.getComponents().findLast(({ name }) => name === 'p2p')?.value
+
+/** The relay in `…/p2p/RELAY/p2p-circuit/…`, or undefined if the address is a direct one. */
+export const relayOfMultiaddr = (address: Libp2pMultiaddr): PeerId | undefined =>
+  /\/p2p\/([^/]+)\/p2p-circuit/.exec(address.toString())?.[1] as PeerId | undefined
 
 /** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')

@@ -37,3 +37,7 @@ export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'
 
 /** Each byte on a stream of this protocol is sent back. It confirms the arrival of bulk data (`BulkWindow`). */
 export const ECHO_PROTOCOL = '/gokeydb/echo/1.0.0'
+
+/** Circuit relay v2: a node asks a relay on a `hop` stream, and the relay calls the destination on a `stop` stream. */
+export const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
+export const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'

@@ -10,6 +10,8 @@ export interface TransportCounters {
   readonly framesTooLong: number
   /** Outbound streams that ended for any reason, such as a reset by either side or a closed connection. */
   readonly streamsLost: number
+  /** How often the last connection to a peer has ended. */
+  readonly disconnections: number
   readonly dials: number
   readonly dialsFailed: number
   readonly snapshotsSent: number
@@ -29,6 +31,7 @@ export const createCounters = (): Counters => ({
   framesDropped: 0,
   framesTooLong: 0,
   streamsLost: 0,
+  disconnections: 0,
   dials: 0,
   dialsFailed: 0,
   snapshotsSent: 0,

@@ -1,10 +1,11 @@
-import type { Connection, Libp2p } from '@libp2p/interface'
+import type { Connection } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { Semaphore } from '../../base/index.js'
-import { bareText, peerOfMultiaddr } from './addresses.js'
+import { bareText, peerOfMultiaddr, relayOfMultiaddr } from './addresses.js'
 import { ReachableAddresses } from './reachable-addresses.js'
 import type { Counters } from './counters.js'
 import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
+import type { Node } from './libp2p-node.js'
 import type { TransportLimits } from './options.js'
 
 /** A dial in progress. */
@@ -27,7 +28,7 @@ const STOPPING = { reason: 'this node is stopping', refused: false } as const
 
 /** Dials a limited number of targets at a time. The timeout of a dial starts when the dial leaves the queue. */
 export class Dialer {
-  readonly #node: Libp2p
+  readonly #node: Node
   readonly #limits: TransportLimits
   readonly #counters: Counters
   readonly #hasFallbackSecret: boolean
@@ -36,7 +37,7 @@ export class Dialer {
   readonly #pending = new Set<PendingDial>()
   #stopped = false
 
-  constructor(node: Libp2p, limits: TransportLimits, counters: Counters, hasFallbackSecret: boolean) {
+  constructor(node: Node, limits: TransportLimits, counters: Counters, hasFallbackSecret: boolean) {
     this.#node = node
     this.#limits = limits
     this.#counters = counters
@@ -185,11 +186,15 @@ export class Dialer {
    * (`encrypter.ts`) switches to the other secret by itself.
    */
   async #dialAddress(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+    const dial = async (): Promise<Connection> =>
+      relayOfMultiaddr(address) === undefined
+        ? await this.#node.dial(address, { signal })
+        : await this.#node.services.relay.dial(address, signal)
     try {
-      return await this.#node.dial(address, { signal })
+      return await dial()
     } catch (error) {
       if (!this.#hasFallbackSecret || !isWrongSecret(error)) throw error
-      return await this.#node.dial(address, { signal })
+      return await dial()
     }
   }
 }

@@ -4,6 +4,8 @@ import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import type { Cable } from './cable.js'
+import { CircuitRelay } from './circuit-relay.js'
+import type { MemberConnection, RelayComponents } from './circuit-relay.js'
 import { createDht } from './dht.js'
 import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
@@ -14,7 +16,7 @@ import { sharedLookup } from './names.js'
 import type { TransportLimits } from './options.js'
 
 /** The libp2p node underneath a transport. */
-export type Node = Libp2p<{ dht: KadDHT }>
+export type Node = Libp2p<{ dht: KadDHT; relay: CircuitRelay }>
 
 export interface NodeOptions {
   readonly privateKey: PrivateKey
@@ -27,6 +29,8 @@ export interface NodeOptions {
   readonly announceFilter: () => Libp2pMultiaddr[]
   /** Asked before each dial, also those of the DHT. */
   readonly mayDial?: (address: Libp2pMultiaddr) => boolean
+  /** Decides whom this node serves as a relay. Default: nobody */
+  readonly memberConnection?: MemberConnection
 }
 
 /** libp2p passes them to `net.connect`. */
@@ -44,7 +48,7 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
  * (`docs/internals/measured.md`, "Options that libp2p changes").
  */
 export async function createNode(options: NodeOptions): Promise<Node> {
-  const { limits, prologues } = options
+  const { limits, prologues, memberConnection = () => undefined } = options
   const packages = await import('./libp2p-packages.js')
   const { createLibp2p, tcp, identify, ping } = packages
   return await createLibp2p({
@@ -75,6 +79,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     services: {
       identify: identify(),
       ping: ping(),
+      relay: (components: RelayComponents) => new CircuitRelay(packages, components, limits, memberConnection),
       dht: (components: KadDHTComponents) => createDht(packages, components, limits.discoveryIntervalMs)
     }
   })

@@ -2,6 +2,7 @@
  * The packages that take most of a node's start, and that a node without peers does not load. This file imports no
  * code of ours: the bundle would move that into a shared chunk, and calls between chunks cost a set about 3 %.
  */
+export { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 export { identify } from '@libp2p/identify'
 export { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 export { noise } from '@libp2p/noise'

@@ -155,9 +155,15 @@ export class NodeTransport implements Libp2pTransport {
       this.#connected(detail)
     })
     await startLibp2p(this.#node)
+    this.#links.relays.start()
     setImmediate(() => {
       this.#deliverEarlyInputs()
     })
+  }
+
+  /** See `PeerLink.memberConnection`. */
+  memberConnection(peer: string): Connection | undefined {
+    return this.#links.get(peer)?.memberConnection
   }
 
   /** See `PeerLink.mayDial`. */
@@ -231,13 +237,20 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   trust(peer: PeerId, isMember = true): void {
-    this.#links.get(peer)?.trust(isMember)
+    const link = this.#links.get(peer)
+    const shutOut = isMember ? undefined : link?.memberConnection
+    link?.trust(isMember)
+    // later, because no input may be delivered during this call
+    if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.shutOut(shutOut))
+    else this.#links.relays.reserve()
   }
 
-  useRelays(_peers: readonly PeerId[]): void {}
+  useRelays(peers: readonly PeerId[]): void {
+    if (this.#stopped === undefined) this.#links.relays.use(peers)
+  }
 
-  relayOf(_peer: PeerId): PeerId | undefined {
-    return undefined
+  relayOf(peer: PeerId): PeerId | undefined {
+    return this.#links.get(peer)?.relay
   }
 
   findAddresses(peer: PeerId): void {
@@ -291,6 +304,7 @@ export class NodeTransport implements Libp2pTransport {
 
   async #stop(): Promise<void> {
     this.#discovery.stop()
+    this.#links.relays.stop()
     this.#dialer.stop()
     this.#snapshots.stop()
     const deadlineMs = performance.now() + FLUSH_TIMEOUT_MS

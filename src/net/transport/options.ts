@@ -81,6 +81,15 @@ export interface TransportLimits {
    * is back.
    */
   readonly backoffMsMax: number
+  /**
+   * The lifetime of a reservation, in ms. It only frees the relay of those that are no longer renewed. All nodes must
+   * have the same, because a node times its renewals by its own.
+   */
+  readonly reservationMs: number
+  /** How often missing and due reservations are asked for, in ms. */
+  readonly relayCheckMs: number
+  /** Every this many ms, one of the relayed peers is dialled directly. */
+  readonly directRetryMs: number
   /** Timeout for opening a stream on an open connection. */
   readonly streamOpenTimeoutMs: number
   /** A stream with unsent bytes is reset if the peer reads nothing for this many ms. */
@@ -136,6 +145,9 @@ export const transportLimits: TransportLimits = {
   addressDialTimeoutMs: 2500,
   backoffMsMin: 50,
   backoffMsMax: 2000,
+  reservationMs: 3_600_000,
+  relayCheckMs: 1000,
+  directRetryMs: 10_000,
   streamOpenTimeoutMs: 3000,
   drainTimeoutMs: 10_000,
   snapshotStallMs: snapshotLimits.stallMs,

@@ -1,6 +1,6 @@
 import { assert, Backoff, doubling, joinBytes } from '../../base/index.js'
 import type { Bytes, Logger } from '../../base/index.js'
-import type { Stream } from '@libp2p/interface'
+import type { Connection, Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
 import { isFull } from './backpressure.js'
 import type { ChannelRules } from './channel-table.js'
@@ -118,6 +118,18 @@ export class OutboundChannel implements Writer {
     this.open()
   }
 
+  /**
+   * Closes the stream if it belongs to this connection. Whole frames in it are still sent, and `open` goes on after
+   * them.
+   * @returns undefined if there is no such stream
+   */
+  leave(connection: Connection): Promise<void> | undefined {
+    const stream = this.#stream
+    if (stream === undefined || !connection.streams.includes(stream)) return undefined
+    this.#release()
+    return stream.close()
+  }
+
   /** Drops all queued frames and resets the stream, because the peer has disconnected or this node is stopping. */
   drop(): void {
     this.#dropQueue()
@@ -160,15 +172,19 @@ export class OutboundChannel implements Writer {
 
   #detach(stream: Stream): void {
     if (this.#stream !== stream) return
-    this.#stream = undefined
-    clearTimeout(this.#drainTimer)
-    this.#drainTimer = undefined
+    this.#release()
     this.#host.counters.streamsLost++
-    this.#queue.rewind()
     const nowMs = performance.now()
     if (nowMs - this.#openedAtMs > this.#host.limits.backoffMsMax) this.#backoff.reset()
     this.#backoff.failed(nowMs, Math.random())
     this.open()
+  }
+
+  #release(): void {
+    this.#stream = undefined
+    clearTimeout(this.#drainTimer)
+    this.#drainTimer = undefined
+    this.#queue.rewind()
   }
 
   #reopenIn(waitMs: number): void {

@@ -1,9 +1,10 @@
+import { setTimeout as wait } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { Backoff, doubling, isLoopbackMultiaddr } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, TransportInput } from '../../ports/index.js'
-import { addressesOfPeer, bareText, isOnAnotherMachine, toMultiaddr } from './addresses.js'
+import { addressesOfPeer, bareText, isOnAnotherMachine, relayOfMultiaddr, toMultiaddr } from './addresses.js'
 import { channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
@@ -16,6 +17,7 @@ import type { Processes } from './processes.js'
 import { OutboundChannel } from './outbound-channel.js'
 import type { ChannelHost } from './outbound-channel.js'
 import type { TransportLimits } from './options.js'
+import { closeConnection, hasOwnStreams, within } from './stop-node.js'
 import { WriteScheduler } from './write-scheduler.js'
 
 /** What a link needs from its transport. */
@@ -24,6 +26,8 @@ export interface LinkHost {
   readonly counters: Counters
   readonly log: Logger
   readonly dialer: Dialer
+  /** See `Relays.dial`. */
+  readonly relays: { dial(link: PeerLink): Promise<void> }
   readonly processes: Processes
   readonly nonMemberSpace: NonMemberSpace
   readonly nonMemberQueues: NonMemberQueues
@@ -44,6 +48,10 @@ export interface LinkHost {
  * nodes could dial each other in a tight loop.
  */
 const STABLE_AFTER_MS = 1000
+/** When channels leave a relayed connection, they pause for at most this many ms until their last frames are read. */
+const MOVE_MS = 1000
+/** How many times `MOVE_MS` that connection then stays open for snapshots, and for the peer's channels to follow. */
+const MOVE_CHECKS_MAX = 600
 
 /**
  * The state of one peer: its connections (two if both sides dialled at the same time), its addresses, its channels, and
@@ -77,6 +85,12 @@ export class PeerLink implements ChannelHost {
   #announcedConnection: Connection | undefined
   #announcement = 0
   #connectedAtMs = 0
+  /** Whether the connection that ended last was relayed. */
+  #wasRelayed = false
+  /** The relayed connections that are being replaced by a direct one. */
+  readonly #leaving = new Set<Connection>()
+  /** Settles when the peer has read the streams that were left. New streams wait for it, or frames would overtake. */
+  #moved: Promise<void> | undefined
   #dialing = false
   #redialTimer: NodeJS.Timeout | undefined
 
@@ -119,6 +133,22 @@ export class PeerLink implements ChannelHost {
 
   get connections(): ReadonlySet<Connection> {
     return this.#connections
+  }
+
+  get #directConnection(): Connection | undefined {
+    for (const connection of this.#connections) if (connection.direct && connection.status === 'open') return connection
+    return undefined
+  }
+
+  /** The direct connection, if the peer is a member. Only such connections carry relayed ones. */
+  get memberConnection(): Connection | undefined {
+    return this.inbound.isMember ? this.#directConnection : undefined
+  }
+
+  /** See `Transport.relayOf`. */
+  get relay(): PeerId | undefined {
+    const [first] = this.#connections
+    return first === undefined || this.#directConnection !== undefined ? undefined : relayOfMultiaddr(first.remoteAddr)
   }
 
   send(channel: ChannelName, frame: Bytes): void {
@@ -206,6 +236,26 @@ export class PeerLink implements ChannelHost {
     const others = [...this.#connections]
     this.#admit(connection)
     if (relation === 'same') await Promise.all(others.map((other) => this.#dropIfSilent(other)))
+    for (const each of this.#connections) if (!each.direct && !this.#leaving.has(each)) void this.#leaveRelay(each)
+  }
+
+  /** If there is a direct connection, moves the channels to it without losing a frame, and closes the relayed one. */
+  async #leaveRelay(relayed: Connection): Promise<void> {
+    const isReplaced = (): boolean => relayed.status === 'open' && this.#directConnection !== undefined
+    this.#leaving.add(relayed)
+    for (let checks = 1; isReplaced(); checks++) {
+      const closing = [...this.#channels.values()].flatMap((channel) => channel.leave(relayed) ?? [])
+      if (closing.length > 0) {
+        const read = Promise.allSettled(closing).then(() => this.#host.processes.answers(relayed))
+        this.#moved = within(MOVE_MS, read)
+        for (const channel of this.#channels.values()) channel.open()
+      }
+      for (const echo of relayed.streams.filter(({ protocol }) => protocol === ECHO_PROTOCOL))
+        echo.abort(new Error('the direct connection gets a window of its own'))
+      await wait(MOVE_MS, undefined, { ref: false })
+      if (isReplaced() && (checks === MOVE_CHECKS_MAX || !hasOwnStreams(relayed))) await closeConnection(relayed)
+    }
+    this.#leaving.delete(relayed)
   }
 
   /**
@@ -245,8 +295,9 @@ export class PeerLink implements ChannelHost {
 
   #use(connection: Connection): void {
     this.#connections.add(connection)
-    this.#lastSeenAt = connection.remoteAddr
-    if (connection.direction === 'outbound') this.#lastReachedAddress = bareText(connection.remoteAddr)
+    if (connection.direct) this.#lastSeenAt = connection.remoteAddr
+    if (connection.direct && connection.direction === 'outbound')
+      this.#lastReachedAddress = bareText(connection.remoteAddr)
     connection.addEventListener('close', (event) => {
       this.#remove(connection, closeReason(event))
     })
@@ -271,7 +322,8 @@ export class PeerLink implements ChannelHost {
 
   /** @throws {Error} if no connection is open, or the peer accepts no more streams */
   async openStream(protocol: string): Promise<Stream> {
-    const connection = [...this.#connections].find(({ status }) => status === 'open')
+    if (this.#moved !== undefined) await this.#moved
+    const connection = this.#directConnection ?? [...this.#connections].find(({ status }) => status === 'open')
     if (connection === undefined) throw new Error('no open connection')
     const stream = await connection.newStream(protocol, {
       signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
@@ -300,6 +352,8 @@ export class PeerLink implements ChannelHost {
       return
     }
     this.#announcedConnection = undefined
+    this.#wasRelayed = !connection.direct
+    this.counters.disconnections++
     if (performance.now() - this.#connectedAtMs >= STABLE_AFTER_MS) this.#backoff.reset()
     else this.#backoff.failed(performance.now(), Math.random())
     this.drop()
@@ -340,22 +394,35 @@ export class PeerLink implements ChannelHost {
   }
 
   async #dial(): Promise<void> {
+    const { relays } = this.#host
     this.#dialing = true
     try {
-      const known = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
-      const addresses = known.filter((address) => this.mayDial(address))
-      if (addresses.length === 0)
-        throw new Error(known.length > 0 ? LOOPBACK_ELSEWHERE : 'no address of this peer is known')
-      await this.#host.dialer.dial(
-        addresses.sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
-      )
+      if (this.#wasRelayed) await relays.dial(this)
+      if (!this.connected) await this.dialDirectly()
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
-      this.#dialFailed(dialFailureOf(error))
+      const { reason, refused } = dialFailureOf(error)
+      // The address of a hidden peer may be that of another machine in this node's network, whose refusal means
+      // nothing.
+      const isDown = refused && !this.#wasRelayed
+      const relayed = relays.dial(this)
+      if (!isDown) await relayed // a failover waits for the news of a refusal
+      this.#dialFailed({ reason, refused: isDown })
     } finally {
       this.#dialing = false
     }
     this.forgetIfIdle()
+  }
+
+  /** Dials the peer at its own addresses, also while it is relayed. @throws {Error} if that fails */
+  async dialDirectly(): Promise<void> {
+    const known = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
+    const addresses = known.filter((address) => this.mayDial(address))
+    if (addresses.length === 0)
+      throw new Error(known.length > 0 ? LOOPBACK_ELSEWHERE : 'no address of this peer is known')
+    await this.#host.dialer.dial(
+      addresses.sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
+    )
   }
 
   /** False for a loopback address of a peer that was last seen on another machine: here it leads to somebody else. */

@@ -16,6 +16,7 @@ import { PeerLink } from './peer-link.js'
 import type { LinkHost } from './peer-link.js'
 import type { TransportLimits } from './options.js'
 import { Processes } from './processes.js'
+import { Relays } from './relays.js'
 
 const FLUSH_POLL_MS = 5
 /**
@@ -41,6 +42,7 @@ export class PeerLinks implements LinkHost {
   readonly log: Logger
   readonly dialer: Dialer
   readonly processes: Processes
+  readonly relays: Relays
   readonly nonMemberSpace = { freeBytes: NON_MEMBER_FRAME_BYTES_MAX }
   readonly nonMemberQueues = new NonMemberQueues()
   readonly deliver: (input: TransportInput) => void
@@ -60,6 +62,7 @@ export class PeerLinks implements LinkHost {
     this.deliver = options.deliver
     this.#node = options.node
     this.processes = new Processes(options.node, options.limits)
+    this.relays = new Relays(this, options.node.services.relay)
   }
 
   /** How many times a connected peer has been announced to the node (as a `peer-connected` input). */
@@ -73,6 +76,10 @@ export class PeerLinks implements LinkHost {
 
   get(peer: string): PeerLink | undefined {
     return this.#links.get(peer)
+  }
+
+  filter(isWanted: (link: PeerLink) => boolean): PeerLink[] {
+    return [...this.#links.values()].filter(isWanted)
   }
 
   get count(): number {

@@ -1,6 +1,6 @@
 import type { Stream } from '@libp2p/interface'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
-import { channelNames, channelTable, ECHO_PROTOCOL } from './channel-table.js'
+import { channelNames, channelTable, ECHO_PROTOCOL, HOP_PROTOCOL, STOP_PROTOCOL } from './channel-table.js'
 
 /**
  * Maximum bytes that a peer may send on a stream that it has opened. The longest request is a DHT record with 16
@@ -22,6 +22,8 @@ const CHUNK_OVERHEAD_BYTES = 128
 const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
   SNAPSHOT_PROTOCOL,
   ECHO_PROTOCOL,
+  HOP_PROTOCOL,
+  STOP_PROTOCOL,
   ...channelNames.map((channel) => channelTable[channel].protocol)
 ])
 

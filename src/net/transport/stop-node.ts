@@ -1,4 +1,5 @@
 import type { Connection } from '@libp2p/interface'
+import { DHT_PROTOCOL } from './channel-table.js'
 import type { Node } from './libp2p-node.js'
 
 const CLOSE_TIMEOUT_MS = 300
@@ -71,6 +72,7 @@ async function roundTrip(connection: Connection, timeoutMs: number): Promise<voi
     })
     stream.send(new Uint8Array(PING_BYTES))
   })
+  stream.abort(new Error('the ping was answered')) // a connection takes only one ping at a time
 }
 
 /** Closes a connection once its streams are flushed; resets it if that takes too long. */
@@ -83,7 +85,12 @@ export async function closeConnection(connection: Connection): Promise<void> {
   if (connection.status !== 'closed') connection.abort(new Error('closed by this node'))
 }
 
-async function within(timeoutMs: number, work: void | Promise<void>): Promise<void> {
+/** Whether a channel or a snapshot uses the connection, in either direction. */
+export const hasOwnStreams = ({ streams }: Connection): boolean =>
+  streams.some(({ protocol }) => protocol.startsWith('/gokeydb/') && protocol !== DHT_PROTOCOL)
+
+/** Waits for the work, but for at most `timeoutMs`. */
+export async function within(timeoutMs: number, work: void | Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined
   const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, timeoutMs)

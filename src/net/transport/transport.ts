@@ -1,6 +1,6 @@
 import '../../runtime/polyfill.js'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import type { Listener } from '@libp2p/interface'
+import type { Connection, Listener } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { addressesToTell, toPeerId, withPeer } from '../../base/index.js'
 import type { Multiaddr } from '../../base/index.js'
@@ -47,7 +47,8 @@ export async function createTransport(
     limits,
     cable: options.cable,
     announceFilter: () => addressesToTell(ownAddresses()).map((each) => multiaddr(withPeer(each, self))),
-    mayDial: (address): boolean => transport.mayDial(address)
+    mayDial: (address): boolean => transport.mayDial(address),
+    memberConnection: (peer): Connection | undefined => transport.memberConnection(peer)
   })
   node.addEventListener('transport:listening', ({ detail }) => {
     listeners.add(detail)

@@ -3,9 +3,11 @@ import { createLibp2p } from 'libp2p'
 import { tcp } from '@libp2p/tcp'
 import { noise } from '@libp2p/noise'
 import { yamux } from '@libp2p/yamux'
+import { lpStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../../../src/base/index.js'
 import type { Multiaddr, PeerId } from '../../../src/base/index.js'
+import { HOP_PROTOCOL } from '../../../src/net/transport/channel-table.js'
 import { TypedEventEmitter } from '@libp2p/interface'
 import type {
   Connection,
@@ -29,12 +31,13 @@ const running = new Set<Libp2p>()
 /** @param handlers for each protocol, the handler of the streams that other peers open to this node */
 export async function startHostileNode(
   handlers: Readonly<Record<string, (stream: Stream) => void>> = {},
-  muxer: () => StreamMuxerFactory = yamux()
+  muxer: () => StreamMuxerFactory = yamux(),
+  prologueBytes: Uint8Array = new Uint8Array(0)
 ): Promise<HostileNode> {
   const node = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
-    connectionEncrypters: [noise()],
+    connectionEncrypters: [noise({ prologueBytes })],
     streamMuxers: [muxer],
     connectionMonitor: { enabled: false }
   })
@@ -55,6 +58,26 @@ export async function stopHostileNodes(): Promise<void> {
       await node.stop()
     })
   )
+}
+
+/** Sends a `HopMessage` of circuit relay v2. @returns its stream, if the answer ends with the status OK */
+async function askRelay(relay: Connection, request: Uint8Array): Promise<Stream | undefined> {
+  try {
+    const messages = lpStream(await relay.newStream(HOP_PROTOCOL))
+    await messages.write(request)
+    const answer = (await messages.read()).subarray()
+    return Buffer.of(0x28, 100).equals(answer.subarray(-2)) ? messages.unwrap() : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export const askForReservation = (relay: Connection): Promise<Stream | undefined> =>
+  askRelay(relay, Uint8Array.of(0x08, 0))
+
+export function askForCircuit(relay: Connection, to: HostileNode): Promise<Stream | undefined> {
+  const id = to.node.peerId.toMultihash().bytes
+  return askRelay(relay, Uint8Array.of(0x08, 1, 0x12, id.length + 2, 0x0a, id.length, ...id))
 }
 
 class NoMuxer extends TypedEventEmitter<StreamMuxerEvents> implements StreamMuxer {

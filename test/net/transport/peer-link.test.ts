@@ -15,6 +15,7 @@ import { until } from './transport-helpers.js'
 class Outbound extends EventTarget {
   readonly status = 'open'
   readonly direction = 'outbound'
+  readonly direct = true
   readonly remoteAddr: Libp2pMultiaddr
 
   constructor(remoteAddr: Libp2pMultiaddr) {

@@ -17,6 +17,7 @@ class Answering extends EventTarget {
   readonly status = 'open'
   newStream(): Promise<EventTarget> {
     const stream = Object.assign(new EventTarget(), {
+      abort: () => {},
       send: () => {
         queueMicrotask(() => {
           stream.dispatchEvent(new Event('message'))

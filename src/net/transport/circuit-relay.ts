@@ -1,0 +1,208 @@
+import type { CircuitRelayServerComponents, CircuitRelayTransportComponents } from '@libp2p/circuit-relay-v2'
+import { start, stop } from '@libp2p/interface'
+import type { Connection, ConnectionGater, PeerId, Stream, StreamHandler, Transport } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { lpStream } from '@libp2p/utils'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { Reader } from '../../base/index.js'
+import { HOP_PROTOCOL, STOP_PROTOCOL } from './channel-table.js'
+import { toError } from './errors.js'
+import type * as Packages from './libp2p-packages.js'
+import type { TransportLimits } from './options.js'
+
+/** The direct connection to a peer, if the peer is a member and has one. */
+export type MemberConnection = (peer: string) => Connection | undefined
+
+export type RelayComponents = CircuitRelayServerComponents & CircuitRelayTransportComponents
+
+/** The relayed connections that one node may dial through one relay, and as many that it may accept. */
+const CIRCUITS_MAX = 64
+
+/** From the specification of circuit relay v2: `HopMessage { type: RESERVE }`, and the status of a granted one. */
+const RESERVE = Uint8Array.of(0x08, 0)
+const STATUS_FIELD = 5
+const STATUS_OK = 100
+const ANSWER_BYTES_MAX = 16 * 1024
+
+/**
+ * Both sides of @libp2p/circuit-relay-v2, for members only. The package gets a view of libp2p in which there are only
+ * direct connections to members. It is a service and not one of libp2p's transports, so that libp2p neither announces
+ * nor dials relayed addresses by itself.
+ */
+export class CircuitRelay {
+  readonly #components: RelayComponents
+  readonly #timeoutMs: number
+  readonly #memberConnection: MemberConnection
+  readonly #server: ReturnType<ReturnType<typeof Packages.circuitRelayServer>>
+  readonly #client: Transport
+  /**
+   * The stream of a request, by the objects that name its two peers. The package shows neither which two streams it
+   * joins, nor slows one down for the other; but it passes these objects on to the gater and to `getConnections`.
+   */
+  readonly #requests = new WeakMap<PeerId, Stream>()
+
+  constructor(
+    { circuitRelayServer, circuitRelayTransport }: typeof Packages,
+    components: RelayComponents,
+    limits: TransportLimits,
+    memberConnection: MemberConnection
+  ) {
+    this.#components = components
+    this.#timeoutMs = limits.addressDialTimeoutMs
+    this.#memberConnection = memberConnection
+    const { registrar } = components
+    const view = withParts(components, {
+      registrar: withParts(registrar, {
+        handle: (protocol, handler, options) => registrar.handle(protocol, this.#forMembers(handler), options)
+      }),
+      connectionManager: withParts(components.connectionManager, {
+        getConnections: (peer) => (peer === undefined ? [] : this.#connectionsTo(peer)),
+        openConnection: () => Promise.reject(new Error('the relay is not connected'))
+      }),
+      connectionGater: this.#gater()
+    })
+    this.#server = circuitRelayServer({
+      hopTimeout: limits.addressDialTimeoutMs,
+      maxInboundHopStreams: CIRCUITS_MAX,
+      maxOutboundHopStreams: CIRCUITS_MAX,
+      maxOutboundStopStreams: CIRCUITS_MAX,
+      reservations: { applyDefaultLimit: false, maxReservations: limits.peersMax, reservationTtl: limits.reservationMs }
+    })(view)
+    this.#client = circuitRelayTransport({
+      maxInboundStopStreams: CIRCUITS_MAX,
+      discoveryFilter: { has: () => true, add: () => {}, remove: () => {} } // the node chooses its relays
+    })(view)
+  }
+
+  async start(): Promise<void> {
+    await start(this.#server, this.#client)
+  }
+
+  async stop(): Promise<void> {
+    for (const peer of this.#server.reservations.keys()) this.#endReservation(peer)
+    await stop(this.#server, this.#client)
+  }
+
+  /** Connects to the peer of `…/p2p/RELAY/p2p-circuit/p2p/PEER`. The relay must be a connected member. */
+  async dial(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+    const { upgrader } = this.#components
+    const timeout = new AbortController()
+    const timer = setTimeout(() => timeout.abort(), this.#timeoutMs)
+    try {
+      return await this.#client.dial(address, { signal: AbortSignal.any([signal, timeout.signal]), upgrader })
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  /**
+   * Makes or renews a reservation. The package's listener is not used for it: it gives up a relay for good after some
+   * failures, and times renewals by comparing the wall clocks of two machines.
+   * @throws {Error} if the relay does not grant it
+   */
+  async reserve(relay: Connection, signal: AbortSignal): Promise<void> {
+    const stream = await relay.newStream(HOP_PROTOCOL, { signal })
+    try {
+      const messages = lpStream(stream, { maxDataLength: ANSWER_BYTES_MAX })
+      await messages.write(RESERVE, { signal })
+      const status = statusOf((await messages.read({ signal })).subarray())
+      if (status !== STATUS_OK) throw new Error(`the relay answered with status ${status}`)
+      await stream.close({ signal })
+    } catch (error) {
+      stream.abort(toError(error))
+      throw error
+    }
+  }
+
+  /** Ends the reservation of a peer that is no longer a member, and all connections from, to and through it. */
+  shutOut(connection: Connection): void {
+    this.#endReservation(connection.remotePeer)
+    // a copy, because a stream that ends is removed from the list at once
+    for (const stream of connection.streams.slice())
+      if (stream.protocol === HOP_PROTOCOL || stream.protocol === STOP_PROTOCOL) stream.abort(new Error('not a member'))
+  }
+
+  /** Resets the streams of others before the package reads a byte of them. */
+  #forMembers(handler: StreamHandler): StreamHandler {
+    return async (stream, connection) => {
+      if (!connection.direct || this.#isOutsider(connection.remotePeer)) return stream.abort(new Error('not a member'))
+      const remotePeer = peerIdFromString(connection.remotePeer.toString())
+      this.#requests.set(remotePeer, stream)
+      await handler(stream, withParts(connection, { remotePeer }))
+    }
+  }
+
+  #gater(): ConnectionGater {
+    return {
+      denyInboundRelayReservation: (peer) => {
+        // Version 4.2.13 expires a renewed reservation one lifetime after its first renewal, with all its connections.
+        // So each renewal makes a new one.
+        this.#endReservation(peer)
+        return this.#isOutsider(peer)
+      },
+      denyOutboundRelayedConnection: (source, destination) => {
+        const request = this.#requests.get(source)
+        if (request === undefined || this.#isOutsider(source) || this.#isOutsider(destination)) return true
+        this.#requests.set(destination, request)
+        return false
+      },
+      denyInboundRelayedConnection: (relay) => this.#isOutsider(relay)
+    }
+  }
+
+  #isOutsider(peer: PeerId): boolean {
+    return this.#memberConnection(peer.toString()) === undefined
+  }
+
+  /** Leaves the connections that were made with the reservation as they are. */
+  #endReservation(peer: PeerId): void {
+    this.#server.reservations.get(peer)?.signal.clear()
+    this.#server.reservations.delete(peer)
+  }
+
+  #connectionsTo(peer: PeerId): Connection[] {
+    const connection = this.#memberConnection(peer.toString())
+    const request = this.#requests.get(peer)
+    if (connection === undefined) return []
+    if (request === undefined) return [connection]
+    const newStream: Connection['newStream'] = async (protocol, options) => {
+      const stream = await connection.newStream(protocol, options)
+      keepPace(request, stream)
+      keepPace(stream, request)
+      return stream
+    }
+    return [withParts(connection, { newStream })]
+  }
+}
+
+/**
+ * Stops reading `from` while `to` takes no more. The package would queue all that arrives; now it holds no more than
+ * two windows of the muxer.
+ */
+function keepPace(from: Stream, to: Stream): void {
+  from.addEventListener('message', () => {
+    if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
+  })
+  to.addEventListener('drain', () => {
+    // the package first passes on what it holds, which may fill `to` again
+    setImmediate(() => {
+      if (!to.writableNeedsDrain && from.readStatus === 'paused') from.resume()
+    })
+  })
+  to.addEventListener('close', ({ error }) => {
+    if (error !== undefined) from.abort(error)
+  })
+}
+
+function statusOf(answer: Uint8Array): number | undefined {
+  const reader = new Reader(answer)
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === STATUS_FIELD) return reader.uint()
+    reader.skip()
+  }
+  return undefined
+}
+
+/** A view of an object in which some members are replaced. The object itself stays as it is. */
+const withParts = <Whole extends object>(whole: Whole, parts: Partial<Whole>): Whole =>
+  new Proxy(whole, { get: (_, name) => Reflect.get(Object.hasOwn(parts, name) ? parts : whole, name) })

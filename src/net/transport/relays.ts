@@ -1,0 +1,131 @@
+import type { Connection } from '@libp2p/interface'
+import type { PeerId } from '../../base/index.js'
+import { OTHER_RELAYS_MAX, RELAYS_MAX } from '../../ports/index.js'
+import type { CircuitRelay } from './circuit-relay.js'
+import { messageOf } from './errors.js'
+import type { LinkHost, PeerLink } from './peer-link.js'
+import { within } from './stop-node.js'
+
+/** A reservation is renewed this often within its lifetime, so that a late or failed renewal does no harm. */
+const RENEWALS = 3
+/** How long, in ms, a dial waits for the relays. They go on trying, but must not hold up the next direct dial. */
+const PATIENCE_MS = 1000
+
+/** What this class needs of `PeerLinks`. */
+interface Links extends Pick<LinkHost, 'limits' | 'log' | 'dialer'> {
+  get(peer: PeerId): PeerLink | undefined
+  filter(isWanted: (link: PeerLink) => boolean): PeerLink[]
+}
+
+interface Reservation {
+  /** The connection on which it was granted. After another one has opened, the relay may be a new process. */
+  connection: Connection | undefined
+  renewAtMs: number
+  isPending: boolean
+}
+
+/** This node's use of relays: its reservations, dials through relays, and the search for direct ways. */
+export class Relays {
+  readonly #links: Links
+  readonly #circuits: CircuitRelay
+  #reservations = new Map<PeerId, Reservation>()
+  readonly #dialling = new Set<PeerLink>()
+  /** The relayed peers that are still to be dialled directly in this round. */
+  #round: PeerLink[] = []
+  #directAtMs = 0
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(links: Links, circuits: CircuitRelay) {
+    this.#links = links
+    this.#circuits = circuits
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      this.reserve()
+      this.#tryDirectWay()
+    }, this.#links.limits.relayCheckMs).unref()
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+    this.#reservations.clear()
+  }
+
+  /** See `Transport.useRelays`. A reservation that is no longer wanted expires. */
+  use(peers: readonly PeerId[]): void {
+    const fresh = (): Reservation => ({ connection: undefined, renewAtMs: 0, isPending: false })
+    this.#reservations = new Map(
+      peers.slice(0, RELAYS_MAX).map((peer) => [peer, this.#reservations.get(peer) ?? fresh()])
+    )
+    this.reserve()
+  }
+
+  /** Asks for the reservations that are missing or due. */
+  reserve(): void {
+    for (const [relay, reservation] of this.#reservations) {
+      const connection = this.#links.get(relay)?.memberConnection
+      if (connection === undefined || reservation.isPending) continue
+      if (connection !== reservation.connection || performance.now() >= reservation.renewAtMs)
+        void this.#reserve(relay, reservation, connection)
+    }
+  }
+
+  async #reserve(relay: PeerId, reservation: Reservation, connection: Connection): Promise<void> {
+    const { limits, log } = this.#links
+    Object.assign(reservation, { connection, isPending: true })
+    let waitMs = limits.reservationMs / RENEWALS
+    try {
+      await this.#circuits.reserve(connection, AbortSignal.timeout(limits.streamOpenTimeoutMs))
+    } catch (error) {
+      log.debug('a relay granted no reservation', { relay, reason: messageOf(error) })
+      waitMs = limits.relayCheckMs / 2 // at the next check or the one after
+    }
+    Object.assign(reservation, { renewAtMs: performance.now() + waitMs, isPending: false })
+  }
+
+  /** Asks relays for a connection to a peer, one after the other, unless that is under way. Never rejects. */
+  async dial(link: PeerLink): Promise<void> {
+    if (this.#dialling.has(link)) return
+    this.#dialling.add(link)
+    await within(
+      PATIENCE_MS,
+      this.#dial(link).finally(() => this.#dialling.delete(link))
+    )
+  }
+
+  async #dial(link: PeerLink): Promise<void> {
+    const { dialer, log } = this.#links
+    for (const relay of this.#candidates()) {
+      const connection = this.#links.get(relay)?.memberConnection
+      if (link.connected) return
+      if (connection === undefined) continue
+      try {
+        await dialer.dial([connection.remoteAddr.encapsulate(`/p2p-circuit/p2p/${link.peer}`)])
+      } catch (error) {
+        log.debug('a relay did not connect a peer', { relay, peer: link.peer, reason: messageOf(error) })
+      }
+    }
+  }
+
+  #candidates(): PeerId[] {
+    const others = this.#links
+      .filter((link) => link.memberConnection !== undefined && !this.#reservations.has(link.peer))
+      .map(({ peer }) => peer)
+    const from = Math.floor(Math.random() * others.length)
+    return [
+      ...this.#reservations.keys(),
+      ...[...others.slice(from), ...others.slice(0, from)].slice(0, OTHER_RELAYS_MAX)
+    ]
+  }
+
+  /** One peer at a time: most of these dials wait for their timeout, and would crowd out others. */
+  #tryDirectWay(): void {
+    const nowMs = performance.now()
+    if (nowMs < this.#directAtMs) return
+    this.#directAtMs = nowMs + this.#links.limits.directRetryMs
+    if (this.#round.length === 0) this.#round = this.#links.filter(({ relay }) => relay !== undefined)
+    const link = this.#round.pop()
+    if (link?.relay !== undefined) link.dialDirectly().catch(() => {}) // as expected
+  }
+}
