@@ -21,6 +21,7 @@ export interface Surroundings {
       | 'bytesReceived'
       | 'framesDropped'
       | 'dialsFailed'
+      | 'disconnections'
       | 'snapshotsSent'
       | 'snapshotsReceived'
       | 'snapshotsFailed',

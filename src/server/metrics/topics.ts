@@ -274,6 +274,11 @@ function gossip({ node, peers }: Readings): Family[] {
       'Frames that were not sent, because of a full queue, a failed dial or a lost connection.',
       peers?.framesDropped
     ),
+    counter(
+      'peer_disconnections_total',
+      'Times that this node lost its last connection to another.',
+      peers?.disconnections
+    ),
     counter('peer_dials_failed_total', 'Failed attempts to connect to another node.', peers?.dialsFailed),
     counter(
       'snapshots_total',
