@@ -91,7 +91,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'rest',
     30,
     acceptance('peers/main'),
-    'how nodes find each other: names, LANs, NAT (needs root, iproute2, curl)'
+    'how nodes find each other: names, LANs, NAT (needs root, iproute2, nftables, curl)'
   ),
   founding: row('rest', 10, acceptance('founding/main'), 'five nodes that start alike, 20 times, and a lost disk'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),

@@ -4,8 +4,9 @@ import { insideNamespace, ip } from '../../process/namespaces.js'
 import { runChecks } from '../checks.js'
 import { LAN_CHECKS } from './lan.js'
 import { NAME_CHECKS } from './names.js'
+import { RELAY_CHECKS } from './relays.js'
 
-const CHECKS = { ...NAME_CHECKS, ...LAN_CHECKS }
+const CHECKS = { ...NAME_CHECKS, ...LAN_CHECKS, ...RELAY_CHECKS }
 
 const USAGE = `usage: npm run suite -- peers [CHECK...]
 
