@@ -66,8 +66,8 @@ export const foundingMutants: readonly Mutant[] = [
     about: 'Nodes wait for ever for a proposer that has lost its disk.',
     breaks: 'an interrupted founding goes on where that is safe',
     file: CORE,
-    find: '(record.promised === undefined || isStranded)',
-    replace: 'record.promised === undefined',
+    find: '(resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))',
+    replace: 'resumed === undefined',
     scenario: 'alike-founder-loses-its-disk',
     liveness: true
   }
