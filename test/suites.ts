@@ -36,6 +36,7 @@ const SEED_COUNTS = {
   '': 40,
   '--scaling': 20,
   '--losses': 20,
+  '--names': 6,
   '--edits': 8,
   '--expect': 10,
   '--store': 10,

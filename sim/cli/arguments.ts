@@ -53,6 +53,7 @@ What to run
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
   --expect             nodes start alike, and found one cluster among crashes, cuts and lost disks
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
+  --names              nodes know only one name, which is partly wrong, stale or down, and all addresses change
   --revocations        nodes restart and are cut off while tokens are revoked, whose holders go on trying
   --relays             nodes behind NAT replicate through one or two public ones, which restart
   --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
@@ -155,6 +156,7 @@ const FLAGGED_KINDS = [
   'scaling',
   'leases',
   'losses',
+  'names',
   'edits',
   'expect',
   'access',
@@ -173,6 +175,7 @@ const FLAGS: ReadonlySet<string> = new Set([
   '--scaling',
   '--leases',
   '--losses',
+  '--names',
   '--edits',
   '--expect',
   '--access',

@@ -8,6 +8,7 @@ import {
   losingScenario,
   lyingScenario,
   movingScenario,
+  namingScenario,
   onSegments,
   relayingScenario,
   revokingScenario,
@@ -35,6 +36,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `scaling`: partitions split and merge.
  * - `leases`: masters read under leases.
  * - `losses`: machines are lost permanently.
+ * - `names`: nodes find each other by one name.
  * - `edits`: configuration files and commands disagree.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
@@ -51,6 +53,7 @@ export type ScenarioKind =
   | 'scaling'
   | 'leases'
   | 'losses'
+  | 'names'
   | 'edits'
   | 'expect'
   | 'access'
@@ -112,6 +115,8 @@ function loadOrDraw(job: Job): Scenario {
       return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'losses':
       return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'names':
+      return namingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'access':
       return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'revocations':

@@ -55,6 +55,7 @@ export interface Mutant extends Edit {
     | 'leases'
     | 'moving'
     | 'losses'
+    | 'names'
     | 'edits'
     | 'expect'
     | 'access'

@@ -5,30 +5,36 @@ import type { AddressSource, Resolution } from '../../src/ports/index.js'
 /** The name that `World` gives to the addresses of all its nodes, whether they run or not. */
 export const NODES_NAME = '/dns4/nodes.test/tcp/9080' as Multiaddr
 
+/** `stale`: the answers stay as they were, like those of a cache. */
+export const NAME_FAULTS = ['stale', 'failing', 'slow'] as const
+export type NameFault = (typeof NAME_FAULTS)[number]
+
 /** What names and the LAN resolve to. It is the same for all who ask, and cuts do not affect it. */
 export class NameServer {
   /** The present addresses of each source. Any other source has none. */
   readonly records = new Map<AddressSource, () => readonly Multiaddr[]>()
-  /** How long an answer takes. */
-  delayUs = 1000
-  isFailing = false
-  #cached: Map<AddressSource, readonly Multiaddr[]> | undefined
+  readonly #faults = new Set<{ readonly fault: NameFault; readonly cached: Map<AddressSource, readonly Multiaddr[]> }>()
 
-  /** From now on the answers stay as they are now, like those of a cache. */
-  freeze(): void {
-    this.#cached ??= new Map([...this.records].map(([source, addresses]) => [source, addresses()]))
+  /** How long an answer takes. */
+  get delayUs(): number {
+    return this.#find('slow') === undefined ? 1000 : 3_000_000
   }
 
-  /** Ends all faults. */
-  mend(): void {
-    this.delayUs = 1000
-    this.isFailing = false
-    this.#cached = undefined
+  /** Begins a fault, and returns the function that ends it. */
+  disturb(fault: NameFault): () => void {
+    const begun = { fault, cached: new Map([...this.records].map(([source, addresses]) => [source, addresses()])) }
+    this.#faults.add(begun)
+    return () => this.#faults.delete(begun)
+  }
+
+  #find(wanted: NameFault): Map<AddressSource, readonly Multiaddr[]> | undefined {
+    return [...this.#faults].find(({ fault }) => fault === wanted)?.cached
   }
 
   answer(source: AddressSource): Resolution {
-    if (this.isFailing) return { multiaddrs: [], error: `the name server gives no answer for ${source}` }
-    const addresses = this.#cached?.get(source) ?? this.records.get(source)?.() ?? []
+    if (this.#find('failing') !== undefined)
+      return { multiaddrs: [], error: `the name server gives no answer for ${source}` }
+    const addresses = this.#find('stale')?.get(source) ?? this.records.get(source)?.() ?? []
     return { multiaddrs: [...addresses].sort().slice(0, SOURCE_ADDRESSES_MAX), error: undefined }
   }
 }

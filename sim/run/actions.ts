@@ -407,6 +407,8 @@ export class Actions {
       case 'heal':
       case 'homes':
       case 'link':
+      case 'name':
+      case 'name-server':
       case 'lose-frames':
         this.#network.toNetwork(action, note, names)
         return

@@ -1,5 +1,6 @@
 import { unreachable } from '../../src/base/index.js'
 import type { Multiaddr } from '../../src/base/index.js'
+import { NODES_NAME } from '../network/name-server.js'
 import { bridge, chain, isolate, ring, split, star } from '../network/topology.js'
 import type { DirectedCut } from '../network/topology.js'
 import type { Action } from '../scenario/actions.js'
@@ -13,7 +14,20 @@ type FlapAction = Extract<Action, { readonly do: 'flap' }>
 type AroundAction = Extract<Action, { readonly do: 'isolate' | 'bridge' | 'star' }>
 export type NetworkAction = Extract<
   Action,
-  { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'homes' | 'link' | 'lose-frames' }
+  {
+    readonly do:
+      | 'cut'
+      | 'cut-one-way'
+      | 'ring'
+      | 'chain'
+      | 'flap'
+      | 'heal'
+      | 'homes'
+      | 'link'
+      | 'lose-frames'
+      | 'name'
+      | 'name-server'
+  }
 >
 export type LinkAction = Extract<
   Action,
@@ -109,6 +123,18 @@ export class NetworkFaults {
         world.network.setHomes(homes.map((home) => home.map(({ address }) => address)))
         return
       }
+      case 'name': {
+        const listed = action.lists.length === 0 ? [...world.nodes.values()] : names(action.lists)
+        const dead = Array.from({ length: action.deadCount }, (_, i) => `/ip4/10.0.0.0/tcp/${i + 1}` as Multiaddr)
+        note(`the name lists ${list(listed)}, and ${dead.length} dead addresses`)
+        for (const address of dead.filter((_, i) => i % 2 === 0)) world.network.makeUnreachable(address)
+        world.network.names.records.set(NODES_NAME, () => [...dead, ...listed.map(({ address }) => address)])
+        return
+      }
+      case 'name-server':
+        note(`the name server is ${action.fault} for ${ms(action.forUs)}`)
+        this.#lasting.endLater(action.forUs, world.network.names.disturb(action.fault))
+        return
       case 'lose-frames': {
         const nodes = names([action.to])
         const losses: Loss[] = nodes.map(({ peer }) => ({ to: peer, channel: action.channel }))

@@ -1,5 +1,6 @@
 import type { ChannelName } from '../../src/ports/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
+import { NAME_FAULTS } from '../network/name-server.js'
 import { check } from './check-forms.js'
 import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
 import { count, duration, listOf, mapped, oneOf, optional, partitionCount, period, ppm, text, yesNo } from './kinds.js'
@@ -140,6 +141,8 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   heal: nothing,
   homes: form({ groups: required('groups', listOf(selectors, 0, NODES_MAX)) }, 'groups'),
   readdress: onlyNode,
+  name: form({ lists: defaulted('lists', selectors, []), deadCount: defaulted('dead', count(0, NODES_MAX), 0) }),
+  'name-server': form({ fault: required('fault', oneOf(NAME_FAULTS)), forUs: required('for', period) }),
   link: link,
   reset: form({ from, to }),
   'forget-flows': form({ from, to }),

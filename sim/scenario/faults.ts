@@ -1,5 +1,6 @@
 import type { ChannelName } from '../../src/ports/index.js'
 import type { LinkOptions } from '../network/link-options.js'
+import type { NameFault } from '../network/name-server.js'
 
 /**
  * Selects a node: `node3`; `any`, `any running`, `any stopped`; `master of P`, `slave of P` for partition P;
@@ -82,6 +83,12 @@ export type Fault =
   | { readonly do: 'homes'; readonly groups: readonly (readonly NodeSelector[])[] }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
   | { readonly do: 'readdress'; readonly node: NodeSelector }
+  /**
+   * From now on, also after healing, the name of the nodes lists only these, or all if `lists` is empty. Before them
+   * come addresses that are silent or refuse.
+   */
+  | { readonly do: 'name'; readonly lists: readonly NodeSelector[]; readonly deadCount: number }
+  | { readonly do: 'name-server'; readonly fault: NameFault; readonly forUs: number }
   /**
    * Changes options of links for `forUs`. If `forUs` is undefined, the change lasts until all faults are repaired at
    * the end of the scenario.

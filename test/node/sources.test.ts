@@ -31,7 +31,7 @@ function waiting(): { world: World; look: () => string[]; why: () => string } {
 suite('a name among the addresses to join', ({ test }) => {
   test('stands for all its addresses, and the node knows what became of each', async () => {
     const { world, look, why } = waiting()
-    world.network.names.delayUs = 3_000_000
+    world.network.names.disturb('slow')
     await world.run(2000)
     expect.equal(look(), [NODES_NAME])
     expect.match(why(), `${NODES_NAME} is not resolved yet`)
@@ -44,7 +44,7 @@ suite('a name among the addresses to join', ({ test }) => {
   test('keeps its addresses while the name server fails, but does not count as answered', async () => {
     const { world, look, why } = waiting()
     await world.run(1000)
-    world.network.names.isFailing = true
+    world.network.names.disturb('failing')
     world.start('c')
     await world.run(2000)
     expect.equal(look(), [NODES_NAME, 'own', 'connected', 'connected'])

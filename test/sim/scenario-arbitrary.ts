@@ -126,6 +126,8 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('wall-clock'), node, aheadUs: us(1_000_000_000), behindUs: us(1_000_000_000) }),
     fc.record({ do: fc.constant('clock-jump'), node, byUs: periodUs }),
     fc.record({ do: fc.constant('clock-drift'), node, ppm: fc.integer({ min: -900_000, max: 9_000_000 }) }),
+    fc.record({ do: fc.constant('name'), lists: nodes, deadCount: fc.nat({ max: 9 }) }),
+    fc.record({ do: fc.constant('name-server'), fault: fc.constantFrom('stale', 'failing', 'slow'), forUs: periodUs }),
     fc.record({ do: fc.constant('cut'), groups }),
     fc.record({ do: fc.constant('homes'), groups: fc.array(nodes, { maxLength: 4 }) }),
     fc.record({ do: fc.constant('cut-one-way'), from: nodes, to: nodes }),

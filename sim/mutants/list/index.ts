@@ -12,6 +12,7 @@ import { foundingMutants } from './founding.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { otherClusterMutants } from './other-clusters.js'
+import { nameMutants } from './names.js'
 import { readMutants } from './reads.js'
 import { relayMutants } from './relays.js'
 import { routingMutants } from './routing.js'
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...sessionMutants,
   ...snapshotMutants,
   ...membershipMutants,
+  ...nameMutants,
   ...routingMutants,
   ...relayMutants,
   ...mapMutants,

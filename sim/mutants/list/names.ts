@@ -1,0 +1,37 @@
+import type { Mutant } from '../mutant.js'
+
+const common = {
+  area: 'membership',
+  file: 'src/node/peers/sources.ts',
+  scenarioKind: 'names',
+  seedsMax: 30,
+  liveness: true
+} as const
+
+/** Bugs in how nodes find each other by a name. */
+export const nameMutants: readonly Mutant[] = [
+  {
+    ...common,
+    id: 'stale-answer-kept',
+    about: 'Once a name has given addresses, its later answers are ignored.',
+    breaks: 'a cluster comes back after all its addresses have changed',
+    find: 'asked.multiaddrs = [',
+    replace: 'if (asked.multiaddrs.length === 0) asked.multiaddrs = ['
+  },
+  {
+    ...common,
+    id: 'name-means-one-address',
+    about: 'Only the first address of a name counts, even if it is dead or the own one.',
+    breaks: 'a name stands for all its addresses',
+    find: '.slice(0, SOURCE_ADDRESSES_MAX)',
+    replace: '.slice(0, Math.min(1, SOURCE_ADDRESSES_MAX))'
+  },
+  {
+    ...common,
+    id: 'failed-name-given-up',
+    about: 'A name is not resolved again after the name server has failed once.',
+    breaks: 'nodes find each other once the name server is back',
+    find: 'asked.askedMs = nowMs',
+    replace: 'if (error === undefined) asked.askedMs = nowMs'
+  }
+]
