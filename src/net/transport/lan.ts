@@ -39,13 +39,13 @@ const nothing = (): void => {}
 const silent = { forComponent: () => Object.assign(() => {}, { error: nothing, trace: nothing }) }
 
 /**
- * The name under which nodes with one secret ask for each other. It has 16 bits of the secret's scrypt, so testing a
- * guess costs as much as against the handshake, and proves little. If two secrets collide, the handshake refuses.
+ * The name under which nodes with one secret ask for each other. It has 24 bits of the secret's scrypt, so testing a
+ * guess costs as much as against the handshake. If two secrets collide, the handshake refuses.
  * @param machine keeps nodes that only listen at loopback from being found by other machines
  */
 export function serviceTag(prologue: Uint8Array, machine = ''): string {
   const digest = createHash('sha256').update('gokeydb/mdns/1').update(prologue).update(machine).digest('hex')
-  return `_gokeydb-${digest.slice(0, 4)}._udp.local`
+  return `_gokeydb-${digest.slice(0, 6)}._udp.local`
 }
 
 /**
