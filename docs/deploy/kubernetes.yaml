@@ -1,20 +1,6 @@
-# Three GoKeyDB nodes as a StatefulSet. ../how-to/run-it-for-good.md says how to make the image and the Secret "gokeydb" that it needs.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: gokeydb
-data:
-  config.yaml: |
-    cluster:
-      nodes: 16 # partitions
-    network:
-      drain: 5s # a stopping node serves for this long, while the Service stops sending clients to it
-      hosts:
-        gokeydb-0: gokeydb-0.gokeydb-peers
-        gokeydb-1: gokeydb-1.gokeydb-peers
-        gokeydb-2: gokeydb-2.gokeydb-peers
----
-# Gives each pod its name in DNS.
+# GoKeyDB nodes as a StatefulSet, all with the same arguments. ../how-to/run-it-for-good.md says how to make the image and the Secret "gokeydb" that it needs.
+
+# Its name resolves to the addresses of all pods.
 apiVersion: v1
 kind: Service
 metadata:
@@ -49,9 +35,9 @@ kind: StatefulSet
 metadata:
   name: gokeydb
 spec:
-  replicas: 3
+  replicas: 3 # raise it to grow
   serviceName: gokeydb-peers
-  podManagementPolicy: Parallel # the default waits for the first pod to be ready, which it cannot be without a second
+  podManagementPolicy: Parallel # the default waits for the first pod to be ready, which it cannot be without the others
   selector:
     matchLabels: {app.kubernetes.io/name: gokeydb}
   template:
@@ -76,9 +62,15 @@ spec:
       containers:
         - name: gokeydb
           image: gokeydb:0.1.0
-          args: [-config=/etc/gokeydb/config.yaml]
+          args:
+            - --expect=3 # the first three pods found the cluster, and all later ones join it
+            - --join=gokeydb-peers:9080
+            - --bind=0.0.0.0
+            - --data=/data/node
+            - --partitions=16
+            - --drain=5s # a stopping node serves for this long, while the Service stops sending clients to it
           env:
-            - name: GOKEYDB_NODE
+            - name: GOKEYDB_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: GOKEYDB_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: gokeydb, key: secret}}
@@ -107,11 +99,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: config, mountPath: /etc/gokeydb}
             - {name: data, mountPath: /data}
-      volumes:
-        - name: config
-          configMap: {name: gokeydb}
   volumeClaimTemplates:
     - metadata:
         name: data

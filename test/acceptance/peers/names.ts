@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
+import { parse } from 'yaml'
 import type { Check } from '../checks.js'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
@@ -73,6 +75,33 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
     expect.is(await after[2]!.curl('/v1/kv/key'), 'kept')
     return `${((performance.now() - changedMs) / 1000).toFixed(1)} s after the name has changed`
   }),
+
+  compose: Site.check(
+    'the command of compose.yaml founds one cluster, which grows by a further replica',
+    async (site) => {
+      const { services } = parse(readFileSync('docs/deploy/compose.yaml', 'utf8')) as {
+        services: { gokeydb: { command: string[]; deploy: { replicas: number } } }
+      }
+      const { command, deploy } = services.gokeydb
+      const nodes: SiteNode[] = []
+      const scale = async (count: number): Promise<string> => {
+        site.names.records.set(
+          `gokeydb.${DOMAIN}`,
+          Array.from({ length: count }, (_, at) => addressOf(at + 1))
+        )
+        for (let number = nodes.length + 1; number <= count; number++)
+          nodes.push(
+            site.start(await site.machine(number), `n${number}`, command, {
+              GOKEYDB_CLUSTER_SECRET: 'from the file .env'
+            })
+          )
+        return await oneCluster(nodes)
+      }
+      const id = await scale(deploy.replicas)
+      expect.is(await scale(deploy.replicas + 1), id)
+      return `cluster ${id} has ${nodes.length} nodes`
+    }
+  ),
 
   'dead-name-server': Site.check('a node writes and stops while its name server is dead', async (site) => {
     const machine = await site.machine(1)

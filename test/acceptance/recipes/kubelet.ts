@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -93,7 +93,7 @@ export class Kubelet {
   }
 
   #withVolumes({ metadata: { name } }: Pod, text: string): string {
-    return text.replace(/\/etc\/gokeydb\b|\/data\b/g, (path) => join(this.#root, name, path))
+    return text.replace(/\/data\b/g, (path) => join(this.#root, name, path))
   }
 
   async #start(pod: Pod): Promise<void> {
@@ -107,12 +107,6 @@ export class Kubelet {
     await this.#control.paste(
       `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'Binding', metadata: { name }, target: { name: 'test' } })}' | kubectl create -f -`
     )
-    const files = this.#withVolumes(pod, '/etc/gokeydb')
-    mkdirSync(files, { recursive: true })
-    for (const [file, text] of Object.entries(
-      (await this.#get<{ data: Record<string, string> }>('configmap gokeydb')).data
-    ))
-      writeFileSync(join(files, file), text)
     const environment = Object.fromEntries(
       Object.entries(IMAGE_ENVIRONMENT).map(([variable, value]) => [variable, this.#withVolumes(pod, value)])
     )
@@ -133,14 +127,14 @@ export class Kubelet {
     )
   }
 
-  /** Rewrites the `/etc/hosts` of all pods, and returns its path. */
+  /** Rewrites the `/etc/hosts` of all pods, in which the headless Service has their addresses, and returns its path. */
   #publishNames(): string {
     const file = join(this.#root, 'hosts')
     writeFileSync(
       file,
       [
         '127.0.0.1 localhost',
-        ...[...this.#running].map(([name, { address, pod }]) => `${address} ${name}.${pod.spec.subdomain}`),
+        ...[...this.#running.values()].map(({ address, pod }) => `${address} ${pod.spec.subdomain}`),
         ''
       ].join('\n')
     )

@@ -8,7 +8,7 @@ import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { stepsOf, whileWriting } from './three.js'
 
-const [apply, makeToken, restart] = stepsOf('run-it-for-good', 'In Kubernetes') as [Step, Step, Step]
+const [apply, makeToken, grow, restart] = stepsOf('run-it-for-good', 'In Kubernetes') as [Step, Step, Step, Step]
 
 /**
  * Shell commands that start etcd, the API server and the controllers for StatefulSets and disruption budgets, and write
@@ -61,7 +61,10 @@ export const KUBERNETES_RECIPE: Recipe = {
         [2, 1, 0].flatMap((number) => [`stop gokeydb-${number}`, `ready gokeydb-${number}`])
       )
       expect.match(await kubelet.exec(pod, 'curl -s localhost:8080/status'), '"unauthorized"')
-      expect.match(await kubelet.exec(pod, `gokeydb members --data /data/${pod}`), 'any one node may be lost')
+      const members = (): Promise<string> => kubelet.exec(pod, 'gokeydb members --data /data/node')
+      expect.match(await members(), 'any one node may be lost')
+      await operator.follow(grow)
+      expect.match(await members(), /gokeydb-3 +alive/)
       return report
     })
   }
