@@ -35,7 +35,7 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       await site.machine(6)
       const first = await startAt(site, 9, 'a')
       const frozen = await startAt(site, 5, 'b', '--join', `${NAME}:9080`)
-      await oneCluster([first, frozen])
+      await oneCluster([first, frozen, await startAt(site, 10, 'd', '--join', `${NAME}:9080`)])
       frozen.signal('SIGSTOP')
       return `cluster ${await oneCluster([first, await startAt(site, 7, 'c', '--join', `${NAME}:9080`)])}`
     }
