@@ -56,11 +56,11 @@ suite('nodes that start alike', ({ test }) => {
 
   test('found nothing while the name server fails, even if one node is enough', async () => {
     const world = worldOf([expecting(1)])
-    world.network.names.isFailing = true
+    const mend = world.network.names.disturb('failing')
     startAll(world)
     await world.run(2000)
     expect.match(said(world, 'node1'), 'no answer yet from the name server')
-    world.network.names.mend()
+    mend()
     expect.ok(await world.until(haveMaps(world), 2000))
   })
 
