@@ -16,5 +16,5 @@ steps:
   - {at: 8s, readdress: node3}
   - {at: 16s, name-server: {fault: failing, for: 6s}}
   - {at: 20s, get: {key: k, through: node3, timeout: 1s, answer: failed}}
-  - {at: 30s, get: {key: k, through: node3, timeout: 2s, answer: one}}
+  - {at: 30s, get: {key: k, through: node3, timeout: 2s, answer: ok}}
 duration: 33s

@@ -60,7 +60,7 @@ suite('a name among the addresses to join', ({ test }) => {
     network.names.records.set(NODES_NAME, () => [outer])
     await world.run(2000)
     expect.equal(look(), ['own'])
-    expect.ok(why().endsWith('resolves to 10.5.5.5:9080 (this node)'), why())
+    expect.match(why(), /resolves to 10\.5\.5\.5:9080 \(this node\); this node only joins[^;]*$/)
   })
 
   test('brings a cluster together again after all its addresses have changed', async () => {

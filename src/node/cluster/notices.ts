@@ -16,6 +16,8 @@ const LOGGED_MAX = 1000
  */
 const STRANGERS_LOGGED_MAX = 32
 
+const ONLY_JOINS = 'this node only joins: if there is no cluster yet, start the nodes with --expect COUNT'
+
 /** The nodes that membership (gossip) lists, whether or not the cluster map does. */
 export interface KnownNodes {
   members(): ReadonlyArray<{
@@ -54,6 +56,7 @@ export class Notices {
   readonly #withOtherSecret = new Set<string>()
   /** What each name and the LAN have answered last, as a sentence. */
   readonly #answers = new Map<AddressSource, string>()
+  readonly #onlyJoins: boolean
   #obstacle: string | undefined
   /**
    * Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide
@@ -65,6 +68,7 @@ export class Notices {
   constructor(log: Logger, origin: NodeOrigin, nowMs: number) {
     this.#log = log
     this.#listed = origin.kind === 'named' ? origin.peers : []
+    this.#onlyJoins = origin.kind === 'joiner'
     this.#startedMs = nowMs
   }
 
@@ -87,11 +91,12 @@ export class Notices {
 
   /** What the names and the LAN stand for. */
   get answers(): string[] {
-    return [...this.#answers.values()]
+    return [...this.#answers.values(), ...(this.#onlyJoins && this.#answers.size > 0 ? [ONLY_JOINS] : [])]
   }
 
   /** The first question to a source is on its way. */
-  sourceAsked(source: AddressSource): void {
+  sourceAsked(source: AddressSource, hasCluster: boolean): void {
+    if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
     this.#answers.set(source, source === LAN ? 'mDNS has not answered yet' : `${source} is not resolved yet`)
   }
 

@@ -64,7 +64,7 @@ export class Sources {
     )
     this.canChange = this.#sources.some(({ isResolved }) => isResolved)
     for (const { source, isResolved, multiaddrs } of this.#sources) {
-      if (isResolved) node.cluster.notices.sourceAsked(source)
+      if (isResolved) node.cluster.notices.sourceAsked(source, node.cluster.clusterId !== undefined)
       else if (multiaddrs.some((multiaddr) => this.#isAnnounced(multiaddr)))
         node.cluster.notices.sourceAnswered(source, `${source} is this node's own address`, false)
     }
