@@ -41,6 +41,11 @@ export type LoggedWrite =
 export interface Command {
   readonly sequence: number
   readonly write: LoggedWrite
+  /**
+   * Only from a member without copies: when it took the write, in ms since 1970, at least 1. Such an origin's session
+   * may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
+   */
+  readonly beganMs?: number
 }
 
 /**
@@ -67,7 +72,10 @@ export interface Removal {
   readonly record: Uint8Array
 }
 
-/** The payload of a `commands` log entry. Its parts take effect in this order: the time, the removals, the commands. */
+/**
+ * The payload of a `commands` log entry. Its parts take effect in this order: the time, `forgetMs`, the removals, the
+ * commands.
+ */
 export interface CommandEntry {
   readonly origins: readonly OriginCommands[]
   /**
@@ -80,6 +88,8 @@ export interface CommandEntry {
    */
   readonly aheadMs?: number
   readonly removals?: readonly Removal[]
+  /** Commands with a `beganMs` up to this are refused from now on, and sessions without a later one are removed. */
+  readonly forgetMs?: number
 }
 
 const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<
@@ -93,8 +103,14 @@ export function writeValueBytes(write: LoggedWrite): number {
   return write.op === 'set' ? write.value.length : write.op === 'transaction' ? transactionBytes(write.transaction) : 0
 }
 
+/** A tag, and a varint below 2^47. */
+const BEGAN_SIZE_BYTES_MAX = 8
+
 /** A tight upper bound on a command's encoded size, in bytes. */
-export function commandSizeGuess({ write }: Command): number {
+export const commandSizeGuess = ({ write, beganMs }: Command): number =>
+  writeSizeGuess(write) + (beganMs === undefined ? 0 : BEGAN_SIZE_BYTES_MAX)
+
+function writeSizeGuess(write: LoggedWrite): number {
   switch (write.op) {
     case 'set':
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + write.value.length
@@ -133,6 +149,7 @@ export function writeCommand(writer: Writer, field: number, command: Command): v
     case 'time':
       writer.uint(6, write.bucket)
   }
+  if (command.beganMs !== undefined) writer.uint(9, command.beganMs)
   writer.end(begun)
 }
 
@@ -153,6 +170,7 @@ export function readCommand(reader: Reader): Command | undefined {
   let first: Bucket | undefined
   let last: Bucket | undefined
   let database: number | 'all' = 'all'
+  let beganMs: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -179,6 +197,10 @@ export function readCommand(reader: Reader): Command | undefined {
       case 8:
         database = readDatabase(reader)
         break
+      case 9:
+        beganMs = readTimeMs(reader)
+        if (beganMs === 0) throw new DecodeError('a command that began at time 0')
+        break
       default:
         reader.skip()
         continue
@@ -187,13 +209,18 @@ export function readCommand(reader: Reader): Command | undefined {
   }
   requireFields('command', seen, COMMAND_REQUIRED)
   if (op === undefined) return undefined
-  if (op === 'set' || op === 'delete') return { sequence, write: plainWriteOf(op, key, value) }
-  if (op === 'transaction' && transaction !== undefined) return { sequence, write: { op, transaction } }
-  if (op === 'time' && first !== undefined) return { sequence, write: { op, bucket: first } }
-  if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
-    return { sequence, write: { op, database, buckets: { first, last } } }
-  throw new DecodeError(`a command "${op}" with the wrong fields`)
+  let write: LoggedWrite
+  if (op === 'set' || op === 'delete') write = plainWriteOf(op, key, value)
+  else if (op === 'transaction' && transaction !== undefined) write = { op, transaction }
+  else if (op === 'time' && first !== undefined) write = { op, bucket: first }
+  else if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
+    write = { op, database, buckets: { first, last } }
+  else throw new DecodeError(`a command "${op}" with the wrong fields`)
+  return commandOf(sequence, write, beganMs)
 }
+
+export const commandOf = (sequence: number, write: LoggedWrite, beganMs: number | undefined): Command =>
+  beganMs === undefined ? { sequence, write } : { sequence, write, beganMs }
 
 function plainWriteOf(
   op: WriteOperation['op'],
@@ -219,7 +246,7 @@ function originSizeGuess(origin: OriginCommands): number {
  * Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit
  * their number.
  */
-export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: CommandEntry): Buffer {
+export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [], forgetMs }: CommandEntry): Buffer {
   assert(removals.length <= ENTRY_REMOVAL_COUNT_MAX, 'a log entry must not have more removals than the decoder accepts')
   assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
   let size = 0
@@ -242,6 +269,7 @@ export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: 
     writer.message(4, (removal) => {
       removal.uint(1, bucket).bytes(2, record)
     })
+  if (forgetMs !== undefined) writer.uint(5, forgetMs)
   return writer.finish()
 }
 
@@ -253,7 +281,13 @@ export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: 
 export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
   const reader = new Reader(payload)
   const origins: OriginCommands[] = []
-  const entry: { origins: OriginCommands[]; timeMs?: number; aheadMs?: number; removals?: Removal[] } = { origins }
+  const entry: {
+    origins: OriginCommands[]
+    timeMs?: number
+    aheadMs?: number
+    removals?: Removal[]
+    forgetMs?: number
+  } = { origins }
   let commandsLeft = ENTRY_COMMAND_COUNT_MAX
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -275,6 +309,9 @@ export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
         if ((entry.removals ??= []).push(readRemoval(reader.message())) > ENTRY_REMOVAL_COUNT_MAX)
           throw new DecodeError('too many removals in a log entry')
         continue
+      case 5:
+        entry.forgetMs = readTimeMs(reader)
+        break
       default:
         reader.skip()
         continue

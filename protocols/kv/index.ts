@@ -8,7 +8,7 @@ export {
   type ChangeSpan
 } from './changes.js'
 export * from './codec.js'
-export { commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
+export { commandOf, commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
 export type { Command, CommandEntry, LoggedWrite, OriginCommands, Removal, WriteOperation } from './commands.js'
 export * from './limits.js'
 export * from './messages.js'

@@ -94,6 +94,8 @@ export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaT
       readonly code: KvFailureCode
       readonly master: MemberId | undefined
       readonly reason: string
+      /** With `misrouted`: the write's `beganMs` is not above this, so the partition may have forgotten its session. */
+      readonly forgottenMs?: number
     }
 )
 

@@ -70,6 +70,7 @@ export function writeResponse(writer: Writer, response: KvResponseMessage): void
     case 'failed':
       writer.uint(2, numberByFailure[response.code]).uint(3, response.master ?? 0)
       writeTruncatedString(writer, 4, response.reason, REASON_SIZE_BYTES_MAX)
+      if (response.forgottenMs !== undefined) writer.uint(5, response.forgottenMs)
   }
 }
 
@@ -214,6 +215,7 @@ export function readFailed(reader: Reader): KvMessage | undefined {
   let code = 0
   let master = 0
   let reason = ''
+  let forgottenMs: number | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -221,10 +223,8 @@ export function readFailed(reader: Reader): KvMessage | undefined {
         requireFields('failed', seen, FAILED_REQUIRED)
         const name = failureByNumber[code]
         if (name === undefined) return undefined
-        return {
-          kind: 'response',
-          response: { id, kind: 'failed', code: name, master: optionalMemberFrom(master), reason }
-        }
+        const response = { id, kind: 'failed', code: name, master: optionalMemberFrom(master), reason } as const
+        return { kind: 'response', response: forgottenMs === undefined ? response : { ...response, forgottenMs } }
       }
       case 1:
         id = reader.uint()
@@ -237,6 +237,9 @@ export function readFailed(reader: Reader): KvMessage | undefined {
         break
       case 4:
         reason = reader.string(REASON_SIZE_BYTES_MAX)
+        break
+      case 5:
+        forgottenMs = readTimeMs(reader)
         break
       default:
         reader.skip()

@@ -33,10 +33,19 @@ export interface Catalog {
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]
+  /** The highest `CommandEntry.forgetMs` so far. Absent if there was none. */
+  readonly forgottenMs?: number
 }
 
+/** Stands in place of a bucket if `forgottenMs` follows. */
+const END_OF_BUCKETS = BUCKET_COUNT
+
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */
-export function writeCatalog(writer: Writer, field: number, { timeMs, databases, buckets }: Catalog): void {
+export function writeCatalog(
+  writer: Writer,
+  field: number,
+  { timeMs, databases, buckets, forgottenMs }: Catalog
+): void {
   const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
   for (const each of databases) {
@@ -50,6 +59,7 @@ export function writeCatalog(writer: Writer, field: number, { timeMs, databases,
       .varint(each.clearedBytes)
   }
   for (const each of buckets) writer.varint(each.bucket).varint(each.expiryBytes).varint(each.idempotencyBytes)
+  if (forgottenMs !== undefined) writer.varint(END_OF_BUCKETS).varint(forgottenMs)
   writer.end(begun)
 }
 
@@ -75,12 +85,10 @@ export function readCatalog(reader: Reader): Catalog {
   }
   const buckets: BucketCounts[] = []
   while (reader.remaining > 0) {
+    const bucket = upTo(END_OF_BUCKETS)
+    if (bucket === END_OF_BUCKETS) return { timeMs, databases, buckets, forgottenMs: upTo(2 ** 47 - 1) }
     if (buckets.length === BUCKET_COUNT) throw new DecodeError('a catalog with more entries than there are buckets')
-    buckets.push({
-      bucket: toBucket(upTo(BUCKET_COUNT - 1)),
-      expiryBytes: reader.varint(),
-      idempotencyBytes: reader.varint()
-    })
+    buckets.push({ bucket: toBucket(bucket), expiryBytes: reader.varint(), idempotencyBytes: reader.varint() })
   }
   return { timeMs, databases, buckets }
 }

@@ -67,6 +67,11 @@ export interface NodeOptions {
   /** Whether the transport lets only those connect who know a secret. */
   readonly hasSecret?: boolean | undefined
   readonly invite?: OwnInvite | undefined
+  /**
+   * Whether this is a member without copies (`src/node/peers/DESIGN.md`, "Members without copies"). Its `origin` is
+   * then `joiner`, and no earlier process may have had its `peer`.
+   */
+  readonly hasNoCopies?: boolean
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string
   readonly version: string

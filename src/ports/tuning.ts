@@ -328,3 +328,12 @@ export function nodeTuningOf(
 }
 
 export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))
+
+/** As long as the longest timeout of a request. */
+const SESSION_KEPT_MS_MAX = 60_000
+
+/**
+ * A partition forgets a member without copies that has not written there for this many ms, or at most twice as many.
+ */
+export const sessionKeptMsOf = ({ replaceAfterMs }: Pick<NodeTuning, 'replaceAfterMs'>): number =>
+  Math.min(replaceAfterMs, SESSION_KEPT_MS_MAX)

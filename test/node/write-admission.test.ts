@@ -47,7 +47,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
   }
   const admission = new WriteAdmission(queue, limits, { has: () => has('proposed before') })
   const found = admission.decide({ operation, epoch: 1, sequence: 1 } as PendingWrite, admission.beginEntry(), 0)
-  if (found.kind === 'admit') return 'admit'
+  if (found.kind === 'admit' || found.kind === 'forgotten') return found.kind
   if (found.kind === 'repeat') return `repeat: ${found.result?.kind}`
   return `${found.kind === 'wait' ? 'wait' : found.code}: ${found.reason}`
 }

@@ -44,8 +44,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write that is forwarded again gets a new number, so that both attempts are applied.',
     breaks: 'a write is applied at most once',
     file: 'src/node/requests/gateway.ts',
-    find: 'command: { sequence, write },',
-    replace: 'command: { sequence: sequence + (id - firstId) * 2 ** 20, write },',
+    find: 'command: commandOf(sequence, write, request.beganMs),',
+    replace: 'command: commandOf(sequence + (id - firstId) * 2 ** 20, write, request.beganMs),',
     more: [
       {
         file: 'src/node/requests/client-request.ts',

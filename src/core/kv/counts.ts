@@ -22,6 +22,8 @@ export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'ca
 export class Counts {
   /** The logged time, in ms since 1970. It never falls. */
   timeMs: number
+  /** Commands that began up to this time are refused, because their sessions may be forgotten. It never falls. */
+  forgottenMs: number
   readonly first: Bucket
   /** Number of keys in each bucket, from the first bucket on. */
   readonly #keyCounts: number[]
@@ -45,6 +47,7 @@ export class Counts {
     this.#keyCount = keyCounts.reduce((sum, count) => sum + count, 0)
     this.#sizeBytes = sizeBytes
     this.timeMs = catalog?.timeMs ?? 0
+    this.forgottenMs = catalog?.forgottenMs ?? 0
     if (catalog !== undefined) this.#enter(catalog)
   }
 
@@ -92,6 +95,8 @@ export class Counts {
       keyCounts: this.#keyCounts,
       sizeBytes: this.#sizeBytes
     }
+    const { forgottenMs } = this
+    if (forgottenMs > 0) return { ...counted, catalog: { forgottenMs, timeMs: this.timeMs, ...this.entries } }
     return this.timeMs === 0 && this.#databases.size === 0 && this.#buckets.size === 0
       ? counted
       : { ...counted, catalog: { timeMs: this.timeMs, ...this.entries } }
@@ -280,7 +285,8 @@ export class Counts {
     const keyCounts = this.#keyCounts.splice(at - this.first)
     this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
-    return new Counts({ range, keyCounts, sizeBytes, catalog: { timeMs: this.timeMs, databases, buckets } }).slice
+    const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets }
+    return new Counts({ range, keyCounts, sizeBytes, catalog }).slice
   }
 
   /**
@@ -293,6 +299,7 @@ export class Counts {
     this.#keyCount += right.#keyCount
     this.#sizeBytes += right.#sizeBytes
     this.timeMs = Math.max(this.timeMs, right.timeMs)
+    this.forgottenMs = Math.max(this.forgottenMs, right.forgottenMs)
     this.#enter(right.entries)
   }
 

@@ -2,7 +2,16 @@ import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId
 import { answerOf, Outcomes, type OutcomeKind } from './outcomes.js'
 import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 
-const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisions: 6, answers: 7 } as const
+const FIELD = {
+  generation: 1,
+  floor: 2,
+  stamp: 3,
+  runs: 4,
+  sequences: 5,
+  revisions: 6,
+  answers: 7,
+  newestMs: 8
+} as const
 
 /**
  * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is
@@ -20,6 +29,7 @@ export function encodeSession(session: Session): Buffer {
   const { outcomes } = session
   const writer = new Writer(64 + 4 * outcomes.count)
   writer.uint(FIELD.generation, session.generation).uint(FIELD.floor, session.floor).uint(FIELD.stamp, session.stamp)
+  if (session.newestMs > 0) writer.uint(FIELD.newestMs, session.newestMs)
   if (outcomes.count === 0) return writer.finish()
   writer
     .message(FIELD.runs, (runs) => {
@@ -97,6 +107,7 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
   let generation: Generation | undefined
   let floor: number | undefined
   let stamp: number | undefined
+  let newestMs = 0
   let runs = EMPTY
   let sequences = EMPTY
   let revisions = EMPTY
@@ -111,6 +122,9 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
         break
       case FIELD.stamp:
         stamp = reader.uint()
+        break
+      case FIELD.newestMs:
+        newestMs = reader.uint()
         break
       case FIELD.runs:
         runs = reader.message()
@@ -133,7 +147,7 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
   if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
   const outcomes = readOutcomes(floor, runs, sequences, revisions)
   readAnswers(answers, outcomes)
-  return new Session({ peer, generation, floor, stamp, outcomes })
+  return new Session({ peer, generation, floor, stamp, newestMs, outcomes })
 }
 
 const EMPTY = new Reader(new Uint8Array(0))

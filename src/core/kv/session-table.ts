@@ -1,4 +1,5 @@
-import { DecodeError, assert, type Generation, type PeerId } from '../../base/index.js'
+import { DecodeError, assert, type PeerId } from '../../base/index.js'
+import type { OriginCommands } from '../../../protocols/kv/index.js'
 import { Session } from './session.js'
 import type { SessionLimits } from './types.js'
 
@@ -49,11 +50,7 @@ export class SessionTable {
    * is full. In that case, none of the commands may take effect.
    * @param changedSessions the peers of changed sessions are added to this set
    */
-  enter(
-    origin: { readonly peer: PeerId; readonly generation: Generation; readonly floor: number },
-    changedSessions: Set<PeerId>,
-    run: (session: Session | undefined) => void
-  ): void {
+  enter(origin: OriginCommands, changedSessions: Set<PeerId>, run: (session: Session | undefined) => void): void {
     let session = this.#sessions.get(origin.peer)
     const countBefore = session?.outcomes.count ?? 0
     let changed = true
@@ -70,6 +67,11 @@ export class SessionTable {
     } else {
       changed = false
     }
+    for (const { beganMs = 0 } of origin.commands) {
+      if (beganMs <= session.newestMs) continue
+      session.newestMs = beganMs
+      changed = true
+    }
     const countEntered = session.outcomes.count
     run(session)
     if (!changed && session.outcomes.count === countEntered) return
@@ -81,8 +83,21 @@ export class SessionTable {
   }
 
   /**
+   * Removes the sessions whose commands all began up to `forgottenMs`. The caller has to refuse such commands for ever.
+   * @param changedSessions the peers of removed sessions are added to this set
+   */
+  forget(forgottenMs: number, changedSessions: Set<PeerId>): void {
+    for (const { peer, newestMs } of this.#sessions.values()) {
+      if (newestMs === 0 || newestMs > forgottenMs) continue
+      this.#sessions.delete(peer)
+      changedSessions.add(peer)
+    }
+    this.#recount()
+  }
+
+  /**
    * Adds the sessions of another partition. `other` must not be used afterwards. The table may then exceed
-   * `sessionsMax`, because no session may ever be removed.
+   * `sessionsMax`, because only `forget` may remove a session.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   absorb(other: SessionTable, changedSessions: Set<PeerId>): void {
@@ -94,14 +109,20 @@ export class SessionTable {
       this.#sessions.get(session.peer)?.keepHighest(this.#limits.resultsPerSessionMax)
       changedSessions.add(session.peer)
     }
-    // Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest
-    // stamp may have been replaced. A replica that loads the sessions from a snapshot computes the same value.
+    this.#recount()
+    if (this.#activeCount > this.#limits.activeSessionsMax) this.#evict(changedSessions)
+  }
+
+  /**
+   * Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest
+   * stamp may be gone. A replica that loads the sessions from a snapshot computes the same value.
+   */
+  #recount(): void {
     this.#stamp = this.#activeCount = 0
     for (const session of this.#sessions.values()) {
       this.#stamp = Math.max(this.#stamp, session.stamp)
       if (session.outcomes.count > 0) this.#activeCount++
     }
-    if (this.#activeCount > this.#limits.activeSessionsMax) this.#evict(changedSessions)
   }
 
   /**

@@ -15,9 +15,9 @@ export const STAMP_MAX = 2 ** 52
 
 /**
  * A partition's record of the commands that came from one node, called their origin. It ensures that each command is
- * applied at most once, no matter how often it appears in the log. A session is never removed. Even after its stored
- * command results have been dropped, it prevents old commands from being applied again: those of earlier processes
- * (generations) of the origin, and those with sequence numbers below the floor.
+ * applied at most once, no matter how often it appears in the log. Only the session of a member without copies is ever
+ * removed. Even after its stored command results have been dropped, it prevents old commands from being applied again:
+ * those of earlier processes (generations) of the origin, and those with sequence numbers below the floor.
  */
 export class Session {
   readonly peer: PeerId
@@ -29,12 +29,15 @@ export class Session {
    * stamps are evicted first.
    */
   stamp: number
+  /** The highest `Command.beganMs` of the origin's commands. 0 if they have none: the session then stays for ever. */
+  newestMs: number
 
   constructor(init: {
     readonly peer: PeerId
     readonly generation: Generation
     readonly floor: number
     readonly stamp: number
+    readonly newestMs?: number
     readonly outcomes?: Outcomes
   }) {
     this.peer = init.peer
@@ -42,6 +45,7 @@ export class Session {
     this.#floor = init.floor
     this.#outcomes = init.outcomes ?? new Outcomes()
     this.stamp = init.stamp
+    this.newestMs = init.newestMs ?? 0
   }
 
   /** The newest generation (process) of the origin whose commands were applied here; never decreases. */
@@ -82,6 +86,7 @@ export class Session {
       generation: this.#generation,
       floor: this.#floor,
       stamp: this.stamp,
+      newestMs: this.newestMs,
       outcomes: this.#outcomes.clone()
     })
   }
@@ -105,6 +110,7 @@ export class Session {
       this.#outcomes.setAnswer(sequence, outcomes.answer(sequence))
     }
     if (other.stamp > this.stamp) this.stamp = other.stamp
+    if (other.newestMs > this.newestMs) this.newestMs = other.newestMs
   }
 
   /**

@@ -132,7 +132,8 @@ export class KvState {
    * in these cases:
    * - The session of the node that sent the command already has a result for it: the command gets the same result
    *   again.
-   * - The session no longer knows whether the command was applied: `expired`.
+   * - The session no longer knows whether the command was applied, or an earlier session that knew it may have been
+   *   forgotten: `expired`.
    * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not
    *   recorded in the session.
    * @param read reads values as they were before this call
@@ -142,7 +143,7 @@ export class KvState {
    * and must be discarded
    */
   apply(
-    { origins, timeMs, aheadMs = 0, removals }: CommandEntry,
+    { origins, timeMs, aheadMs = 0, removals, forgetMs }: CommandEntry,
     read: ValueReader,
     listsChanges = false,
     sizeOf = NO_SIZES
@@ -158,6 +159,10 @@ export class KvState {
       idempotencyBytesMax: this.#idempotencyBytesMax
     })
     if (timeMs !== undefined && timeMs > counts.timeMs && this.#sealed === undefined) counts.timeMs = timeMs
+    if (forgetMs !== undefined && this.#sealed === undefined) {
+      counts.forgottenMs = Math.max(counts.forgottenMs, forgetMs)
+      this.#sessions.forget(counts.forgottenMs, changedSessions)
+    }
     for (const removal of removals ?? []) if (this.owns(removal.bucket)) entry.remove(removal)
     for (const origin of origins) {
       const { peer, generation } = origin
@@ -215,12 +220,13 @@ export class KvState {
     return generation === session.generation ? session.result(sequence) : undefined
   }
 
-  #applyOnce(session: Session, { sequence, write }: Command, entry: EntryChanges): AppliedResult {
+  #applyOnce(session: Session, { sequence, write, beganMs }: Command, entry: EntryChanges): AppliedResult {
     if (session.isExpired(session.generation, sequence)) return EXPIRED
     const before = session.result(sequence)
     if (before !== undefined) return before
     const bucket = writeBucket(write, this.#bucketOf)
     if (bucket === undefined || !this.owns(bucket)) return MISROUTED
+    if (beganMs !== undefined && beganMs <= this.counts.forgottenMs) return EXPIRED
     const result = entry.run(write, bucket)
     if (result.kind !== 'time-logged') session.record(sequence, result)
     return result

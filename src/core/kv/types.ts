@@ -76,7 +76,7 @@ export interface AppliedCommands {
   readonly results: readonly AppliedCommand[]
   /**
    * The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to
-   * be rewritten.
+   * be rewritten, or deleted if the sessions are gone.
    */
   readonly changedSessions: readonly PeerId[]
   /** The partition's counters after the call. */
@@ -104,9 +104,9 @@ export interface SessionLimits {
    */
   readonly activeSessionsMax: number
   /**
-   * The maximum number of sessions, including those without results (sessions are never removed). At the limit,
-   * commands from nodes without a session are refused. Otherwise a faulty member could exhaust the memory by sending
-   * commands in the name of nodes that do not exist.
+   * The maximum number of sessions, including those without results (only those of members without copies are removed).
+   * At the limit, commands from nodes without a session are refused. Otherwise a faulty member could exhaust the memory
+   * by sending commands in the name of nodes that do not exist.
    */
   readonly sessionsMax: number
 }

@@ -1,7 +1,7 @@
 import { DecodeError } from '../../base/index.js'
 import { encodeCommandEntry, ENTRY_REMOVAL_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { Removal } from '../../../protocols/kv/index.js'
-import { DiskError } from '../../ports/index.js'
+import { DiskError, sessionKeptMsOf } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { BucketResult, RangeOutcome } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
@@ -73,7 +73,7 @@ const progressOf = (
 /**
  * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs
  * the time wherever something is due, which makes those keys invisible all at once. Then it logs their names, round by
- * round, and also those of cleared databases' keys.
+ * round, and also those of cleared databases' keys. It also removes the idle sessions of members without copies.
  */
 export class Reaper {
   readonly #node: ClusterContext
@@ -81,6 +81,9 @@ export class Reaper {
   /** The jobs that may have something to remove, in the order in which they get their next round. */
   readonly #active = new Set<Job>()
   #lookAtMs = 0
+  #forgetAtMs = 0
+  /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
+  #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
   /** The reading of a test's clock for which all that was due has been logged. Undefined without such a clock. */
   #lookedAtTestTimeMs: number | undefined
@@ -98,6 +101,24 @@ export class Reaper {
   tick(nowMs: number): void {
     if (nowMs >= this.#lookAtMs || this.#node.time.testTimeMs !== this.#lookedAtTestTimeMs) this.#look(nowMs)
     if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
+    if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
+  }
+
+  /** Has the sessions removed that have had no new write since the last call. No wall clock takes part in that. */
+  #forget(nowMs: number): void {
+    this.#forgetAtMs = nowMs + sessionKeptMsOf(this.#node.options.tuning)
+    const before = this.#newestMs
+    this.#newestMs = new Map()
+    for (const queue of this.#node.replicas.queues.all()) {
+      const { machine, replica } = queue
+      const newestMs = machine.newestSessionMs()
+      if (newestMs === 0) continue
+      this.#newestMs.set(queue, newestMs)
+      const forgetMs = machine.newestSessionMs(before.get(queue) ?? 0)
+      if (forgetMs === 0 || !mayRemove(queue)) continue
+      replica.tick(nowMs) // an idle replica's clock is out of date
+      if (mayRemove(queue)) replica.propose('commands', encodeCommandEntry({ origins: [], forgetMs }))
+    }
   }
 
   #look(nowMs: number): void {

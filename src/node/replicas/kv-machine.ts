@@ -155,6 +155,8 @@ export class KvMachine implements Machine {
   readonly #parts: KvMachineParts
   /** The peers whose sessions (results of their last writes) have changed since the last `store`. */
   readonly #changedSessions = new Set<PeerId>()
+  /** The peers whose sessions were removed since the last `store`, and may still be on the disk. */
+  readonly #forgottenSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     const known = this.#parts.overlay.get(key, text)
     return known === undefined ? peekStored(this.#parts, bucket, key) : known.value
@@ -222,9 +224,16 @@ export class KvMachine implements Machine {
     return this.#state.counts
   }
 
-  /** The peers that have a session here. */
+  /** The peers that have a session here, in memory or on the disk. */
   get origins(): PeerId[] {
-    return [...this.#state.sessions()].map(({ peer }) => peer)
+    return [...new Set([...[...this.#state.sessions()].map(({ peer }) => peer), ...this.#forgottenSessions])]
+  }
+
+  /** The highest `Session.newestMs` that is at most `upToMs`, or 0 if there is none. */
+  newestSessionMs(upToMs = Infinity): number {
+    let foundMs = 0
+    for (const { newestMs } of this.#state.sessions()) if (newestMs <= upToMs) foundMs = Math.max(foundMs, newestMs)
+    return foundMs
   }
 
   get slice(): Slice {
@@ -379,6 +388,9 @@ export class KvMachine implements Machine {
     if (changes !== undefined && upTo > after)
       listener?.changed(this.partition, { range: { first: counts.first, last: counts.last }, after, upTo, changes })
     for (const peer of applied.changedSessions) this.#changedSessions.add(peer)
+    if (commands.forgetMs !== undefined)
+      for (const peer of applied.changedSessions)
+        if (this.#state.session(peer) === undefined) this.#forgottenSessions.add(peer)
     for (const result of applied.results) this.#parts.results.applied(this.partition, result)
   }
 
@@ -523,6 +535,7 @@ export class KvMachine implements Machine {
       else commit.put(key, withChecksum(key, encodeSession(session)))
     }
     this.#changedSessions.clear()
+    this.#forgottenSessions.clear()
     commit.put(
       replicaStateKey(this.partition),
       encodeReplicaState(this.partition, {
@@ -574,8 +587,6 @@ export class KvMachine implements Machine {
     } = record === undefined
       ? { appliedIndex: toLogIndex(0), revision: toRevision(0), slice: emptySlice(this.slice.range) }
       : decodeReplicaState(this.partition, record)
-    // No log entry removes a session. So every peer that has a session on the disk has one in memory too, even if the
-    // contents differ.
     const sessions = this.origins.flatMap((peer) => {
       const key = sessionKey(this.partition, peer)
       const session = disk.get(key)

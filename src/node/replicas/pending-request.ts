@@ -22,6 +22,8 @@ export type RequestResult =
       readonly code: KvFailureCode
       readonly master: MemberId | undefined
       readonly reason: string
+      /** See `KvResponseMessage`. */
+      readonly forgottenMs?: number
     }
 
 /**
@@ -41,6 +43,8 @@ export interface PendingWrite {
   /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
   readonly floor: number
   readonly operation: LoggedWrite
+  /** See `Command.beganMs`. */
+  readonly beganMs?: number | undefined
   /** The epoch of the map by which `peer` has judged the client's rights. */
   readonly epoch: number
   /** Who has asked (`clientNumberOf`). Only for a write with an idempotency key. */

@@ -33,6 +33,8 @@ export type Admission =
   | { readonly kind: 'wait'; readonly reason: string }
   /** It has changed nothing. With `storage_failed`, the replica could not read its own state. */
   | { readonly kind: 'refuse'; readonly code: KvFailureCode; readonly reason: string }
+  /** It began so long ago that it may have been applied in a session that is forgotten. */
+  | { readonly kind: 'forgotten'; readonly forgottenMs: number }
   /** It has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
@@ -146,6 +148,8 @@ export class WriteAdmission {
     if (result !== undefined) return { kind: 'repeat', result }
     if (!machine.owns(work.bucket)) return refuse('misrouted', MOVED)
     if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
+    if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
+      return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
     if (work.epoch < this.#limits.services.revokedEpoch)
       return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
 

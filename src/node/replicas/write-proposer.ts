@@ -1,7 +1,7 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { lastingBytes } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
-import { encodeCommandEntry } from '../../../protocols/kv/index.js'
+import { commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../protocols/kv/index.js'
 import { AwaitedResults } from './awaited-results.js'
 import { failed, MOVED } from './pending-request.js'
@@ -17,6 +17,8 @@ const ENTRY_COMMANDS_MAX = 1024
  * entry is sent, so large values are sent one by one.
  */
 const ENTRY_BYTES_MAX = 256 * 1024
+
+const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
 /**
  * Turns clients' writes to one partition into log entries. Writes wait here until `submit`
@@ -101,7 +103,7 @@ export class WriteProposer {
         this.#keepOut(work, admission)
         continue
       }
-      const command = { sequence: work.sequence, write: work.operation }
+      const command = commandOf(work.sequence, work.operation, work.beganMs)
       taken.push(work)
       if (known === undefined)
         origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
@@ -137,10 +139,13 @@ export class WriteProposer {
   }
 
   /** Answers a write that gets no place in the entry, or lets it wait for the result of its earlier place. */
-  #keepOut(work: PendingWrite, admission: Admission & { kind: 'refuse' | 'repeat' }): void {
+  #keepOut(work: PendingWrite, admission: Admission & { kind: 'refuse' | 'repeat' | 'forgotten' }): void {
     if (admission.kind === 'refuse') {
       work.settle(failed(admission.code, admission.reason))
       if (admission.code === 'storage_failed') this.#queue.replica.readFailed(admission.reason)
+    } else if (admission.kind === 'forgotten') {
+      const { forgottenMs } = admission
+      work.settle({ kind: 'failed', code: 'misrouted', master: undefined, reason: FORGOTTEN, forgottenMs })
     } else if (admission.result === undefined) this.#proposed.add(work)
     else work.settle({ kind: 'result', result: admission.result })
   }

@@ -77,6 +77,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   requester: Requester | undefined
   /** The epoch of the map by which `requester` was last judged. */
   epoch = 0
+  /** See `Command.beganMs`. It may only change while no attempt can have reached a log. */
+  beganMs: number | undefined
   readonly #gateway: RequestOwner
   /**
    * The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once

@@ -3,6 +3,7 @@ import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
+import { commandOf, TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type {
   Consistency,
   KvRequestMessage,
@@ -11,7 +12,7 @@ import type {
   Query,
   WriteOperation
 } from '../../../protocols/kv/index.js'
-import { Budget, limitWithin, RESOURCES } from '../../ports/index.js'
+import { Budget, limitWithin, RESOURCES, sessionKeptMsOf } from '../../ports/index.js'
 import type { AnswerCallback, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -98,6 +99,8 @@ export class Gateway implements RequestOwner {
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequests<ClientRequest>
   #nextId: number
+  /** What `#beganMs` adds to the monotonic time. It never falls. */
+  #beganOffsetMs = -Infinity
   #nowMs: number
   #checkAtMs: number
   #waiting = 0
@@ -267,10 +270,21 @@ export class Gateway implements RequestOwner {
     request.tracer = tracer
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
+    if (write !== undefined && this.#node.options.hasNoCopies === true) request.beganMs = this.#beganMs(nowMs)
     this.#waiting++
     if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
     this.#idle.push(request)
+  }
+
+  /**
+   * The `Command.beganMs` of a new write: the cluster's time, unless a partition has forgotten later writes. Any number
+   * is safe. But one that is too high would, once forgotten, cost other nodes a second attempt, so a guess is not used.
+   */
+  #beganMs(nowMs: number): number {
+    const { time } = this.#node
+    if (time.isKnown) this.#beganOffsetMs = Math.max(this.#beganOffsetMs, time.timeMs(nowMs) - nowMs)
+    return Math.min(TIME_MS_MAX, Math.max(1, Math.floor(nowMs + this.#beganOffsetMs)))
   }
 
   /** The partition to which this node's map assigns a hash bucket, or undefined if this node has no cluster map yet. */
@@ -456,7 +470,7 @@ export class Gateway implements RequestOwner {
       op: 'write',
       generation: this.generation,
       floor: this.floor,
-      command: { sequence, write },
+      command: commandOf(sequence, write, request.beganMs),
       origin
     } as const
     return client === undefined ? message : { ...message, client }
@@ -534,6 +548,8 @@ export class Gateway implements RequestOwner {
     const { code, reason, master } = result
     const isWrite = request.write !== undefined
     const mayAnswer = !request.uncertain
+    if (result.forgottenMs !== undefined && request.beganMs !== undefined)
+      return this.#forgotten(request, result.forgottenMs, reason)
     switch (code) {
       case 'not_master':
       case 'misrouted': {
@@ -579,7 +595,7 @@ export class Gateway implements RequestOwner {
         return
       case 'disk_full': {
         const { memoryBytesMax } = this.#node.disk
-        const budget = memoryBytesMax === undefined ? {} : { memoryBytesMax }
+        const budget = memoryBytesMax === undefined || this.#node.options.hasNoCopies === true ? {} : { memoryBytesMax }
         if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
@@ -587,6 +603,18 @@ export class Gateway implements RequestOwner {
       case 'read_timeout':
         this.#again(request, reason)
     }
+  }
+
+  /**
+   * The master cannot tell whether it has applied a write that began so early. Unless an attempt may have reached a
+   * log, the write begins anew.
+   */
+  #forgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
+    const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)
+    this.#beganOffsetMs = Math.max(this.#beganOffsetMs, masterMs - this.#nowMs)
+    if (request.uncertain) return this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason } })
+    request.beganMs = this.#beganMs(this.#nowMs)
+    this.#again(request, reason)
   }
 
   /**

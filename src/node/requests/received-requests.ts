@@ -146,6 +146,7 @@ export class ReceivedRequests {
         sequence: command.sequence,
         floor,
         operation: command.write,
+        beganMs: command.beganMs,
         epoch,
         client,
         deadlineMs,

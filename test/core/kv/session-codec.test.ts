@@ -89,7 +89,7 @@ suite('session records', ({ test }) => {
   })
 
   test('skip fields of newer versions', () => {
-    expect.is(decodeSession(PEER, Buffer.concat([payload({}), Buffer.from('420161', 'hex')])).floor, 100)
+    expect.is(decodeSession(PEER, Buffer.concat([payload({}), Buffer.from('7a0161', 'hex')])).floor, 100)
   })
 
   test('that no node has written are refused', () => {
