@@ -199,6 +199,7 @@ export const helloCodec = message<Hello>('hello', {
     { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
     { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' },
     { number: 20, name: 'expected', codec: uint(), absent: 'omitted' },
+    { number: 24, name: 'hasNoCopies', codec: bool, absent: 'omitted', zeroIsNone: true },
     { number: 25, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }), absent: 'omitted' }
   ]
 })

@@ -74,6 +74,8 @@ export interface Hello {
   readonly invite?: InviteProof
   /** Present while the sender waits to found a cluster of this many nodes. It then sends `FoundStatus`. */
   readonly expected?: number
+  /** Set by a member without copies. No map and no gossip lists it: it is a member for as long as it is connected. */
+  readonly hasNoCopies?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
   /**

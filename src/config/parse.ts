@@ -50,6 +50,8 @@ export interface CommonSettings {
   readonly quota: Readonly<Record<'requestsPerSecond' | 'bytesPerSecond' | 'connectionsMax', number | undefined>>
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
+  /** Whether the node is a member without copies. */
+  readonly hasNoCopies: boolean
   readonly tuning: Tuning
 }
 
@@ -136,6 +138,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
       connectionsMax: keys['network.client_connections_max']?.value
     },
     memoryBytes: keys['storage.memory']?.value,
+    hasNoCopies: keys['storage.copies']?.value === false,
     tuning: keys.tuning
   }
 }

@@ -158,6 +158,14 @@ export const SETTINGS = {
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
+  'storage.copies': {
+    usedIn: 'src/program/start-node.ts',
+    usedAs: 'hasNoCopies',
+    ...boolean,
+    default: true,
+    comment:
+      'With false, the node is a member without copies: it passes requests on to the cluster that it joins, stores nothing, has no peer port, and may vanish at any time. Default {default}.'
+  },
   'network.hosts': {
     usedIn: 'src/program/node-options.ts',
     usedAs: 'nodes',

@@ -87,8 +87,8 @@ export interface OpenOptions {
   /** Instead of `listen`: the port for other nodes, at `bind`. */
   readonly p2pPort?: number | undefined
   /**
-   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`. A node that has any never founds a
-   * cluster without `expect`.
+   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `copies: false`. A node that has any
+   * never founds a cluster without `expect`.
    */
   readonly join?: string | readonly string[] | undefined
   /**
@@ -101,6 +101,12 @@ export interface OpenOptions {
    * found one once this many have met, 1 to 100, and `open` waits for that. Ignored once `path` has a cluster.
    */
   readonly expect?: number | undefined
+  /**
+   * With false, this node is a member without copies, for applications that come and go: it passes requests on to the
+   * cluster of `join` or `mdns`, stores nothing, and may vanish at any time. It needs neither `path` nor `listen`.
+   * Default true.
+   */
+  readonly copies?: boolean | undefined
   /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
   /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */
@@ -200,7 +206,7 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
   return {
     logger,
     signal: checkSignal(signal),
-    clock: checkClock(clock, settings.path),
+    clock: checkClock(clock, settings),
     timeoutMs:
       timeout === Infinity ? timeout : checkMs('options.timeout', timeout ?? OPEN_TIMEOUT_MS_DEFAULT, 1, TIMER_MS_MAX),
     resourceLimits: Object.fromEntries(
@@ -210,9 +216,14 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
   }
 }
 
-function checkClock(clock: unknown, path: unknown): TestClock | undefined {
+function checkClock(clock: unknown, { path, copies }: Pick<OpenOptions, 'path' | 'copies'>): TestClock | undefined {
   if (clock === undefined) return undefined
   if (!(clock instanceof TestClock)) throw mustBe('options.clock', 'a TestClock from gokeydb/testing', clock)
+  if (copies === false)
+    throw invalidArgument(
+      'options.clock',
+      'is only for a store in memory, and a member without copies goes by the time of its cluster'
+    )
   if (path === undefined) return clock
   throw invalidArgument(
     'options.clock',

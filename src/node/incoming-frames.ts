@@ -43,7 +43,11 @@ export class IncomingFrames {
       // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
       // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
-        if (channel === 'membership' || channel === 'kv' || channel === 'values')
+        // A peer that has disconnected since may never return.
+        if (
+          (channel === 'membership' || channel === 'kv' || channel === 'values') &&
+          this.#parts.transport.isConnected(peer)
+        )
           this.#parts.early.keep(peer, { channel, payload })
         return
       }

@@ -90,7 +90,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       changeTokens(this.#changing, change, options, answer)
     },
     changeAdmission: ([change, options], answer) => {
-      const peers = { self: this.view().options.peer, known: this.parts.peerManager }
+      const peers = { self: this.view().options.peer, known: this }
       changeAdmission(this.#changing, peers, change, options, answer)
     },
     settings: ([{ timeoutMs }], answer, nowMs) => {

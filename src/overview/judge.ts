@@ -62,6 +62,7 @@ export function overviewOf(gathered: Facts): Overview {
     failureTolerance,
     health,
     members: membersOf(state, partitions),
+    ...(state.withoutCopies && { withoutCopies: state.withoutCopies }),
     partitions,
     plan: state.plan
   }

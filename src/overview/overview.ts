@@ -72,6 +72,10 @@ export interface Overview {
   readonly failureTolerance: number | undefined
   readonly health: Health
   readonly members: readonly OverviewMember[]
+  /**
+   * The names of the members without copies that this node knows of. Absent if there are none. They are never judged.
+   */
+  readonly withoutCopies?: readonly string[]
   readonly partitions: readonly OverviewPartition[]
   /** The running plan or the last one, without its progress, which `GET /v1/cluster/plan` has. */
   readonly plan: { readonly state: PlanReport['state']; readonly from: number; readonly to: number } | undefined

@@ -102,6 +102,11 @@ export interface ClusterState {
   readonly members: readonly MemberState[]
   readonly relayed: readonly RelayedLink[]
   readonly otherClusters: readonly OtherCluster[]
+  /**
+   * The names of the members without copies that are connected to this node, or are this node. Absent if there are
+   * none.
+   */
+  readonly withoutCopies?: readonly string[]
   /** In the order of the key space. */
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */

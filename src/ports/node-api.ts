@@ -187,6 +187,8 @@ export interface MemberReport {
    * map.
    */
   readonly replicas: number | undefined
+  /** Set for a member without copies. It has no `memberId`, and is listed only while it is connected to this node. */
+  readonly hasNoCopies?: true
 }
 
 export interface PartitionReport {

@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toNodeName } from '../base/index.js'
 import type { Logger, NodeName } from '../base/index.js'
+import { memberByPeer } from '../core/cluster-map/index.js'
 import { allLogsRange, recordRanges } from '../core/disk-format/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../ports/index.js'
 import { beginBoot, claimDisk } from '../node/index.js'
@@ -76,6 +78,21 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     await disk.close()
     throw error
   }
+}
+
+/**
+ * A member without copies does not use its directory. But if a member with copies is in there, the cluster would go on
+ * waiting for that one.
+ * @throws {Error} with a message for the operator
+ */
+export async function refuseCopies(directory: string, log: Logger): Promise<void> {
+  if (!existsSync(join(directory, IDENTITY_FILE))) return
+  const disk = await openNodeDisk(directory, { log })
+  const { node, map } = await readBoot(disk, directory).finally(() => disk.close())
+  if (node === undefined || map === undefined || memberByPeer(map, node.peer) === undefined) return
+  throw new Error(
+    `${directory} holds the copies of member ${node.name}, so this node cannot be one without copies: start it as before, and run "gokeydb leave" first; or give it another directory`
+  )
 }
 
 export const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>

@@ -181,11 +181,12 @@ const entryOf = ({ key, revision, value, expiresAtMs }: ScannedKey): Host.Stored
 const membersOf = (api: NodeApi): Host.Member[] =>
   api
     .members()
-    .map(({ name, peer, health, leaving, multiaddrs, http }) => ({
+    .map(({ name, peer, health, leaving, hasNoCopies, multiaddrs, http }) => ({
       name,
       peer,
       health,
       leaving,
+      ...(hasNoCopies && { hasNoCopies }),
       multiaddrs,
       url: http === '' ? undefined : http
     }))

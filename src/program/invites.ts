@@ -72,7 +72,8 @@ function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
 
 /** The node that an invite is used for. `clusterId` is that of its disk. */
 interface Invited {
-  readonly directory: string
+  /** Undefined if the node stores nothing. */
+  readonly directory: string | undefined
   readonly peer: PeerId
   readonly clusterId: ClusterId | undefined
 }
@@ -98,7 +99,7 @@ export async function takeInvite(invite: Invite, { directory, peer, clusterId: o
       `${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`
     )
   }
-  await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
+  if (directory !== undefined) await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
   const members = multiaddrs.flatMap((multiaddr) => multiaddr.split('/p2p/').slice(1)) as PeerId[]
   return { clusterId, members, proof: { certificate, signature: sign(proofStatement(clusterId, peer)) } }
 }

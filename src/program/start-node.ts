@@ -14,7 +14,7 @@ import type { MemoryGauge, NodeApi, NodeInput, NodeOrigin } from '../ports/index
 import { createScheduler, nowMs, wallClock } from '../runtime/index.js'
 import { openClientPorts } from './client-ports.js'
 import type { ClientPorts, Undo } from './client-ports.js'
-import { openDataDirectory } from './data-directory.js'
+import { openDataDirectory, refuseCopies } from './data-directory.js'
 import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 import { takeInvite } from './invites.js'
 import { lateApi } from './late-api.js'
@@ -101,20 +101,24 @@ async function open(
     tuning: nodeTuningOf(settings.tuning, budgets),
     budgets
   }
-  const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true
+  // A member without copies is a new node at each start. No member would notice if its disk were rolled back or copied,
+  // and it would then use the numbers of its writes twice.
+  const { hasNoCopies } = settings
+  if (hasNoCopies && settings.isInMemory !== true) await refuseCopies(settings.dataDirectory, log)
+  const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoCopies
     ? openMemoryDirectory(claim, settings.memoryBytes)
     : openDataDirectory(settings.dataDirectory, claim, log))
   undo.push(() => disk.close())
   const [files, tuning] =
     disk instanceof MemoryDisk ? [undefined, tuningInMemory(claim.tuning, disk)] : [disk, claim.tuning]
   const origin = originOf(settings, configurationBefore)
-  const isAlone = settings.listen.length === 0
+  const isAlone = settings.listen.length === 0 && !hasNoCopies
   if (isAlone && needsPeers(boot, origin))
     throw new Error(`the node in ${settings.dataDirectory} belongs to a cluster with other nodes, so it needs "listen"`)
   const invite =
     settings.invite &&
     (await takeInvite(settings.invite, {
-      directory: settings.dataDirectory,
+      directory: hasNoCopies ? undefined : settings.dataDirectory,
       peer: identity.peer,
       clusterId: boot.node.clusterId
     }))

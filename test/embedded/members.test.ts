@@ -34,4 +34,60 @@ suite('embedded members', ({ test }) => {
     },
     { limitMs: 120_000 }
   )
+
+  test(
+    'without copies need no directory, pass requests and watches on, and are gone after close',
+    async () => {
+      const path = temporaryDirectory()
+      const warnings: string[] = []
+      const warn = (message: string): number => warnings.push(message)
+      const logger = { debug() {}, info() {}, warn, error: warn }
+      const first = await open({
+        path,
+        name: 'first',
+        listen: '127.0.0.1:0',
+        port: 0,
+        secret: 's',
+        partitions: 2,
+        logger
+      })
+      const joining = { join: first.multiaddrs, secret: 's', copies: false }
+      const names = async (): Promise<string> => (await first.members()).map(({ name }) => name).join()
+      try {
+        await rejects(open({ copies: false }), 'invalid_argument', /options\.copies.*add options\.join/)
+        const app = await open({ ...joining, name: 'app', port: 0 })
+        try {
+          expect.equal(app.multiaddrs, [])
+          await app.set('large', 'v'.repeat(1_000_000))
+          expect.is((await app.get('large'))?.length, 1_000_000)
+          const events = app.watch({ key: 'watched' })[Symbol.asyncIterator]()
+          let isSeen = false
+          void events.next().then(
+            () => (isSeen = true),
+            () => {}
+          )
+          await eventually('the watch sees a change', async () => {
+            await first.set('watched', 'v')
+            return isSeen
+          })
+          expect.is(await names(), 'app,first')
+          expect.equal(
+            (await app.members()).map(({ hasNoCopies }) => hasNoCopies),
+            [true, undefined]
+          )
+          for (const { url = '' } of [first, app])
+            expect.match(JSON.stringify(await json(url, '/v1/overview')), /"withoutCopies":\["app"\]/)
+          expect.match(JSON.stringify(await json(app.url ?? '', '/v1/health')), /"status":"ok"/)
+        } finally {
+          await app.close()
+        }
+        await eventually('it is gone', async () => (await names()) === 'first')
+        expect.equal(warnings, [])
+      } finally {
+        await first.close()
+      }
+      await rejects(open({ ...joining, path }), 'open_failed', /holds the copies of member first.*gokeydb leave/)
+    },
+    { limitMs: 120_000 }
+  )
 })

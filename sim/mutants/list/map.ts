@@ -1,4 +1,3 @@
-import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
@@ -97,11 +96,8 @@ export const mapMutants: readonly Mutant[] = [
     about: 'A node that is missing in the map does not ask the coordinator to admit it.',
     breaks: 'a node that starts late becomes a member',
     file: 'src/node/cluster/own-admission.ts',
-    find: "if (this.#cluster.isAccepted(peer)) this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })",
-    replace: lines(
-      'if (this.#cluster.isAccepted(peer) && nowMs < 0)',
-      "        this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })"
-    ),
+    find: 'if (this.#cluster.isAccepted(peer))',
+    replace: 'if (this.#cluster.isAccepted(peer) && nowMs < 0)',
     seedsMax: 200,
     liveness: true
   }

@@ -17,6 +17,7 @@ interface Member {
   readonly memberId?: number | null
   readonly leaving?: boolean
   readonly revoked?: boolean
+  readonly hasNoCopies?: boolean
   readonly health: string
   readonly sinceMs: number
   readonly multiaddrs: readonly string[]
@@ -141,7 +142,7 @@ export function renderMembers(members: readonly Member[]): string {
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
         ? 'gone'
-        : member.health,
+        : `${member.health}${member.hasNoCopies === true ? ', no copies' : ''}`,
     durationText(member.sinceMs),
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',

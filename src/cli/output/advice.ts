@@ -5,6 +5,7 @@ export interface AdvisedMember {
   /** Empty if no node with this name has joined yet. */
   readonly peer: string
   readonly memberId?: number | null
+  readonly hasNoCopies?: boolean
   readonly leaving?: boolean
   readonly revoked?: boolean
   /** The number of partitions that the cluster map places on this member. */
@@ -143,7 +144,8 @@ function missingAdvice(
       : `${name} has not joined yet: start it; ${OTHER_NAME_ADVICE}`
   }
   const isSuccessorWaiting = members.some(
-    (other) => other.name === name && other.memberId === null && !isUnreachable(other.health)
+    (other) =>
+      other.name === name && other.memberId === null && other.hasNoCopies !== true && !isUnreachable(other.health)
   )
   return isSuccessorWaiting
     ? `a new node waits to replace ${name}, which cannot be reached; if the old one is lost for good: ${leave}`

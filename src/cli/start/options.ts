@@ -52,6 +52,11 @@ export const START_FLAGS = {
     key: 'storage.memory',
     help: "the memory that a node may use, such as 256MiB (default: its container's limit)"
   },
+  'no-copies': {
+    key: 'storage.copies',
+    sets: 'false',
+    help: 'this node only passes requests on; it stores nothing, and may vanish at any time'
+  },
   port: {
     value: 'PORT',
     key: 'network.port',

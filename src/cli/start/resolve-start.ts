@@ -17,7 +17,7 @@ import {
   show,
   standaloneSettings
 } from '../../config/index.js'
-import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../../config/index.js'
+import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report, SettingKey } from '../../config/index.js'
 import type { Credentials } from '../../net/certificates/index.js'
 import { LOG_LEVELS } from './options.js'
 import type { GivenValue, Options } from './options.js'
@@ -68,13 +68,25 @@ export const SINGLE_NODE_KEYS: readonly string[] = [
  */
 export function resolveStart(options: Options, readFile: ReadFile): StartResult {
   const result = resolveWithInvite(options, readFile)
-  if (result.ok && result.settings.hasMdns && result.settings.secret === undefined) {
-    const given = [...options.flags, ...options.environment].find(({ key }) => key === 'network.mdns')
-    const message =
-      'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
-    return { ok: false, problems: [{ ...originOf(given?.source ?? 'network.mdns'), message }] }
+  if (!result.ok) return result
+  const { settings } = result
+  const refuse = (key: SettingKey, message: string): StartResult => {
+    const given = [...options.flags, ...options.environment].find((override) => override.key === key)
+    return { ok: false, problems: [{ ...originOf(given?.source ?? key), message }] }
   }
-  return result
+  if (settings.hasMdns && settings.secret === undefined)
+    return refuse(
+      'network.mdns',
+      'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
+    )
+  if (!settings.hasNoCopies) return result
+  if (settings.join.length === 0 && !settings.hasMdns)
+    return refuse(
+      'storage.copies',
+      'needs a cluster to join, because a member without copies never founds one: add --join or --mdns'
+    )
+  // It only dials, and has nothing to hand over.
+  return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }
 }
 
 function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {

@@ -131,6 +131,8 @@ export interface Member {
   readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
   /** Whether it is handing over its data, to leave the cluster for good. */
   readonly leaving: boolean
+  /** Set for a member without copies. It is listed only by itself, and by the nodes that it is connected to. */
+  readonly hasNoCopies?: true
   /** Where other nodes reach it. */
   readonly multiaddrs: readonly string[]
   /** Where clients reach it. Undefined if it has no port for them. */

@@ -126,8 +126,16 @@ export class HttpBackend implements Backend {
 
   async members(options: RequestOptions = {}): Promise<readonly Member[]> {
     return (await this.nodes.members(options)).map(
-      ({ name, peer, health, leaving, multiaddrs, http }) =>
-        ({ name, peer, health, leaving, multiaddrs, url: http === '' ? undefined : http }) as Member
+      ({ name, peer, health, leaving, hasNoCopies, multiaddrs, http }) =>
+        ({
+          name,
+          peer,
+          health,
+          leaving,
+          ...(hasNoCopies === true && { hasNoCopies }),
+          multiaddrs,
+          url: http === '' ? undefined : http
+        }) as Member
     )
   }
 

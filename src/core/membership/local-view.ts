@@ -47,6 +47,8 @@ export class LocalView {
   readonly addressBook: AddressBook
   /** The updates that this node still has to spread. */
   readonly broadcasts = new Dissemination()
+  /** Connected peers that follow the list without being in it (`Membership.listenerConnected`). */
+  readonly listeners = new Set<PeerId>()
   readonly #options: MembershipOptions
   readonly #effects: MembershipEffectCollector
   readonly #health: LocalHealth

@@ -83,10 +83,19 @@ export class Membership {
     this.#peerSeen(peer, nowMs)
   }
 
+  /**
+   * Like `connectionOpened`, for a listener: a peer that probes members and asks them for their records, but is never
+   * listed. What it says about others is ignored, and nothing is left of it once its connection has closed.
+   */
+  listenerConnected(peer: PeerId): void {
+    this.#view.listeners.add(peer)
+  }
+
   /** Handles a message of a peer of this cluster; `from` is the peer id that the connection has authenticated. */
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     this.#advanceTime(nowMs)
     if (from === this.#own.record.peer) return
+    if (this.#view.listeners.has(from)) return this.#answerListener(from, message, nowMs)
     if (message.kind === 'sync') {
       this.#view.receive(message.records.slice(0, MEMBERS_MAX + 1), from, 'sync', nowMs)
       return
@@ -119,6 +128,17 @@ export class Membership {
       default:
         unreachable(message)
     }
+  }
+
+  #answerListener(from: PeerId, message: MembershipMessage, nowMs: number): void {
+    if (message.kind === 'digest' && message.reply) this.#sender.answerDigest(from, message, false)
+    if (message.kind === 'digest' || message.kind === 'sync') return
+    // Without a refutation, the listener would hold this node for dead from then on.
+    const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
+    if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
+    if (message.kind === 'ping') this.#sender.ack(from, message.sequence)
+    if (message.kind === 'ping-request' && this.knows(message.target))
+      this.#relays.request(from, message.target, message.sequence, nowMs)
   }
 
   /** Acts on deadlines that have passed. Afterwards, `nextDeadlineMs` is in the future. */
@@ -156,6 +176,7 @@ export class Membership {
    */
   connectionClosed(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
+    if (this.#view.listeners.delete(peer)) this.#view.clearStale(peer)
     this.#exchange.endExchange(peer)
     if (!this.#own.leaving && this.isNeighbour(peer)) this.#detector.hint(peer, nowMs)
   }
@@ -264,6 +285,7 @@ export class Membership {
     return {
       pendingExchanges: this.#exchange.pendingCount,
       stalePeers: this.#view.stalePeers.size,
+      listeners: this.#view.listeners.size,
       ...this.#detector.perPeer
     }
   }

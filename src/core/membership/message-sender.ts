@@ -113,6 +113,8 @@ export class MessageSender {
     if (receiver !== undefined && (isStale || receiver.health !== 'alive')) add(receiver)
     const subject = about === undefined ? undefined : list.get(about)?.record
     if (subject !== undefined && subject.health !== 'alive') add(subject)
+    // Each update is sent only a few times, and a listener would pass it on to nobody.
+    if (this.#view.listeners.has(to)) return [...updates.values()]
 
     const remainingCount = Math.max(0, this.#options.updatesPerMessageMax - updates.size)
     for (const record of broadcasts.take(remainingCount, retransmitLimit(this.#options, this.#view.presentCount)))

@@ -33,7 +33,7 @@ import type {
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { EntryVerdict, HandshakesOwner, SelfIntroduction } from '../connections/handshakes.js'
-import type { Hello } from '../connections/link.js'
+import type { Hello, MemberWithoutCopies } from '../connections/link.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
@@ -66,6 +66,17 @@ export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'map-request',
   'admit-request',
   'found-accept'
+] as const)
+
+/** A member without copies has no say in founding, admissions and the map, so these messages of it are ignored. */
+const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
+  'refuse',
+  'found-propose',
+  'found-accept',
+  'found-status',
+  'map',
+  'map-changes',
+  'admit-request'
 ] as const)
 
 /**
@@ -109,7 +120,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#trust = new MapTrust(this, node.events, system, nowMs)
     this.entry = new EntryCheck(node, (peer) => this.#believes(peer), options.invite)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
-    this.#admission = new OwnAdmission(this, outbox, options.name)
+    this.#admission = new OwnAdmission(this, outbox, options)
     this.#copy = new MapCopy(commit, (map) => {
       this.#mapStored(map)
     })
@@ -190,7 +201,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       ...(this.map === undefined ? this.notices.answers : []),
       ...this.notices.obstacles(this.connectedNames())
     ].filter((reason) => reason !== '')
-    return reasons.length === 0 ? 'waiting for the coordinator to admit this node' : reasons.join('; ')
+    if (reasons.length > 0) return reasons.join('; ')
+    return this.#options.hasNoCopies === true
+      ? 'no member with copies is connected'
+      : 'waiting for the coordinator to admit this node'
   }
 
   memberOf(peer: PeerId): MemberId | undefined {
@@ -221,7 +235,17 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.isAccepted(peer)
   }
 
-  /** How many peers of this cluster are connected. */
+  /** Connected peers of this cluster, except members without copies. */
+  get acceptedPeers(): readonly PeerId[] {
+    return this.#handshakes.accepted()
+  }
+
+  /** The connected members without copies. */
+  withoutCopies(): readonly MemberWithoutCopies[] {
+    return this.#handshakes.withoutCopies()
+  }
+
+  /** The number of `acceptedPeers`. */
   get acceptedCount(): number {
     return this.#handshakes.accepted().length
   }
@@ -271,6 +295,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** Whether this process counts as the original node, and not as a process on a copy of that node's disk. */
   get isRecognised(): boolean {
     return this.#identity.isRecognised(this.#nowMs)
+  }
+
+  /** Whether a connected member has accepted this process. */
+  get isWelcome(): boolean {
+    return this.#handshakes.isWelcome
   }
 
   /** Whether this node's own map lists the peer. */
@@ -370,6 +399,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#founder.disconnected(peer)
     this.#exchange.disconnected(peer)
     this.#time.disconnected(peer)
+    this.entry.disconnected(peer)
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
@@ -392,6 +422,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * member is connected.
    */
   #believes(peer: PeerId): boolean {
+    if (this.#handshakes.helloOf(peer)?.hasNoCopies === true) return false
     if (this.#trust.believes(peer, this.#nowMs)) return true
     if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
@@ -445,6 +476,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
     const hello = this.#handshakes.helloOf(from)
     if (hello === undefined) return // messages before the handshake are ignored
+    if (hello.hasNoCopies === true && DECIDING_KINDS.has(message.kind)) return
     const { name, clusterId } = hello
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
@@ -541,6 +573,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   peerIntroduced(from: PeerId, hello: Hello): void {
+    // It does not count towards a founding, and its cluster may be one that has ceased to exist.
+    if (hello.hasNoCopies === true && this.#clusterId === undefined) return
     this.#founder.introduced(from, hello, this.#nowMs)
     this.#founder.step(
       {
@@ -669,8 +703,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       })
     }
     if (map.admission !== old.admission) this.#handshakes.checkEntries(this.#nowMs)
-    if (this.#system.coordinatorMap !== undefined && this.#handshakes.linkCount <= MAP_PUSH_PEERS_MAX) {
-      for (const peer of this.#handshakes.accepted()) this.#exchange.offer(peer, toEpoch(map.epoch - 1))
+    const listeners = this.withoutCopies().map(({ peer }) => peer)
+    if (
+      this.#system.coordinatorMap !== undefined &&
+      this.#handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
+    ) {
+      for (const peer of [...this.#handshakes.accepted(), ...listeners])
+        this.#exchange.offer(peer, toEpoch(map.epoch - 1))
     }
   }
 

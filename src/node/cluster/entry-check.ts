@@ -30,7 +30,8 @@ const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', rea
 /**
  * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
  * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
- * and gossip, and only members get keys and may ask for changes.
+ * and gossip, and only members get keys and may ask for changes. A member without copies counts as one while its invite
+ * is unused.
  */
 export class EntryCheck {
   readonly #node: NodeContext
@@ -39,6 +40,8 @@ export class EntryCheck {
   readonly #invite: OwnInvite | undefined
   /** The time until which each former member keeps its rights. */
   readonly #leavers = new Map<PeerId, number>()
+  /** The connected members without copies whose invites were valid at the last verdict. */
+  readonly #invited = new Set<PeerId>()
   #checkAtMs = 0
 
   /** @param invite the one with which this node was started */
@@ -65,9 +68,14 @@ export class EntryCheck {
     } = this.#node
     if (map?.admission === undefined) return true
     if (isRevoked(map, peer)) return false
+    if (this.#invited.has(peer)) return true
     return (
       !isClosed(map) || memberByPeer(map, peer) !== undefined || turn.nowMs < (this.#leavers.get(peer) ?? -Infinity)
     )
+  }
+
+  disconnected(peer: PeerId): void {
+    this.#invited.delete(peer)
   }
 
   /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
@@ -94,9 +102,11 @@ export class EntryCheck {
 
   verdict(peer: PeerId, hello: Hello): EntryVerdict {
     const { map } = this.#node.cluster
+    this.#invited.delete(peer)
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
     const problem = this.#problemOf(map, peer, hello.invite)
+    if (problem === undefined && hello.hasNoCopies === true) this.#invited.add(peer)
     if (problem === undefined) return 'accept'
     // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
     if (problem === FORGED) return notInvited(FORGED)

@@ -1,4 +1,5 @@
-import type { NodeName, PeerId } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import type { NodeOptions } from '../../ports/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { ClusterView } from '../context/cluster-view.js'
 
@@ -17,19 +18,20 @@ const ASK_SOON_MS = 20
 export class OwnAdmission {
   readonly #cluster: ClusterView
   readonly #outbox: Outbox
-  readonly #name: NodeName
+  readonly #options: Pick<NodeOptions, 'name' | 'hasNoCopies'>
   /** Whether this node has left its cluster, and is not to be admitted again. */
   hasLeft = false
   #askAtMs = Infinity
 
-  constructor(cluster: ClusterView, outbox: Outbox, name: NodeName) {
+  constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoCopies'>) {
     this.#cluster = cluster
     this.#outbox = outbox
-    this.#name = name
+    this.#options = options
   }
 
-  /** Whether this node knows a map that does not list it, and has not left. */
+  /** Whether this node knows a map that does not list it, and has not left. No map lists a member without copies. */
   get isNeeded(): boolean {
+    if (this.#options.hasNoCopies === true) return false
     return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft
   }
 
@@ -62,6 +64,7 @@ export class OwnAdmission {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = this.isNeeded ? nowMs + ASK_EVERY_MS : Infinity
     for (const peer of this.admitters())
-      if (this.#cluster.isAccepted(peer)) this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })
+      if (this.#cluster.isAccepted(peer))
+        this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#options.name })
   }
 }

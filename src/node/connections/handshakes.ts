@@ -12,7 +12,7 @@ import type {
 import type { KnownPeerRecord } from '../../core/disk-format/index.js'
 import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
-import type { Hello, KnownBefore, Link } from './link.js'
+import type { Hello, KnownBefore, Link, MemberWithoutCopies } from './link.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
@@ -45,6 +45,9 @@ const REFUSAL_READ_MS = 300
  * that waits longer probably cannot reach the coordinator.
  */
 const ADMITTED_WITHIN_MS = 3000
+
+/** At most this many members without copies are connected at once: half of the transport's connections. */
+const WITHOUT_COPIES_MAX = 512
 
 /** The highest cluster version that the sender of a handshake knows. */
 export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
@@ -129,7 +132,7 @@ export interface HandshakesParts {
  */
 export class Handshakes {
   readonly #parts: HandshakesParts
-  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite'>
+  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoCopies'>
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
@@ -152,7 +155,7 @@ export class Handshakes {
   /** @param known the records about other nodes that earlier processes of this node have stored */
   constructor(
     parts: HandshakesParts,
-    options: Pick<NodeOptions, 'name' | 'http' | 'invite'>,
+    options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoCopies'>,
     known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>
   ) {
     this.#parts = parts
@@ -189,9 +192,18 @@ export class Handshakes {
     return this.#links.get(peer)?.accepted === true
   }
 
-  /** Connected peers of this cluster. */
+  /** Connected peers of this cluster, except members without copies. */
   accepted(): PeerId[] {
-    return [...this.#links].flatMap(([peer, { accepted }]) => (accepted ? [peer] : []))
+    return [...this.#links].flatMap(([peer, { accepted, hello }]) =>
+      accepted && hello?.hasNoCopies !== true ? [peer] : []
+    )
+  }
+
+  /** The connected members without copies. */
+  withoutCopies(): MemberWithoutCopies[] {
+    return [...this.#links].flatMap(([peer, { accepted, hello, sinceMs }]) =>
+      accepted && hello?.hasNoCopies === true ? [{ peer, hello, sinceMs }] : []
+    )
   }
 
   /**
@@ -201,9 +213,11 @@ export class Handshakes {
     return this.#links.get(peer)?.hello
   }
 
-  /** Names of the connected peers that have sent a handshake, of any cluster. */
+  /** Names of the connected peers that have sent a handshake, of any cluster. Members without copies own no name. */
   names(): NodeName[] {
-    return [...this.#links.values()].flatMap((link) => link.hello?.name ?? [])
+    return [...this.#links.values()].flatMap(({ hello }) =>
+      hello === undefined || hello.hasNoCopies === true ? [] : hello.name
+    )
   }
 
   /** The number of the newest durable storage batch that a peer ever announced, or 0 if it has announced none. */
@@ -357,7 +371,11 @@ export class Handshakes {
   mapChanged(nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue
-      this.#parts.effects.ask({ kind: 'trust', peer, isMember: this.#parts.cluster.isMember(peer) })
+      this.#parts.effects.ask({
+        kind: 'trust',
+        peer,
+        isMember: this.#parts.cluster.isMember(peer) || hello.hasNoCopies === true
+      })
       this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
     }
   }
@@ -380,6 +398,15 @@ export class Handshakes {
       return
     }
     if (!this.#mayEnter(from, link, hello, nowMs)) return
+    if (hello.hasNoCopies === true && !link.accepted && this.withoutCopies().length >= WITHOUT_COPIES_MAX) {
+      this.refuse(
+        from,
+        'cluster_full',
+        `${WITHOUT_COPIES_MAX} members without copies are connected here, which is the most; let further applications use connect()`
+      )
+      this.#hangUpSoon(link, nowMs)
+      return
+    }
     if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {
       this.#parts.turn.fatal(
         describeStaleDisk(
@@ -575,7 +602,7 @@ export class Handshakes {
     link.accepted = accepted
     if (!accepted) return
     const isMember = this.#parts.cluster.isMember(peer)
-    this.#parts.effects.ask({ kind: 'trust', peer, isMember })
+    this.#parts.effects.ask({ kind: 'trust', peer, isMember: isMember || hello.hasNoCopies === true })
     this.#remember(peer, hello)
     // Also after a repeated handshake, since the first `welcome` may be lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
@@ -601,6 +628,7 @@ export class Handshakes {
       kind: 'hello',
       ...(invite === undefined ? {} : { invite: invite.proof }),
       ...(memberCount === undefined || cluster.isMember(peer) ? {} : { memberCount }),
+      ...(this.#options.hasNoCopies === true ? { hasNoCopies: true } : {}),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: addressesToTell(transport.multiaddrs()),

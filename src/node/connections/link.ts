@@ -1,7 +1,15 @@
-import type { BatchNumber, LineageMark } from '../../base/index.js'
+import type { BatchNumber, LineageMark, PeerId } from '../../base/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 
 export type Hello = ClusterMessage & { readonly kind: 'hello' }
+
+/** A member without copies, as far as its connection tells. */
+export interface MemberWithoutCopies {
+  readonly peer: PeerId
+  readonly hello: Hello
+  /** When it last sent its handshake. */
+  readonly sinceMs: number
+}
 
 /** A connection to a peer, as `Handshakes` sees it. */
 export interface Link {

@@ -1,16 +1,15 @@
 import { isPeerId, toPeerId } from '../../base/index.js'
 import type { KvErrorDetail, PeerId } from '../../base/index.js'
 import { applyMapCommand, isRevoked, memberByPeer } from '../../core/cluster-map/index.js'
-import type { MemberView } from '../../core/membership/index.js'
 import type { AdmissionCommand, ClusterMap } from '../../../protocols/cluster/index.js'
 import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/index.js'
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
-/** This node, and the nodes that gossip lists, also the dead ones. */
+/** This node, and the nodes that it lists, also dead ones and those without copies. */
 interface Peers {
   readonly self: PeerId
-  readonly known: { members(): readonly MemberView[] }
+  readonly known: { members(): ReadonlyArray<{ readonly name: string; readonly peer: string }> }
 }
 
 /** How many peer ids an error lists. */
@@ -53,7 +52,8 @@ function revocation(
   const member = map.members.find(({ name }) => name === node)
   const named = known
     .members()
-    .flatMap(({ record }) => (record.name === node && memberByPeer(map, record.peer) === undefined ? record.peer : []))
+    .flatMap(({ name, peer }) => (name === node && peer !== '' ? toPeerId(peer) : []))
+    .filter((peer) => memberByPeer(map, peer) === undefined)
   const unrevoked = named.filter((each) => !isRevoked(map, each))
   const isId = member === undefined && isPeerId(node) && node.startsWith(NODE_ID_START)
   if (!isId && member?.peer === undefined && unrevoked.length > 1)

@@ -8,22 +8,27 @@ import type { NodeTuning } from '../../ports/index.js'
  * up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
+/** A member without copies gets no gossip. So it asks a member for news once in this many probe intervals. */
+const LISTENER_SYNC_PROBES = 2
 
 /** The options of membership: those that can be configured, and the defaults for the rest. */
-export function membershipOptionsOf({
-  probeIntervalMs,
-  probeTimeoutMs,
-  syncIntervalMs,
-  reconnectIntervalMs,
-  deadRememberedMs,
-  meshMembersMax
-}: NodeTuning): MembershipOptions {
+export function membershipOptionsOf(
+  {
+    probeIntervalMs,
+    probeTimeoutMs,
+    syncIntervalMs,
+    reconnectIntervalMs,
+    deadRememberedMs,
+    meshMembersMax
+  }: NodeTuning,
+  hasNoCopies = false
+): MembershipOptions {
   return {
     ...defaultMembershipOptions,
     probeIntervalMs,
     probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs),
     probeTimeoutMs,
-    syncIntervalMs,
+    syncIntervalMs: hasNoCopies ? Math.min(syncIntervalMs, LISTENER_SYNC_PROBES * probeIntervalMs) : syncIntervalMs,
     reconnectIntervalMs,
     deadRememberedMs,
     leftRememberedMs: deadRememberedMs,

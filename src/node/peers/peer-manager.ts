@@ -52,6 +52,12 @@ const CHECK_EVERY_MS = 500
 const DEAD_HANG_UP_PROBES = 2
 
 /**
+ * Members without copies are pinged once in this many probe intervals. `Silences` then closes the connections of those
+ * that have vanished.
+ */
+const LISTENER_PING_PROBES = 5
+
+/**
  * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches
  * for nodes that cannot be reached.
  */
@@ -85,6 +91,7 @@ export class PeerManager implements PeerHealth {
   readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
   readonly #unreached: UnreachedMembers
   #checkAtMs: number
+  #pingListenersAtMs = 0
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
   /**
@@ -108,7 +115,7 @@ export class PeerManager implements PeerHealth {
         multiaddrs: addressesToTell(transport.multiaddrs()),
         http: options.http
       },
-      membershipOptionsOf(options.tuning),
+      membershipOptionsOf(options.tuning, options.hasNoCopies),
       random,
       nowMs,
       signatures
@@ -295,6 +302,8 @@ export class PeerManager implements PeerHealth {
   /** Called when a peer of the same cluster has completed its handshake. */
   accepted(peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
+    // It is never dialled, so its addresses are not kept.
+    if (hello.hasNoCopies === true) return this.#membership.listenerConnected(peer)
     this.#unreached.forget(peer)
     this.#disconnectedOnce.delete(peer)
     this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
@@ -351,6 +360,11 @@ export class PeerManager implements PeerHealth {
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
           this.#node.effects.ask({ kind: 'hang-up', peer })
       }
+    }
+    // In a large cluster, idle connections are closed anyway.
+    if (nowMs >= this.#pingListenersAtMs && !this.usesOverlay) {
+      this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
+      for (const { peer } of cluster.withoutCopies()) this.#membership.probeNow(peer, nowMs)
     }
     if (nowMs >= this.#idleCheckAtMs) {
       this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
@@ -458,7 +472,8 @@ export class PeerManager implements PeerHealth {
    */
   #search(): void {
     const { cluster, transport, effects } = this.#node
-    if (cluster.clusterId === undefined) return
+    // A search would store a record of this node on others, for two days.
+    if (cluster.clusterId === undefined || this.#options.hasNoCopies === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.ask({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity

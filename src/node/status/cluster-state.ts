@@ -30,13 +30,17 @@ export class ClusterStates {
     const mayLead = possibleMasters(view, map)
     const relayed = relayedLinks(view)
     const otherClusters = view.otherClusters.all
-    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters]))) return this.#state
+    const withoutCopies = view.cluster.withoutCopies().map(({ hello }) => hello.name)
+    if (options.hasNoCopies === true) withoutCopies.push(options.name)
+    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutCopies])))
+      return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))
     this.#state = {
       epoch: map.epoch,
       members,
       relayed,
       otherClusters,
+      ...(withoutCopies.length === 0 ? {} : { withoutCopies: withoutCopies.sort() }),
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // A plan may want a new partition elsewhere before its first report has come.

@@ -34,18 +34,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
       detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
     },
     // Without a map, this check would only repeat the first one.
-    ...(map === undefined
-      ? []
-      : [
-          {
-            name: 'admitted',
-            ok: cluster.selfMember !== undefined,
-            detail:
-              cluster.selfMember === undefined
-                ? (lostVoterText(view) ?? cluster.situation)
-                : `member ${cluster.selfMember}`
-          }
-        ]),
+    ...(map === undefined ? [] : [{ name: 'admitted', ...admission(view) }]),
     {
       name: 'identity',
       ok: cluster.isRecognised,
@@ -142,6 +131,18 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
   const others = map.members.flatMap(({ id }) => (id === selfMember ? [] : id))
   const absent = absentNames(map, others, (member) => peerManager.isPresent(member))
   return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
+}
+
+/** A member without copies is one for as long as it is connected. */
+export function admission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
+  const { cluster, options } = view
+  if (options.hasNoCopies === true)
+    return cluster.isWelcome
+      ? { ok: true, detail: 'a member without copies' }
+      : { ok: false, detail: cluster.situation }
+  return cluster.selfMember === undefined
+    ? { ok: false, detail: lostVoterText(view) ?? cluster.situation }
+    : { ok: true, detail: `member ${cluster.selfMember}` }
 }
 
 /**

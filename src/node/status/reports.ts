@@ -85,8 +85,8 @@ export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLin
 export const masterless = (view: NodeView): number => masterlessCount(toleranceView(view))
 
 /**
- * Reports about all members in the cluster map and all other peers known to the membership protocol: this node first,
- * then the rest by name.
+ * Reports about all members in the cluster map, all other peers known to the membership protocol, and the connected
+ * members without copies: this node first, then the rest by name.
  */
 export function memberReports(view: NodeView): MemberReport[] {
   const { options, cluster, peerManager, nowMs } = view
@@ -116,7 +116,31 @@ export function memberReports(view: NodeView): MemberReport[] {
       localHealth,
       leaving: isLeaving(memberId),
       revoked: cluster.entry.isRevoked(record.peer),
-      replicas: replicasOf(memberId)
+      replicas: replicasOf(memberId),
+      ...(record.peer === options.peer && options.hasNoCopies === true ? { hasNoCopies: true } : {})
+    })
+  }
+  for (const { peer, hello, sinceMs } of cluster.withoutCopies()) {
+    const { name, generation, multiaddrs, http } = hello
+    reports.set(peer, {
+      name,
+      peer,
+      memberId: undefined,
+      health: 'alive',
+      sinceMs: Math.max(0, Math.round(nowMs - sinceMs)),
+      generation,
+      incarnation: 0,
+      multiaddrs,
+      http,
+      self: false,
+      reached: true,
+      rttMs: undefined,
+      localHealth: undefined,
+      leaving: false,
+      revoked: false,
+      relayed: [],
+      replicas: 0,
+      hasNoCopies: true
     })
   }
   for (const member of map?.members ?? []) {

@@ -3,7 +3,7 @@ import { isClosed, memberById } from '../../core/cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { countersOf } from './counters.js'
-import { readinessReport } from './readiness.js'
+import { admission, readinessReport } from './readiness.js'
 import { failureTolerance } from '../coordinator/tolerance.js'
 import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -27,7 +27,7 @@ export function statusReport(view: NodeView): StatusReport {
     uptimeMs: Math.round(view.nowMs - view.startedMs),
     multiaddrs: view.multiaddrs(),
     http: options.http,
-    admitted: cluster.selfMember !== undefined,
+    admitted: admission(view).ok,
     needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),

@@ -202,7 +202,7 @@ export class Pulls {
     const left = replicas.filter((peer) => !asked.includes(peer))
     const replica = left.find((peer) => transport.isConnected(peer)) ?? left[0]
     if (replica !== undefined || !isForgotten || asked.length > replicas.length + FORMER_REPLICAS_MAX) return replica
-    return cluster.connectedPeers.find((peer) => cluster.isAccepted(peer) && !asked.includes(peer))
+    return cluster.acceptedPeers.find((peer) => !asked.includes(peer))
   }
 
   #finish(pull: Pull, result: PullResult): void {

@@ -14,14 +14,17 @@ const STATES: Readonly<Record<Member['health'], readonly [Tone, string]>> = {
 }
 /** A longer table scrolls, so it begins with the nodes that are in trouble. */
 const UNSCROLLED_COUNT_MAX = 8
+/** Of the members without copies, this many are named. */
+const NAMED_COUNT_MAX = 20
 
 interface NodesProps {
   readonly members: readonly Member[]
+  readonly withoutCopies: readonly string[]
   readonly chosenNode: string | undefined
   readonly onChoose: (name: string | undefined) => void
 }
 
-export function Nodes({ members, chosenNode, onChoose }: NodesProps): JSX.Element {
+export function Nodes({ members, withoutCopies, chosenNode, onChoose }: NodesProps): JSX.Element {
   const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
   const rows = members.toSorted((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
   const columns: Array<Column<Member>> = [
@@ -64,6 +67,15 @@ export function Nodes({ members, chosenNode, onChoose }: NodesProps): JSX.Elemen
         rows={rows}
         keyOf={({ name, http }) => `${name} ${http}`}
       />
+      {withoutCopies.length > 0 && (
+        <p class="muted">
+          <small>
+            Without copies: {withoutCopies.slice(0, NAMED_COUNT_MAX).join(', ')}
+            {withoutCopies.length > NAMED_COUNT_MAX &&
+              ` and ${formatCount(withoutCopies.length - NAMED_COUNT_MAX)} more`}
+          </small>
+        </p>
+      )}
     </Card>
   )
 }

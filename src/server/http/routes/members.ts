@@ -31,6 +31,7 @@ const memberSchema = s.namedObject(
     leaving: s.flag(),
     revoked: s.flag(),
     replicas: s.nullable(s.whole()),
+    hasNoCopies: s.optional(s.flag('Only for a member without copies.')),
     answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
     version: s.optional(s.nullable(s.text())),
     ready: s.optional(s.nullable(s.flag())),

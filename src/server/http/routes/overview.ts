@@ -60,6 +60,7 @@ const overviewSchema = s.namedObject('Overview', {
       masters: s.whole()
     })
   ),
+  withoutCopies: s.optional(s.list(s.text(), 'The names of the members without copies, if there are any.')),
   partitions: s.list(
     s.object({
       partition: s.whole(),
