@@ -39,6 +39,7 @@ const SEED_COUNTS = {
   '--names': 6,
   '--edits': 8,
   '--expect': 10,
+  '--no-copies': 8,
   '--store': 10,
   '--revocations': 8,
   '--relays': 8,

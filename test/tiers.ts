@@ -72,6 +72,7 @@ const LONG: readonly string[] = [
   'node/recovery.',
   'node/succession.',
   'node/tolerance.',
+  'node/without-copies.',
   'overview/simulated.',
   'process/machine-lost-page.',
   'process/two-clusters.',

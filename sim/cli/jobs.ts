@@ -14,7 +14,8 @@ import {
   revokingScenario,
   scalingScenario,
   steadyScenario,
-  storeScenario
+  storeScenario,
+  withoutCopiesScenario
 } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
@@ -38,6 +39,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `losses`: machines are lost permanently.
  * - `names`: nodes find each other by one name.
  * - `edits`: configuration files and commands disagree.
+ * - `no-copies`: members without copies come and go.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
  * - `relays`: nodes behind NAT.
@@ -56,6 +58,7 @@ export type ScenarioKind =
   | 'names'
   | 'edits'
   | 'expect'
+  | 'no-copies'
   | 'access'
   | 'revocations'
   | 'relays'
@@ -125,6 +128,12 @@ function loadOrDraw(job: Job): Scenario {
       return relayingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'expect':
       return expectingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'no-copies':
+      return withoutCopiesScenario(job.seed, {
+        durationUs,
+        operationsPerSecond: job.operationsPerSecond,
+        nodes: job.nodes
+      })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

@@ -58,6 +58,7 @@ export interface Mutant extends Edit {
     | 'names'
     | 'edits'
     | 'expect'
+    | 'no-copies'
     | 'access'
     | 'revocations'
     | 'relays'

@@ -19,6 +19,7 @@ import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
 import { Strangers } from './strangers.js'
+import { WithoutCopies } from './without-copies.js'
 
 export interface ActionContext {
   readonly world: World
@@ -71,6 +72,7 @@ export class Actions {
    */
   readonly lost: Set<string>
   readonly access: Access
+  readonly withoutCopies: WithoutCopies
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
   /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
@@ -86,6 +88,7 @@ export class Actions {
     this.access = new Access(context, this.lost)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
+    this.withoutCopies = new WithoutCopies(context.world, this.#lasting, (...given) => context.violate(...given))
     this.#strangers = new Strangers(context.world, this.#lasting)
   }
 
@@ -393,6 +396,10 @@ export class Actions {
           if (action.restartUs !== undefined)
             this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
         }
+        return
+      case 'without-copies':
+        note(`${action.count} members without copies come and go`)
+        this.withoutCopies.begin(action, selection.random)
         return
       case 'start-all':
         note('start all')

@@ -82,7 +82,9 @@ export class Clients {
   #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
     // Clients do not know that a node was revoked.
-    const running = [...this.#world.nodes.values()].filter(({ driver }) => driver !== undefined)
+    const running = [...this.#world.nodes.values(), ...this.#world.withoutCopies].filter(
+      ({ driver }) => driver !== undefined
+    )
     const node = running.length === 0 ? undefined : running[random.below(running.length)]
     const dice = random.below(load.sets + load.deletes + load.gets)
     const kind = dice < load.sets ? 'set' : dice < load.sets + load.deletes ? 'delete' : 'get'

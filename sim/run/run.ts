@@ -232,6 +232,7 @@ class Run {
       if (!this.#isOver) {
         await this.#store?.close()
         if (scenario.expect.heals) await this.#actions.access.settle()
+        if (scenario.expect.heals) await this.#actions.withoutCopies.settle()
         linearizations = await verify({
           world,
           scenario,
@@ -245,6 +246,7 @@ class Run {
             this.#violate(invariant, text, node)
           }
         })
+        if (scenario.expect.heals) await this.#actions.withoutCopies.checkForgotten(this.#actions.lost)
         this.#store?.checkDisks()
         this.#cutPower()
       }
@@ -281,6 +283,7 @@ class Run {
   #totals(): RunResult['totals'] {
     const totals = new Totals()
     totals.addAll(this.#store?.totals.counts ?? {})
+    totals.addAll(this.#actions.withoutCopies.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {
       if (disk instanceof SegmentDisk)
@@ -396,6 +399,7 @@ class Run {
     this.#actions.end()
     world.network.heal()
     world.network.setDefault(calmLink)
+    for (const node of world.withoutCopies) node.pausedUntilUs = 0
     for (const node of world.nodes.values()) {
       node.pausedUntilUs = 0
       node.slowness = 1
@@ -440,6 +444,10 @@ class Run {
     this.#clients.nodeEnded(node)
     this.#store?.nodeEnded(node)
     const { fatal, processNumber } = node
+    if (node.hasNoCopies) {
+      if (fatal !== undefined) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
+      return
+    }
     const startAgain = (): void => {
       this.#world.events.after(SUPERVISOR_US, () => {
         if (node.processNumber === processNumber) this.#world.startIfStopped(node.name)

@@ -156,6 +156,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     about: required('about', selector),
     says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
   }),
+  'without-copies': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
   strangers: form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
   disk: form({
     node,

@@ -144,6 +144,11 @@ export type Fault =
    * closing their connections.
    */
   | { readonly do: 'strangers'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
+  /**
+   * Until the faults end, `count` members without copies run at a time, and clients use them too. At random intervals
+   * of up to `lifeUs`, each pauses, is cut off, or is replaced by a new one.
+   */
+  | { readonly do: 'without-copies'; readonly count: number; readonly lifeUs: number }
   | {
       readonly do: 'disk'
       readonly node: NodeSelector

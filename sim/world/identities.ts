@@ -31,6 +31,9 @@ const STRANGERS_HOST = '/ip4/10.9.9.9/'
  */
 export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
 
+/** The address of a member without copies. Like a stranger, it is not watched. @param number from 1 */
+export const addressWithoutCopiesAt = (number: number): Multiaddr => strangerAddressAt(10_000 + number)
+
 export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
 
 /** A node's addresses in networks that no other node is on, such as the container networks of its machine. */

@@ -76,6 +76,8 @@ export class VirtualNode implements Machine {
   knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
+  /** See `World.startWithoutCopies`. */
+  hasNoCopies = false
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /**
@@ -164,6 +166,7 @@ export class VirtualNode implements Machine {
         origin: this.origin,
         join: this.join,
         invite: this.invite,
+        hasNoCopies: this.hasNoCopies,
         http: '',
         version: '0.0.0',
         knownClusterVersion: this.knownClusterVersion,

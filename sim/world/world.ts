@@ -15,7 +15,13 @@ import { NODES_NAME } from '../network/name-server.js'
 import { VirtualNetwork } from '../network/virtual-network.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import type { Clock, SegmentSetup } from '../scenario/scenario.js'
-import { addressAt, isStrangerAddress, newAddressAt, unreachableAddressesAt } from './identities.js'
+import {
+  addressAt,
+  addressWithoutCopiesAt,
+  isStrangerAddress,
+  newAddressAt,
+  unreachableAddressesAt
+} from './identities.js'
 import { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
 import { VirtualNode } from './virtual-node.js'
@@ -81,6 +87,8 @@ export class World {
    * node can tell the copy from the original any more (see the method `copy`).
    */
   readonly #copyEnds: Array<() => void> = []
+  /** The members without copies that are running or starting. They are not in `nodes`. */
+  readonly withoutCopies = new Set<VirtualNode>()
   /** Called when a process has ended for any reason. */
   onEnd: (node: VirtualNode) => void = () => {}
   /** Called when a node has left its cluster, so that its process can be shut down permanently. */
@@ -94,6 +102,7 @@ export class World {
   /** Node names by address and by peer id. */
   readonly #names = new Map<string, string>()
   #addressChangeCount = 0
+  #withoutCopiesCount = 0
 
   constructor(options: WorldOptions) {
     this.#options = options
@@ -270,6 +279,42 @@ export class World {
     })
     copy.start()
     return copy
+  }
+
+  /**
+   * Starts a member without copies, which joins at the addresses of all nodes. Its name gives its peer id, so it must
+   * be unique. Watchers do not see it.
+   * @param prepare may change the node before it starts
+   */
+  startWithoutCopies(name: string, prepare: (node: VirtualNode) => void = () => {}): VirtualNode {
+    const ended = (node: VirtualNode): void => {
+      this.endWithoutCopies(node)
+    }
+    const node = new VirtualNode(
+      { ...this.#surroundings, watcher: undefined, ended },
+      {
+        name,
+        address: addressWithoutCopiesAt(++this.#withoutCopiesCount),
+        unreachable: [],
+        disk: new VirtualDisk({ defer: this.#diskSpeed(name) }),
+        clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }),
+        chance: new Prng(`${this.#options.seed}/${name}/crashes`),
+        origin: { kind: 'joiner' },
+        join: [...this.nodes.values()].map(({ address }) => address)
+      }
+    )
+    node.hasNoCopies = true
+    node.knownClusterVersion = this.knownClusterVersion
+    prepare(node)
+    this.withoutCopies.add(node)
+    node.start()
+    return node
+  }
+
+  /** Ends the process of a member without copies, which never returns. */
+  endWithoutCopies(node: VirtualNode): void {
+    node.end()
+    if (this.withoutCopies.delete(node)) this.onEnd(node)
   }
 
   /** Starts a node's process with the disk's current content. */

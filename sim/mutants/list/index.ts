@@ -22,6 +22,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { withoutCopiesMutants } from './without-copies.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...storageMutants,
   ...segmentLogMutants,
   ...sessionMutants,
+  ...withoutCopiesMutants,
   ...snapshotMutants,
   ...membershipMutants,
   ...nameMutants,

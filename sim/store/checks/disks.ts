@@ -109,7 +109,7 @@ function difference(
   position: Position,
   model: Model
 ): string | undefined {
-  const own = { ...range, revision, timeMs: catalog?.timeMs ?? 0 }
+  const own = { ...range, revision, timeMs: catalog?.timeMs ?? 0, forgottenMs: catalog?.forgottenMs ?? 0 }
   if (show(own) !== show({ ...position, step: undefined }))
     return `it has ${show(own)} instead of ${show({ ...position, step: undefined })}`
   const expected = new Map(

@@ -185,7 +185,9 @@ export class Model {
     else this.#ending.add(timeline)
   }
 
-  #commands(partition: Partition, { origins, timeMs = 0, aheadMs = 0, removals = [] }: CommandEntry): void {
+  #commands(partition: Partition, { origins, timeMs = 0, aheadMs = 0, removals = [], forgetMs }: CommandEntry): void {
+    if (forgetMs !== undefined) partition.forget(forgetMs)
+    if (forgetMs !== undefined) this.#totals.add('logs: sessions were forgotten')
     if (timeMs > partition.timeMs) {
       partition.timeMs = timeMs
       this.times.push({ loggedUs: partition.loggedUs, partition: partition.id, timeMs })
@@ -193,11 +195,19 @@ export class Model {
     }
     for (const removal of removals) if (partition.holds(removal.bucket)) this.#remove(partition, removal)
     for (const origin of origins) {
-      const floor = partition.admit(origin.peer, origin)
-      for (const { sequence, write } of origin.commands) {
+      const floor = partition.admit(origin.peer, {
+        ...origin,
+        newestMs: Math.max(...origin.commands.map(({ beganMs = 0 }) => beganMs))
+      })
+      for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
         if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
-        else if (sequence >= floor && this.#write(partition, origin.peer, write, aheadMs)) this.#applied.add(name)
+        else if (
+          sequence >= floor &&
+          beganMs > partition.forgottenMs &&
+          this.#write(partition, origin.peer, write, aheadMs)
+        )
+          this.#applied.add(name)
       }
     }
   }

@@ -9,10 +9,11 @@ export interface Position {
   readonly last: number
   readonly revision: number
   readonly timeMs: number
+  readonly forgottenMs: number
 }
 
 /** Which commands of a node the partition still takes (`src/core/kv/DESIGN.md`, "At most once"). */
-type Door = Pick<OriginCommands, 'generation' | 'floor'>
+type Door = Pick<OriginCommands, 'generation' | 'floor'> & { readonly newestMs: number }
 
 export class Partition implements Position {
   readonly id: number
@@ -21,6 +22,8 @@ export class Partition implements Position {
   last: number
   revision = 0
   timeMs = 0
+  /** Commands that began up to this time take no effect. */
+  forgottenMs = 0
   /**
    * The index of the last entry that was replayed, and when that entry or any before it was first passed to a disk,
    * whichever is later.
@@ -47,9 +50,9 @@ export class Partition implements Position {
 
   /** The entry with this index has been replayed. */
   passed(index: number): void {
-    const { step, first, last, revision, timeMs } = this
+    const { step, first, last, revision, timeMs, forgottenMs } = this
     this.index = index
-    this.positions.set(index, { step, first, last, revision, timeMs })
+    this.positions.set(index, { step, first, last, revision, timeMs, forgottenMs })
   }
 
   /** @returns the lowest sequence number of this process that may still take effect here */
@@ -57,8 +60,14 @@ export class Partition implements Position {
     const known = this.#doors.get(peer) ?? door
     if (door.generation < known.generation) return Infinity
     const floor = door.generation > known.generation ? door.floor : Math.max(door.floor, known.floor)
-    this.#doors.set(peer, { generation: door.generation, floor })
+    this.#doors.set(peer, { generation: door.generation, floor, newestMs: Math.max(door.newestMs, known.newestMs) })
     return floor
+  }
+
+  forget(upToMs: number): void {
+    this.forgottenMs = Math.max(this.forgottenMs, upToMs)
+    for (const [peer, { newestMs }] of this.#doors)
+      if (newestMs > 0 && newestMs <= this.forgottenMs) this.#doors.delete(peer)
   }
 
   /** The right half begins as if it had applied one entry. */
@@ -80,6 +89,7 @@ export class Partition implements Position {
     this.step = Math.max(this.step, other.step)
     this.revision = Math.max(this.revision, other.revision)
     this.timeMs = Math.max(this.timeMs, other.timeMs)
+    this.forgottenMs = Math.max(this.forgottenMs, other.forgottenMs)
     for (const [peer, door] of other.#doors) this.admit(peer, door)
   }
 }

@@ -100,7 +100,7 @@ export class Actor {
    */
   withNode(use: (node: VirtualNode) => void, avoided?: string): void {
     const { world } = this.stage
-    const open = world.running().filter((node) => node.isOpen)
+    const open = [...world.running(), ...world.withoutCopies].filter((node) => node.isOpen)
     const others = open.filter(({ name }) => name !== avoided)
     if (open.length > 0) use(this.pick(others.length > 0 ? others : open))
     else
