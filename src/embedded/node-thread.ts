@@ -14,6 +14,7 @@ import type {
   TransactionAnswer,
   WatchRequest
 } from '../client/database/index.js'
+import { runtimeProblem } from '../runtime/runtime-problem.js'
 import { Calls } from './calls.js'
 import { batching } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
@@ -65,6 +66,8 @@ function workerFile(): URL {
 }
 
 function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
+  const problem = runtimeProblem()
+  if (problem !== undefined) throw refusal('open_failed', problem)
   const file = workerFile()
   try {
     // The host's flags and NODE_OPTIONS are meant for its own code: `--input-type` would stop the worker, and loaders

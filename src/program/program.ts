@@ -27,6 +27,7 @@ import {
   guardMemory,
   limitYoungGeneration,
   nowMs,
+  runtimeProblem,
   setHeapGrowth,
   stderrStream
 } from '../runtime/index.js'
@@ -107,6 +108,11 @@ function limitMemory(
 
 /** Starts a node, which keeps the process running. @returns the exit code */
 async function runNode(options: Options): Promise<number> {
+  const unfit = runtimeProblem()
+  if (unfit !== undefined) {
+    process.stderr.write(`${unfit}\n`)
+    return FAILED
+  }
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
     for (const problem of resolved.problems) process.stderr.write(`${formatProblem(problem)}\n`)

@@ -149,7 +149,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
   embedded: {
     modules: ['client/database'],
-    files: ['protocols/kv/limits.ts'],
+    files: ['protocols/kv/limits.ts', 'src/runtime/runtime-problem.ts'],
     packages: ['node:fs', 'node:worker_threads'],
     pure: false
   },

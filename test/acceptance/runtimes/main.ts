@@ -2,17 +2,16 @@
  * `npm run suite -- runtimes`: the conformance cases with `gokeydb/client` in Deno and Bun, which come from their
  * makers' npm packages. Chromium runs them in the suite `page`.
  */
+import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, suite } from '../../harness.js'
-import { loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { loneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { outputOf, start } from '../package/stranger.js'
 
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
+const BUN = 'bun@1.5.0'
 /** Deno allows the client nothing but the network. */
-const COMMANDS = {
-  'deno@2.9.6': ['deno', 'run', '--no-lock', '--allow-net'],
-  'bun@1.5.0': ['bun', 'run', '--no-install']
-}
+const COMMANDS = { 'deno@2.9.6': ['deno', 'run', '--no-lock', '--allow-net'], [BUN]: ['bun', 'run', '--no-install'] }
 
 suite('gokeydb/client', ({ test }) => {
   for (const [runtime, words] of Object.entries(COMMANDS)) {
@@ -27,6 +26,28 @@ suite('gokeydb/client', ({ test }) => {
         } finally {
           await node.kill()
         }
+      },
+      { limitMs: 300_000 }
+    )
+  }
+})
+
+suite('a node on Bun', ({ test }) => {
+  const library = JSON.stringify(new URL('../../../src/index.js', import.meta.url).href)
+  const starts = {
+    'the command': [MAIN, ...loneFlags(temporaryDirectory())],
+    open: ['--eval', `await (await import(${library})).open()`]
+  }
+  for (const [name, words] of Object.entries(starts)) {
+    test(
+      `says that it needs Node.js: ${name}`,
+      () => {
+        const { status, stderr } = spawnSync('npx', ['-y', '-p', BUN, 'bun', '--no-install', ...words], {
+          encoding: 'utf8',
+          timeout: 240_000
+        })
+        expect.is(status, 1)
+        expect.match(stderr, /needs Node.js/)
       },
       { limitMs: 300_000 }
     )
