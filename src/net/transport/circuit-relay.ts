@@ -5,6 +5,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { lpStream } from '@libp2p/utils'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { Reader } from '../../base/index.js'
+import { relayOfMultiaddr } from './addresses.js'
 import { HOP_PROTOCOL, STOP_PROTOCOL } from './channel-table.js'
 import { toError } from './errors.js'
 import type * as Packages from './libp2p-packages.js'
@@ -56,8 +57,7 @@ export class CircuitRelay {
         handle: (protocol, handler, options) => registrar.handle(protocol, this.#forMembers(handler), options)
       }),
       connectionManager: withParts(components.connectionManager, {
-        getConnections: (peer) => (peer === undefined ? [] : this.#connectionsTo(peer)),
-        openConnection: () => Promise.reject(new Error('the relay is not connected'))
+        getConnections: (peer) => (peer === undefined ? [] : this.#connectionsTo(peer))
       }),
       connectionGater: this.#gater()
     })
@@ -85,6 +85,9 @@ export class CircuitRelay {
 
   /** Connects to the peer of `…/p2p/RELAY/p2p-circuit/p2p/PEER`. The relay must be a connected member. */
   async dial(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+    // Others can make this node dial any address, and the package would store the relay of each for ever.
+    if (this.#memberConnection(relayOfMultiaddr(address) ?? '') === undefined)
+      throw new Error('the relay is not a connected member')
     const { upgrader } = this.#components
     const timeout = new AbortController()
     const timer = setTimeout(() => timeout.abort(), this.#timeoutMs)

@@ -28,7 +28,8 @@ const start = (options: Partial<TransportOptions> = {}): Promise<TestNode> =>
 async function hiddenPair(relays: readonly TestNode[], ...options: Array<Partial<TransportOptions>>) {
   const pair = await Promise.all([start({ listen: [], ...options[0] }), start({ listen: [], ...options[1] })])
   for (const node of pair) {
-    for (const relay of relays) await connect(node, relay)
+    for (const relay of relays)
+      await (node.transport.multiaddrs().length > 0 ? connect(relay, node) : connect(node, relay))
     node.transport.useRelays(relays.map(({ peer }) => peer))
   }
   return pair
@@ -128,12 +129,9 @@ suite('relays', ({ test, afterEach }) => {
 
   test('give way to a direct connection, and no frame is lost or overtaken', async () => {
     const relay = await start()
-    const [a, b] = await hiddenPair(
-      [relay],
-      { listen: ['/ip4/127.0.0.1/tcp/0'], announce: ['/ip4/127.0.0.1/tcp/1'] },
-      { listen: ['/ip4/127.0.0.1/tcp/0'] }
-    )
+    const [a, b] = await hiddenPair([relay], { listen: ['/ip4/127.0.0.1/tcp/0'] }, { listen: ['/ip4/127.0.0.1/tcp/0'] })
     a.transport.setAddresses(b.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr])
+    b.transport.setAddresses(a.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr])
     await reach(a, b)
     expect.is(a.transport.relayOf(b.peer), relay.peer)
     const sent: string[] = []
@@ -157,6 +155,13 @@ suite('relays', ({ test, afterEach }) => {
     await stopTestNodes(relay)
     await until('the relay is gone', () => !a.transport.isConnected(relay.peer))
     expect.equal([disconnections(a, b), disconnections(b, a), a.transport.counters().streamsLost], [0, 0, 0])
+  })
+
+  test('that are named in an address are neither dialled nor remembered', async () => {
+    const [a, relay] = await Promise.all([start(), start()])
+    a.transport.dial(`${addressOf(relay)}/p2p-circuit/p2p/${(await createIdentity()).peer}` as Multiaddr)
+    await until('the dial has failed', () => a.of('dial-failed').length > 0)
+    expect.equal(await a.transport.remembered(), { peers: 0, stored: 0 })
   })
 
   test('serve only members, and drop one that no longer is', async () => {
