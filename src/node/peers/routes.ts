@@ -139,6 +139,7 @@ export class Routes {
     const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
     if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return
     this.#sent = { text, atMs: nowMs }
-    for (const peer of this.#peers.audience()) this.#node.outbox.cluster(peer, report)
+    // Also to the relays: what they pass on is no frame to them, so they would close the connection as idle.
+    for (const peer of new Set([...this.#peers.audience(), ...this.#relays])) this.#node.outbox.cluster(peer, report)
   }
 }
