@@ -4,8 +4,9 @@ import { gatherings, type Gatherers } from './gatherings.js'
 
 const EXHAUSTED: readonly Gatherers[] = [
   { expected: 2, nodeCount: 2, faultsMax: 4, wipesMax: 1 },
-  { expected: 2, nodeCount: 3, faultsMax: 1, wipesMax: 0, holdsBack: false },
-  { expected: 3, nodeCount: 3, faultsMax: 1, wipesMax: 1, holdsBack: false }
+  { expected: 2, nodeCount: 3, faultsMax: 1, wipesMax: 0, statuses: 'single' },
+  { expected: 3, nodeCount: 3, faultsMax: 0, wipesMax: 0 },
+  { expected: 3, nodeCount: 3, faultsMax: 1, wipesMax: 1, statuses: 'together' }
 ]
 
 suite('founding with fewer than twice the expected starts', ({ test }) => {
@@ -44,15 +45,16 @@ suite('founding with fewer than twice the expected starts', ({ test }) => {
 })
 
 suite('the exploration of nodes that start alike', ({ test }) => {
-  test(
-    'finds two clusters from twice the expected starts',
-    () => {
-      expect.ok(search(gatherings({ expected: 1, nodeCount: 2, faultsMax: 0, wipesMax: 0 })).split !== undefined)
-      expect.ok(
-        wander(gatherings({ expected: 2, nodeCount: 4, faultsMax: 40, wipesMax: 0 }), { lives: 300, steps: 200 })
-          .split !== undefined
-      )
-    },
-    { limitMs: 240_000 }
-  )
+  test('finds two clusters if twice the expected nodes start in two groups that never meet', () => {
+    const model = gatherings({ expected: 2, nodeCount: 4, faultsMax: 0, wipesMax: 0 })
+    const { split } = search({
+      ...model,
+      successors: (world, visit) => {
+        model.successors(world, (next, event, isFault) => {
+          if (/^node[12].*[12]$|^node[34].*[34]$/.test(event)) visit(next, event, isFault)
+        })
+      }
+    })
+    expect.ok(split !== undefined)
+  })
 })

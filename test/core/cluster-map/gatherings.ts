@@ -12,7 +12,7 @@ import { NO_PROMISES, setupOf } from './harness.js'
 import { Interned } from './worlds.js'
 
 export const expectingSetup = (number: number, count: number, wipes = 0): FoundingSetup => ({
-  ...setupOf(number, { role: 'expecting', wipes, partitionCount: 1 }),
+  ...setupOf(number, { role: 'expecting', count: number, wipes, partitionCount: 1 }),
   expected: { count, place: (members) => [[...members.keys()].slice(0, 3)] }
 })
 
@@ -27,8 +27,11 @@ export interface Gatherers {
   readonly faultsMax: number
   /** How many of the faults may be lost disks. */
   readonly wipesMax: number
-  /** False leaves out statuses that are held back, which make for too many worlds with three nodes. */
-  readonly holdsBack?: boolean
+  /**
+   * Three nodes with faults have too many worlds, unless no status is held back (`single`), or a node also hears all
+   * others in one event (`together`). Default: `late`, without such a limit.
+   */
+  readonly statuses?: 'late' | 'single' | 'together'
 }
 
 interface Gatherer {
@@ -60,7 +63,7 @@ export function gatherings({
   nodeCount,
   faultsMax,
   wipesMax,
-  holdsBack = true
+  statuses: arrival = 'late'
 }: Gatherers): Model<GatheringWorld> {
   const gatherers = new Interned<Gatherer>()
   const statuses = new Interned<Status>()
@@ -88,6 +91,8 @@ export function gatherings({
       fellow: { peer, name, clusterVersion: 1, status: ownStatus(setup(node), record, phase) }
     }))
   }
+  const hear = (node: Gatherer, { id, fellow }: Status): Gatherer =>
+    remembered(node, id, () => after(node, { kind: 'status', fellow }))
   const isWaiting = ({ nodes }: GatheringWorld, peer: PeerId): boolean =>
     nodes.some((node) => statusOf(node)?.fellow.peer === peer)
 
@@ -130,15 +135,13 @@ export function gatherings({
           )
         const own = statusOf(node)
         if (own === undefined || state.phase.kind !== 'gathering') continue
-        for (const { id, fellow } of [...world.nodes.flatMap((other) => statusOf(other) ?? []), ...world.held]) {
-          const isLate = !world.nodes.some((other) => statusOf(other)?.id === id)
-          if (fellow.peer !== own.fellow.peer)
-            become(
-              remembered(node, id, () => after(node, { kind: 'status', fellow })),
-              `hears ${fellow.name}`,
-              false,
-              isLate ? world.held.filter((each) => each.id !== id) : world.held
-            )
+        const present = world.nodes.flatMap((other) => (other === node ? [] : (statusOf(other) ?? [])))
+        if (arrival === 'together') become(present.reduce(hear, node), 'hears all', false)
+        else for (const status of present) become(hear(node, status), `hears ${status.fellow.name}`, false)
+        for (const status of world.held) {
+          const rest = world.held.filter((other) => other !== status)
+          if (status.fellow.peer !== own.fellow.peer && !present.includes(status))
+            become(hear(node, status), `hears ${status.fellow.name} late`, false, rest)
         }
         for (const { peer, name } of state.phase.fellows.values()) {
           const isFault = isWaiting(world, peer)
@@ -157,7 +160,7 @@ export function gatherings({
         )
         // To keep the worlds few, only a status with a proposal or a promise is held back.
         const { proposal, promised } = own.fellow.status
-        if (holdsBack && (proposal ?? promised) !== undefined && !world.held.includes(own))
+        if (arrival === 'late' && (proposal ?? promised) !== undefined && !world.held.includes(own))
           visit({ ...world, held: [...world.held, own], faults: world.faults + 1 }, `node${number}: held back`, true)
       }
     }
