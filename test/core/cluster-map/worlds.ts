@@ -160,6 +160,7 @@ export function rulesOf(faults: Faults): Rules {
             sent.push({ to, input: { kind: 'refusal', ...sender, code: message.code, clusterId: message.clusterId } })
           break
         }
+        case 'announce': // only with `expect`
         case 'offer-map': // already sent to all nodes
         case 'wake': // a timer may fire at any time
       }
