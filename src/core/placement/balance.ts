@@ -1,6 +1,8 @@
 import { assert } from '../../base/index.js'
 import { assign } from './min-cost-flow.js'
 import { repair } from './repair.js'
+import { NO_ZONES, Spread } from './zones.js'
+import type { ZoneOf } from './zones.js'
 
 /** Where replicas are currently assigned, and which members are allowed to hold replicas. */
 export interface BalanceInput<Member> {
@@ -21,6 +23,15 @@ export interface BalanceInput<Member> {
   /** Only creates missing copies and replaces replicas on removed members, without balancing. */
   readonly repairsOnly?: boolean
   /**
+   * Whether a repair also moves replicas that could be spread over the zones more evenly. Default: unless
+   * `repairsOnly`.
+   */
+  readonly spreads?: boolean
+  /** Default: no member has a zone. */
+  readonly zoneOf?: ZoneOf<Member>
+  /** A set that has members in this zone gets one of them as its preferred master. */
+  readonly preferredZone?: string | undefined
+  /**
    * Returns true if a partition, given by its position in `partitions`, must not get a new replica on a member.
    * Default: every member may get every partition.
    */
@@ -33,6 +44,8 @@ export interface BalanceInput<Member> {
  * preferred master. As few replicas as possible are moved. Once the replica sets are chosen, as few preferred masters
  * as possible are changed. A balanced input is returned unchanged. In each set, the members that stay keep their order,
  * except that a new preferred master moves to the front. New members are added at the end.
+ *
+ * With zones, every set is first of all spread evenly over them. The counts are then as equal as that allows.
  */
 export function balance<Member>({
   partitions,
@@ -40,6 +53,9 @@ export function balance<Member>({
   receivers = members,
   replicaCount,
   repairsOnly = false,
+  spreads = !repairsOnly,
+  zoneOf = NO_ZONES,
+  preferredZone,
   avoids = () => false
 }: BalanceInput<Member>): Member[][] {
   assert(members.length > 0 && replicaCount > 0, 'there must be a member and a copy to place')
@@ -56,6 +72,7 @@ export function balance<Member>({
   const memberCount = members.length
   const copies = Math.min(replicaCount, memberCount)
   const toMembers = (set: readonly number[]): Member[] => set.map((number) => members[number] as Member)
+  const zones = members.map(zoneOf)
   if (repairsOnly || receivers.length < memberCount) {
     const able = receivers.map((member) => numbers.get(member)).filter((number) => number !== undefined)
     return repair({
@@ -63,11 +80,21 @@ export function balance<Member>({
       receivers: able,
       memberCount,
       copies,
+      spreads,
+      zoneOf: (number) => zones[number],
       avoids: (set, number) => avoids(set, members[number] as Member)
     }).map(toMembers)
   }
-  const sets = chooseSets(present, firsts, { memberCount, copies })
-  const masters = chooseMasters(sets, firsts, memberCount)
+  const mayLead = (set: readonly number[]): readonly number[] => {
+    const preferred = preferredZone === undefined ? [] : set.filter((number) => zones[number] === preferredZone)
+    return preferred.length > 0 ? preferred : set
+  }
+  const sets = chooseSets(present, firsts, { zones, copies, leaders: mayLead([...zones.keys()]) })
+  const masters = chooseMasters(
+    sets.map(mayLead),
+    firsts,
+    zones.map(() => 0)
+  )
   return sets.map((set, partition) => {
     const master = masters[partition] as number
     return toMembers([master, ...set.filter((number) => number !== master)])
@@ -76,45 +103,91 @@ export function balance<Member>({
 
 const NONE = -1
 
+interface SetOptions {
+  /** For each member, its zone. */
+  readonly zones: ReadonlyArray<string | undefined>
+  readonly copies: number
+  /** The members that should be masters. */
+  readonly leaders: readonly number[]
+}
+
 /** Chooses the members of each replica set. Members that stay come first, in their previous order. */
 function chooseSets(
   present: readonly number[][],
   firsts: readonly number[],
-  { memberCount, copies }: { readonly memberCount: number; readonly copies: number }
+  { zones, copies, leaders }: SetOptions
 ): number[][] {
-  const allMembers = Array.from({ length: memberCount }, (_, number) => number)
-  const allowed = present.map(() => allMembers)
-  const kept = keepFirsts(firsts, memberCount)
+  const isLeader = new Set(leaders)
+  const kept = keepFirsts(
+    firsts.map((first) => (isLeader.has(first) ? first : NONE)),
+    leaders.length
+  )
   const numbers = present.map((_, partition) => partition)
-  const candidates = present.map((set, partition) => (kept[partition] === NONE ? set : set.slice(0, 1)))
+  const candidates = present.map((set, partition) =>
+    kept[partition] === NONE ? set.filter((number) => isLeader.has(number)) : set.slice(0, 1)
+  )
   const preferred = assign({
-    memberCount,
+    poolOf: zones.map((_, number) => (isLeader.has(number) ? 0 : 1)),
+    totals: [present.length, 0],
     perPartition: 1,
-    allowed,
+    allowed: present.map(() => leaders),
     present: candidates,
     preferred: kept,
     order: numbers
-  }).map(([master]) => master as number)
+  }).given.map(([master]) => master as number)
   // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance
   // to keep their replicas where they are. A partition with no replica on its tentative master comes last: if some
   // replica has to move anyway, it is best to move one of this partition's replicas to that master.
   const hasPreferred = (partition: number): boolean =>
     present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
-  const sets = assign({ memberCount, perPartition: copies, allowed, present, preferred, order })
+  const spread = new Spread(zones, copies)
+  const allMembers = [...zones.keys()]
+  const allowed = present.map(() => allMembers)
+  const { given: sets, overloaded } = assign({
+    ...spread.pools(present.length),
+    spread,
+    perPartition: copies,
+    allowed,
+    present,
+    preferred,
+    order
+  })
+  assert(overloaded.size === 0, 'the shares leave room for every partition')
   return sets.map((set, partition) => {
     const stayed = (present[partition] ?? []).filter((number) => set.includes(number))
     return [...stayed, ...set.filter((number) => !stayed.includes(number)).sort((a, b) => a - b)]
   })
 }
 
-/** Chooses the first member of each set. As many sets as possible keep their present first member. */
-function chooseMasters(sets: readonly number[][], firsts: readonly number[], memberCount: number): number[] {
-  const present = sets.map((set, partition) => set.filter((number) => number === firsts[partition]))
-  const preferred = sets.map(() => NONE)
-  const order = sets.map((_, partition) => partition)
-  return assign({ memberCount, perPartition: 1, allowed: sets, present, preferred, order }).map(
-    ([master]) => master as number
+/**
+ * Chooses the first member of each set among the `allowed` ones. As many sets as possible keep their present first
+ * member. If zones rule out equal shares, the overloaded members become pools of their own, which get only the
+ * partitions that have no other choice.
+ * @param poolOf for each member, its pool. The allowed members of a partition are all in one pool.
+ */
+function chooseMasters(
+  allowed: ReadonlyArray<readonly number[]>,
+  firsts: readonly number[],
+  poolOf: readonly number[]
+): number[] {
+  const present = allowed.map((set, partition) => set.filter((number) => number === firsts[partition]))
+  const preferred = allowed.map(() => NONE)
+  const order = allowed.map((_, partition) => partition)
+  const totals = new Array<number>(Math.max(...poolOf) + 1).fill(0)
+  for (const pool of allowed.map(([member]) => poolOf[member as number] as number))
+    totals[pool] = (totals[pool] as number) + 1
+  const { given, overloaded } = assign({ poolOf, totals, perPartition: 1, allowed, present, preferred, order })
+  if (overloaded.size === 0) return given.map(([master]) => master as number)
+  const halves = poolOf.map((pool, member) => 2 * pool + Number(overloaded.has(member)))
+  const pools = [...new Set(halves)]
+  assert(pools.length > totals.length, 'a pool has room for its partitions, so only some of its members are overloaded')
+  return chooseMasters(
+    allowed.map((set) =>
+      set.every((number) => overloaded.has(number)) ? set : set.filter((number) => !overloaded.has(number))
+    ),
+    firsts,
+    halves.map((half) => pools.indexOf(half))
   )
 }
 
@@ -124,16 +197,16 @@ function chooseMasters(sets: readonly number[][], firsts: readonly number[], mem
  */
 function keepFirsts(firsts: readonly number[], memberCount: number): number[] {
   const kept = firsts.map(() => NONE)
-  const counts = new Array<number>(memberCount).fill(0)
+  const counts = new Map<number, number>()
   const share = Math.floor(firsts.length / memberCount)
   let extra = firsts.length % memberCount
   for (const isExtra of [false, true]) {
     firsts.forEach((first, partition) => {
       if (first === NONE || kept[partition] !== NONE) return
-      const count = counts[first] as number
+      const count = counts.get(first) ?? 0
       if (isExtra ? extra === 0 || count !== share : count >= share) return
       if (isExtra) extra--
-      counts[first] = count + 1
+      counts.set(first, count + 1)
       kept[partition] = first
     })
   }

@@ -1,11 +1,12 @@
-import { assert } from '../../base/index.js'
+import type { Pools, Spread } from './zones.js'
 
 /**
  * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and
  * members are numbered from 0.
  */
-export interface AssignmentInput {
-  readonly memberCount: number
+export interface AssignmentInput extends Pools {
+  /** If given, each partition's members are spread evenly over the zones. */
+  readonly spread?: Spread
   /** Number of members that each partition gets. */
   readonly perPartition: number
   /** For each partition, the members that it may get: at least `perPartition`. */
@@ -27,50 +28,73 @@ export interface AssignmentInput {
   readonly order: readonly number[]
 }
 
+export interface Assigned {
+  /** For each partition, its members. */
+  readonly given: number[][]
+  /** If the shares left some partitions incomplete, the members that would need larger ones. Otherwise it is empty. */
+  readonly overloaded: ReadonlySet<number>
+}
+
 /**
- * Assigns members to partitions at the lowest cost, such that every member has an equal share of the replicas, rounded
- * down or up. This is a minimum-cost flow from partitions to members, by successive shortest paths (Ahuja, Magnanti,
- * Orlin, Network Flows, 9.7). The proof, the costs and the alternatives are in `DESIGN.md`, "balance".
+ * Assigns members to partitions at the lowest cost, such that every member has an equal share of its pool's replicas,
+ * rounded down or up. This is a minimum-cost flow from partitions to members, by successive shortest paths (Ahuja,
+ * Magnanti, Orlin, Network Flows, 9.7). The proof, the costs and the alternatives are in `DESIGN.md`, "balance".
  */
-export function assign(input: AssignmentInput): number[][] {
+export function assign(input: AssignmentInput): Assigned {
   const assignment = new Assignment(input)
   assignment.givePreferred(input.present)
   assignment.keepPresent(true)
   assignment.keepPresent(false)
   assignment.givePreferred(input.allowed)
-  assignment.complete()
-  return assignment.given
+  return { overloaded: assignment.complete(), given: assignment.given }
+}
+
+/** Each member of a pool gets `share` partitions. `extraMax` of them may get one more, and `extraCount` have. */
+interface Pool {
+  readonly share: number
+  readonly extraMax: number
+  extraCount: number
 }
 
 /**
- * The state of one calculation. The nodes of the flow graph are numbered from 0: first the partitions, then the
- * members.
+ * The state of one calculation. The nodes of the flow graph are numbered from 0: first `#stride` nodes for each
+ * partition, then the members. Without zones, a partition is one node. With zones, what it may get depends on what it
+ * gives up, so it has a further node for each of its members.
  */
 class Assignment {
   /** For each partition, the members assigned to it so far. */
   readonly given: number[][]
   readonly #input: AssignmentInput
-  readonly #partitionCount: number
+  readonly #spread: Spread | undefined
+  readonly #stride: number
+  /** The node of member 0. */
+  readonly #firstMember: number
   /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
-  /** Each member gets `#share` partitions, or one more. `#extraMax` is the number of members that may get one more. */
-  readonly #share: number
-  readonly #extraMax: number
-  #extraCount = 0
+  /** For each member, its pool. */
+  readonly #pools: readonly Pool[]
   /** For the current search: the lowest known cost of reaching each node, and the previous node on that path. */
   readonly #costs: Int32Array
   readonly #cameFrom: Int32Array
 
   constructor(input: AssignmentInput) {
-    const { memberCount, perPartition, present } = input
+    const { poolOf, totals, perPartition, present, spread } = input
     this.#input = input
-    this.#partitionCount = present.length
+    this.#spread = spread?.restricts === true ? spread : undefined
+    this.#stride = this.#spread === undefined ? 1 : 1 + perPartition
+    this.#firstMember = present.length * this.#stride
     this.given = present.map(() => [])
-    this.#held = Array.from({ length: memberCount }, () => new Set())
-    this.#share = Math.floor((this.#partitionCount * perPartition) / memberCount)
-    this.#extraMax = (this.#partitionCount * perPartition) % memberCount
-    this.#costs = new Int32Array(this.#partitionCount + memberCount)
-    this.#cameFrom = new Int32Array(this.#partitionCount + memberCount)
+    this.#held = poolOf.map(() => new Set())
+    const sizes = totals.map(() => 0)
+    for (const pool of poolOf) sizes[pool] = at(sizes, pool) + 1
+    const pools = totals.map((total, pool): Pool => ({
+      share: Math.floor(total / at(sizes, pool)),
+      extraMax: total % at(sizes, pool),
+      extraCount: 0
+    }))
+    this.#pools = poolOf.map((pool) => at(pools, pool))
+    this.#costs = new Int32Array(this.#firstMember + poolOf.length)
+    this.#cameFrom = new Int32Array(this.#firstMember + poolOf.length)
   }
 
   /** Gives each partition its preferred member, if that member is listed in `edges[partition]` and has capacity. */
@@ -79,7 +103,7 @@ class Assignment {
       const given = at(this.given, partition)
       if (given.length === this.#input.perPartition || given.includes(member) || !at(edges, partition).includes(member))
         return
-      if (this.#hasCapacity(member)) this.#give(partition, member)
+      if (this.#hasCapacity(member) && this.#mayGet(given, member)) this.#give(partition, member)
     })
   }
 
@@ -87,13 +111,15 @@ class Assignment {
     const held = at(this.#held, member)
     at(this.given, partition).push(member)
     held.add(partition)
-    if (held.size > this.#share) this.#extraCount++
+    const pool = at(this.#pools, member)
+    if (held.size > pool.share) pool.extraCount++
   }
 
   #take(partition: number, member: number): void {
     const held = at(this.#held, member)
     const given = at(this.given, partition)
-    if (held.size > this.#share) this.#extraCount--
+    const pool = at(this.#pools, member)
+    if (held.size > pool.share) pool.extraCount--
     given.splice(given.indexOf(member), 1)
     held.delete(partition)
   }
@@ -106,7 +132,7 @@ class Assignment {
   keepPresent(keepsPreferred: boolean): void {
     const dead = new Uint8Array(this.#costs.length)
     for (const partition of this.#rounds()) {
-      if (dead[partition] === 1 || this.#giveLeastLoaded(partition, this.#input.present)) continue
+      if (dead[partition * this.#stride] === 1 || this.#giveLeastLoaded(partition, this.#input.present)) continue
       const end = this.#search(partition, { edges: this.#input.present, costMin: 0, keepsPreferred, dead })
       if (end !== undefined) this.#follow(end)
     }
@@ -115,19 +141,16 @@ class Assignment {
   /**
    * Gives each partition its missing members, always picking the allowed member with the most capacity. If all allowed
    * members are full, the cheapest chain of exchanges makes room.
+   * @returns `Assigned.overloaded`
    */
-  complete(): void {
+  complete(): Set<number> {
+    const dead = new Uint8Array(this.#costs.length)
     for (const partition of this.#rounds()) {
       if (this.#giveLeastLoaded(partition, this.#input.allowed)) continue
-      const end = this.#search(partition, {
-        edges: this.#input.allowed,
-        costMin: 1,
-        keepsPreferred: false,
-        dead: undefined
-      })
-      assert(end !== undefined, 'equal shares leave room for every partition')
-      this.#follow(end)
+      const end = this.#search(partition, { edges: this.#input.allowed, costMin: 1, keepsPreferred: false, dead })
+      if (end !== undefined) this.#follow(end)
     }
+    return new Set([...this.#held.keys()].filter((member) => dead[this.#firstMember + member] === 1))
   }
 
   /** The partitions that lack their first member, then those that lack their second, and so on. */
@@ -139,7 +162,13 @@ class Assignment {
 
   #hasCapacity(member: number): boolean {
     const { size } = at(this.#held, member)
-    return size < this.#share || (size === this.#share && this.#extraCount < this.#extraMax)
+    const { share, extraCount, extraMax } = at(this.#pools, member)
+    return size < share || (size === share && extraCount < extraMax)
+  }
+
+  /** Whether a partition that has `given` may get a member, if it gives up `without`. */
+  #mayGet(given: readonly number[], member: number, without?: number): boolean {
+    return !given.includes(member) && this.#spread?.allows(given, member, without) !== false
   }
 
   /**
@@ -152,7 +181,7 @@ class Assignment {
     let sizeMin = Infinity
     for (const member of at(edges, partition)) {
       const { size } = at(this.#held, member)
-      if (size >= sizeMin || !this.#hasCapacity(member) || given.includes(member)) continue
+      if (size >= sizeMin || !this.#hasCapacity(member) || !this.#mayGet(given, member)) continue
       leastLoaded = member
       sizeMin = size
     }
@@ -164,17 +193,20 @@ class Assignment {
   /**
    * Finds the cheapest path from a partition to a member with capacity, that is, a chain of exchanges. In each
    * exchange, a partition gets a member that has no capacity, and that member gives up another partition in return.
-   * Alternatively, a member with exactly `#share` partitions can take one more, if a member with `#share + 1` gives one
-   * up. The search ends early if it finds a path with cost `costMin`, the lowest possible.
+   * Alternatively, a member with exactly its share can take one more, if another of its pool gives up its extra one.
+   * The search ends early if it finds a path with cost `costMin`, the lowest possible.
    * @returns the path's last node, or undefined if there is no path
    */
-  #search(start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
+  #search(first: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
     const costs = this.#costs
+    const stride = this.#stride
+    const firstMember = this.#firstMember
+    const start = first * stride
     const queue = [start]
     let end: number | undefined
     let endCost = UNREACHED
     const reach = (node: number, from: number, cost: number): void => {
-      if (cost >= (costs[node] as number) || dead?.[node] === 1) return
+      if (cost >= (costs[node] as number) || dead[node] === 1) return
       costs[node] = cost
       this.#cameFrom[node] = from
       queue.push(node)
@@ -185,16 +217,18 @@ class Assignment {
     for (const node of queue) {
       // grows during the iteration; a node whose cost falls is visited again
       const cost = costs[node] as number
-      if (node < this.#partitionCount) {
-        const given = at(this.given, node)
-        const present = at(this.#input.present, node)
-        for (const member of at(edges, node)) {
-          if ((costs[this.#partitionCount + member] as number) <= cost || given.includes(member)) continue
-          reach(this.#partitionCount + member, node, present.includes(member) ? cost : cost + 1)
+      if (node < firstMember) {
+        const partition = Math.floor(node / stride)
+        const given = at(this.given, partition)
+        const present = at(this.#input.present, partition)
+        const without = node % stride === 0 ? undefined : given[(node % stride) - 1]
+        for (const member of at(edges, partition)) {
+          if ((costs[firstMember + member] as number) <= cost || !this.#mayGet(given, member, without)) continue
+          reach(firstMember + member, node, present.includes(member) ? cost : cost + 1)
         }
         continue
       }
-      const member = node - this.#partitionCount
+      const member = node - firstMember
       if (this.#hasCapacity(member)) {
         if (cost < endCost) {
           end = node
@@ -205,15 +239,18 @@ class Assignment {
       }
       for (const partition of at(this.#held, member)) {
         if (keepsPreferred && this.#input.preferred[partition] === member) continue
-        reach(partition, node, at(this.#input.present, partition).includes(member) ? cost : cost - 1)
+        const place = stride === 1 ? 0 : 1 + at(this.given, partition).indexOf(member)
+        reach(partition * stride + place, node, at(this.#input.present, partition).includes(member) ? cost : cost - 1)
       }
-      if (at(this.#held, member).size === this.#share) {
+      const pool = at(this.#pools, member)
+      if (at(this.#held, member).size === pool.share) {
         this.#held.forEach(({ size }, other) => {
-          if (size > this.#share) reach(this.#partitionCount + other, node, cost)
+          if (size > pool.share && this.#pools[other] === pool) reach(firstMember + other, node, cost)
         })
       }
     }
-    if (end === undefined && dead !== undefined) for (const node of queue) dead[node] = 1
+    // A partition's further nodes stand for other members after the next exchange, so they are not marked.
+    if (end === undefined) for (const node of queue) if (node >= firstMember || node % stride === 0) dead[node] = 1
     return end
   }
 
@@ -227,8 +264,8 @@ class Assignment {
       from !== NOWHERE;
       node = from, from = this.#cameFrom[node] as number
     ) {
-      if (node < this.#partitionCount) this.#take(node, from - this.#partitionCount)
-      else if (from < this.#partitionCount) this.#give(from, node - this.#partitionCount)
+      if (node < this.#firstMember) this.#take(Math.floor(node / this.#stride), from - this.#firstMember)
+      else if (from < this.#firstMember) this.#give(Math.floor(from / this.#stride), node - this.#firstMember)
     }
   }
 }
@@ -238,11 +275,8 @@ interface SearchOptions {
   readonly edges: ReadonlyArray<readonly number[]>
   readonly costMin: number
   readonly keepsPreferred: boolean
-  /**
-   * 1 for every node that a failed search has reached: later searches would fail from there too. Undefined if failed
-   * searches are not remembered.
-   */
-  readonly dead: Uint8Array | undefined
+  /** 1 for every node that a failed search has reached: later searches would fail from there too. */
+  readonly dead: Uint8Array
 }
 
 const UNREACHED = 0x7fffffff

@@ -2,6 +2,8 @@ import { balance } from './balance.js'
 import type { BalanceInput } from './balance.js'
 import { MoveBudget } from './move-budget.js'
 import type { MoveLimits } from './move-budget.js'
+import { NO_ZONES, pairsInZones } from './zones.js'
+import type { ZoneOf } from './zones.js'
 
 /** The placement to be balanced, the moves in progress, and the limits on them. */
 export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
@@ -35,10 +37,10 @@ export interface Move<Member> {
 /**
  * The next moves on the way to the placement that `balance` computes. Partitions that lack copies, or have a copy on a
  * removed member, come first. Among these, the partitions with the fewest remaining copies come first. Then come moves
- * that balance the number of replicas. Once no replica has to move, the role of preferred master (the replica that
- * should be the Raft leader) is spread evenly over the members. That moves no data, so the move limits do not apply.
- * Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a
- * partition may get a new move, because its current one would never end.
+ * that spread a set over more zones, and then those that balance the number of replicas. Once no replica has to move,
+ * the role of preferred master (the replica that should be the Raft leader) is spread evenly over the members. That
+ * moves no data, so the move limits do not apply. Partitions that are moving already are left alone, unless their
+ * replica set contains a removed member. Such a partition may get a new move, because its current one would never end.
  */
 export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input
@@ -46,7 +48,8 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
   const budget = budgetOf(input)
   const target = balance(input)
   const changes = partitions.map(
-    (from, partition) => new Change(members, { partition, from, to: target[partition] ?? from })
+    (from, partition) =>
+      new Change(members, { partition, from, to: target[partition] ?? from }, input.zoneOf ?? NO_ZONES)
   )
   const relocations = changes.filter(({ movesReplicas }) => movesReplicas)
   if (relocations.length === 0)
@@ -61,6 +64,7 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
       (a, b) =>
         Number(b.isUrgent) - Number(a.isUrgent) ||
         a.remainingCount - b.remainingCount ||
+        Number(b.spreads) - Number(a.spreads) ||
         a.move.partition - b.move.partition
     )
   const moves: Array<Move<Member>> = []
@@ -99,11 +103,13 @@ class Change<Member> {
   readonly move: Move<Member>
   readonly newcomers: readonly Member[]
   readonly remainingCount: number
+  readonly spreads: boolean
 
-  constructor(members: ReadonlySet<Member>, move: Move<Member>) {
+  constructor(members: ReadonlySet<Member>, move: Move<Member>, zoneOf: ZoneOf<Member>) {
     this.move = move
     this.newcomers = move.to.filter((member) => !move.from.includes(member))
     this.remainingCount = move.from.filter((member) => members.has(member)).length
+    this.spreads = this.newcomers.length > 0 && pairsInZones(move.to, zoneOf) < pairsInZones(move.from, zoneOf)
   }
 
   get hasRemovedMember(): boolean {

@@ -1,3 +1,6 @@
+import { NO_ZONES, othersInZone, spreadOver } from './zones.js'
+import type { ZoneOf } from './zones.js'
+
 /** The input for choosing the voters of a Raft group in which every member of the cluster may vote. */
 export interface VotersInput<Member> {
   /** The current voters, according to the group's Raft configuration. */
@@ -7,6 +10,12 @@ export interface VotersInput<Member> {
   /** The members that may vote, in a fixed order: equal inputs give equal results. */
   readonly members: readonly Member[]
   readonly countMax: number
+  /** Default: no member has a zone. */
+  readonly zoneOf?: ZoneOf<Member>
+  /** If a reachable member is in this zone, the first voter is one of them. */
+  readonly preferredZone?: string | undefined
+  /** Whether three voters are better than more, if only three survive the loss of a zone. Default: false. */
+  readonly mayBeThree?: boolean
   /** Whether the member can be reached now. */
   isPresent(member: Member): boolean
   /** Whether the member can be reached now or is expected to come back. */
@@ -26,12 +35,17 @@ const SAFE_COUNT = 3
  *   with a quorum of two, every committed entry is on two disks.
  * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no
  *   fault tolerance, and if the master is lost, the remaining voters may still reach that voter.
+ * - The voters are spread over the zones as evenly as possible. But while one cannot be reached, none gives up its vote
+ *   for that.
  */
 export function chooseVoters<Member>({
   seated,
   desired,
   members,
   countMax,
+  zoneOf = NO_ZONES,
+  preferredZone,
+  mayBeThree = false,
   isPresent,
   isAwaited,
   isCutOff
@@ -48,9 +62,24 @@ export function chooseVoters<Member>({
   if (able.length % 2 === 0 && able.length < countMax)
     able.push(...desiredFirst(staying.filter((member) => !able.includes(member) && isCutOff(member))).slice(0, 1))
   const count = Math.min(countMax, able.length)
-  if (count >= SAFE_COUNT) return able.slice(0, count % 2 === 1 ? count : count - 1)
+  const preferredFirst = (found: readonly Member[]): readonly Member[] => {
+    const first =
+      preferredZone === undefined
+        ? undefined
+        : found.find((member) => zoneOf(member) === preferredZone && isPresent(member))
+    return first === undefined ? found : [first, ...found.filter((member) => member !== first)]
+  }
+  if (count >= SAFE_COUNT) {
+    const keeping = able.every(isPresent) ? [] : able.filter((member) => seated.includes(member))
+    const choose = (size: number): Member[] =>
+      spreadOver(preferredFirst(able), size, zoneOf, (member) => keeping.includes(member))
+    const survivesZone = (voters: readonly Member[]): boolean =>
+      voters.every((member) => 2 * (1 + othersInZone(voters, member, zoneOf)) < voters.length)
+    const [most, three] = [choose(count % 2 === 1 ? count : count - 1), choose(SAFE_COUNT)]
+    return mayBeThree && keeping.length <= SAFE_COUNT && !survivesZone(most) && survivesZone(three) ? three : most
+  }
   const missed = staying.filter((member) => !isPresent(member) && !isAwaited(member))
   const kept = [...reachable, ...newcomers, ...away, ...missed]
   const staysSafe = staying.length >= SAFE_COUNT && countMax >= SAFE_COUNT && able.length > 1
-  return kept.slice(0, staysSafe ? SAFE_COUNT : 1)
+  return preferredFirst(kept).slice(0, staysSafe ? SAFE_COUNT : 1)
 }

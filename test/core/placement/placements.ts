@@ -108,7 +108,7 @@ export function bestByTryingAll(input: Case): { readonly moved: number; readonly
   return best
 }
 
-function subsets(of: readonly number[], size: number): number[][] {
+export function subsets(of: readonly number[], size: number): number[][] {
   if (size === 0) return [[]]
   return of.flatMap((first, position) => subsets(of.slice(position + 1), size - 1).map((rest) => [first, ...rest]))
 }

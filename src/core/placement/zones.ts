@@ -1,0 +1,117 @@
+/** A member's zone. A member without one shares a zone with no other. */
+export type ZoneOf<Member> = (member: Member) => string | undefined
+
+export const NO_ZONES = (): undefined => undefined
+
+/** How many of `members`, apart from `member` itself, are in its zone. */
+export function othersInZone<Member>(members: readonly Member[], member: Member, zoneOf: ZoneOf<Member>): number {
+  const zone = zoneOf(member)
+  return zone === undefined ? 0 : members.filter((other) => other !== member && zoneOf(other) === zone).length
+}
+
+/** The number of pairs that share a zone. Of two sets of one size, the one with fewer is spread more evenly. */
+export const pairsInZones = <Member>(members: readonly Member[], zoneOf: ZoneOf<Member>): number =>
+  members.reduce((sum, member) => sum + othersInZone(members, member, zoneOf), 0) / 2
+
+/**
+ * Chooses `count` members that are spread over the zones as evenly as possible, and otherwise the earliest ones. They
+ * keep their order.
+ * @param isKept members that are chosen before all others, whatever their zones
+ */
+export function spreadOver<Member>(
+  members: readonly Member[],
+  count: number,
+  zoneOf: ZoneOf<Member>,
+  isKept: (member: Member) => boolean = () => false
+): Member[] {
+  const counts = new Map<string | undefined, number>()
+  const ranked = [...members.filter(isKept), ...members.filter((member) => !isKept(member))].map((member) => {
+    const zone = zoneOf(member)
+    const earlier = counts.get(zone) ?? 0
+    if (zone !== undefined) counts.set(zone, earlier + 1)
+    return { member, rank: isKept(member) ? 0 : earlier }
+  })
+  const chosen = ranked.sort((a, b) => a.rank - b.rank).slice(0, count)
+  return members.filter((member) => chosen.some((each) => each.member === member))
+}
+
+/** Sets of members, each of which shares a number of replicas equally. Members and pools are numbered from 0. */
+export interface Pools {
+  /** For each member, its pool. */
+  readonly poolOf: readonly number[]
+  /** For each pool, the number of replicas on all its members together. */
+  readonly totals: readonly number[]
+}
+
+/**
+ * What an even spread over the zones demands of replica sets, and which shares that leaves to the members
+ * (`DESIGN.md`, "Zones"). Members are numbered from 0.
+ */
+export class Spread {
+  /** False if every set is spread evenly: there is only one zone, or no two members share one. */
+  readonly restricts: boolean
+  readonly #copies: number
+  /** For each member, the number of its zone; and for each zone, the number of its members. */
+  readonly #zones: readonly number[]
+  readonly #sizes: readonly number[]
+  /**
+   * In a set, `#fullestCount` zones have `#level` copies. The others have one fewer, or one on each of their members.
+   */
+  readonly #level: number
+  readonly #fullestCount: number
+
+  /** @param zones for each member, its zone. There are at least `copies` members. */
+  constructor(zones: ReadonlyArray<string | undefined>, copies: number) {
+    const numbers = new Map<string | number, number>()
+    const sizes: number[] = []
+    this.#zones = zones.map((zone, member) => {
+      const number = numbers.get(zone ?? member) ?? numbers.size
+      numbers.set(zone ?? member, number)
+      sizes[number] = (sizes[number] ?? 0) + 1
+      return number
+    })
+    const room = (level: number): number => sum(sizes.map((size) => Math.min(size, level)))
+    let level = 1
+    while (room(level) < copies) level++
+    this.restricts = sizes.length > 1 && sizes.length < zones.length
+    this.#copies = copies
+    this.#sizes = sizes
+    this.#level = level
+    this.#fullestCount = copies - room(level - 1)
+  }
+
+  /** Whether an incomplete set can still be spread evenly if it gets `member`, and gives up `without`. */
+  allows(set: readonly number[], member: number, without?: number): boolean {
+    const count = this.#countBeside(set, member, without)
+    if (count !== this.#level - 1 || count === 0) return count < this.#level
+    const inFullest = set.filter((each) => each !== without && this.#countBeside(set, each, without) === this.#level)
+    return inFullest.length < this.#fullestCount * this.#level
+  }
+
+  #countBeside(set: readonly number[], member: number, without: number | undefined): number {
+    let count = 0
+    for (const each of set) if (each !== without && this.#zones[each] === this.#zones[member]) count++
+    return count
+  }
+
+  /**
+   * The most equal shares that evenly spread sets allow. A zone that must hold more than its members' equal shares, or
+   * cannot hold as much, is a pool of its own. All other zones form pool 0.
+   */
+  pools(partitionCount: number): Pools {
+    const total = partitionCount * this.#copies
+    const least = (size: number): number => partitionCount * Math.min(size, this.#level - 1)
+    const most = (size: number): number => partitionCount * Math.min(size, this.#level)
+    const held = (size: number, share: number): number => Math.max(least(size), Math.min(most(size), size * share))
+    let share = 0
+    for (let step = 2 ** Math.floor(Math.log2(partitionCount)); step >= 1; step /= 2)
+      if (sum(this.#sizes.map((size) => held(size, share + step))) <= total) share += step
+    const own: number[] = []
+    const pools = this.#sizes.map((size) =>
+      held(size, share) === held(size, share + 1) ? own.push(held(size, share)) : 0
+    )
+    return { poolOf: this.#zones.map((zone) => pools[zone] as number), totals: [total - sum(own), ...own] }
+  }
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)

@@ -1,0 +1,218 @@
+import fc from 'fast-check'
+import { balance, chooseVoters, nextMoves } from '../../../src/core/placement/index.js'
+import type { VotersInput } from '../../../src/core/placement/index.js'
+import { expect, suite } from '../../harness.js'
+import {
+  anyCase,
+  copiesOf,
+  firstChangeCount,
+  firstPlaces,
+  loads,
+  membersUpTo,
+  movedCount,
+  subsets
+} from './placements.js'
+import type { Case, Placement } from './placements.js'
+
+/** Member n is in the zone that is the n-th letter; `-` stands for none. */
+const inZones =
+  (letters: string) =>
+  (member: number): string | undefined =>
+    letters[member - 1]?.replace('-', '') || undefined
+
+const zonedCase = (limits: Parameters<typeof anyCase>[0]): fc.Arbitrary<Case> =>
+  fc
+    .tuple(
+      anyCase(limits),
+      fc.string({ unit: fc.constantFrom('a', 'a', 'a', 'b', 'b', 'c', 'd', '-'), minLength: limits.membersMax + 2 }),
+      fc.constantFrom('a', 'b', undefined),
+      fc.constantFrom(0, 0, 1)
+    )
+    .map(([input, letters, preferredZone, more]) => ({
+      ...input,
+      replicaCount: input.replicaCount + more,
+      zoneOf: inZones(letters),
+      preferredZone
+    }))
+
+/** For a given sum, it is least if the numbers are as equal as possible. */
+const squares = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count * count, 0)
+
+function unevenness({ zoneOf }: Case, set: readonly number[]): number {
+  const zones = set.map((member) => zoneOf?.(member) ?? member)
+  return squares([...new Set(zones)].map((zone) => zones.filter((other) => other === zone).length))
+}
+
+function evenSets(input: Case): number[][] {
+  const sets = subsets(input.members, copiesOf(input))
+  const least = Math.min(...sets.map((set) => unevenness(input, set)))
+  return sets.filter((set) => unevenness(input, set) === least)
+}
+
+/** The least cost among all ways to take one choice for each partition. */
+function leastCost(
+  choices: readonly Placement[],
+  costOf: (placement: Placement) => number,
+  chosen: Placement = []
+): number {
+  const next = choices[chosen.length]
+  return next === undefined
+    ? costOf(chosen)
+    : Math.min(...next.map((set) => leastCost(choices, costOf, [...chosen, set])))
+}
+
+const SMALL = zonedCase({ partitionsMax: 4, membersMax: 6 })
+const LARGE = zonedCase({ partitionsMax: 40, membersMax: 9 })
+const RUNS = { numRuns: Number(process.env['ZONE_RUNS'] ?? 100) }
+
+suite('a placement in zones', ({ test }) => {
+  test('is spread evenly, then has the most equal counts, then the fewest moves, of all that there are', () => {
+    fc.assert(
+      fc.property(SMALL, (input) => {
+        const sets = evenSets(input)
+        fc.pre(sets.length ** input.partitions.length <= 5000)
+        const costOf = (placement: Placement): number =>
+          100 * squares(loads(input.members, placement)) + movedCount(input.partitions, placement)
+        const placement = balance(input)
+        for (const set of placement) expect.ok(sets.some((even) => even.join() === set.toSorted().join()))
+        expect.is(
+          costOf(placement),
+          leastCost(
+            input.partitions.map(() => sets),
+            costOf
+          )
+        )
+      }),
+      RUNS
+    )
+  })
+
+  test('has masters in the preferred zone, then in the most equal numbers, then with the fewest changes', () => {
+    fc.assert(
+      fc.property(zonedCase({ partitionsMax: 6, membersMax: 8 }), (input) => {
+        const placement = balance(input)
+        const choices = placement.map((set) => {
+          const preferred = set.filter(
+            (member) => input.preferredZone !== undefined && input.zoneOf?.(member) === input.preferredZone
+          )
+          return (preferred.length > 0 ? preferred : set).map((member) => [member])
+        })
+        fc.pre(choices.reduce((count, { length }) => count * length, 1) <= 1000)
+        const costOf = (firsts: Placement): number =>
+          100 * squares(firstPlaces(input.members, firsts)) + firstChangeCount(input.partitions, firsts)
+        placement.forEach(([first], partition) => expect.ok(choices[partition]?.flat().includes(first as number)))
+        expect.is(costOf(placement), leastCost(choices, costOf))
+      }),
+      RUNS
+    )
+  })
+
+  test('is reached step by step with as many moves as at once, and then stays', () => {
+    fc.assert(
+      fc.property(LARGE, (input) => {
+        const partitions = [...input.partitions]
+        let moved = 0
+        for (let round = 0; ; round++) {
+          const moves = nextMoves({ ...input, partitions, busy: new Set(), movesMax: 8, perMemberMax: 4 })
+          if (moves.length === 0) break
+          expect.ok(round < 100)
+          for (const { partition, from, to } of moves) {
+            moved += movedCount([from], [to])
+            partitions[partition] = to
+          }
+        }
+        expect.is(moved, movedCount(input.partitions, balance(input)))
+        const [even = []] = evenSets(input)
+        for (const set of partitions)
+          expect.equal([set.length, unevenness(input, set)], [even.length, unevenness(input, even)])
+      }),
+      RUNS
+    )
+  })
+
+  test('is the same as without zones if all members share one, or none do', () => {
+    fc.assert(
+      fc.property(anyCase({ partitionsMax: 20, membersMax: 9 }), fc.boolean(), (input, repairsOnly) => {
+        for (const zoneOf of [() => 'a', String])
+          expect.equal(balance({ ...input, repairsOnly, zoneOf }), balance({ ...input, repairsOnly }))
+      }),
+      RUNS
+    )
+  })
+
+  test('is repaired as evenly as the members that can be reached allow', () => {
+    fc.assert(
+      fc.property(LARGE, (input) => {
+        const receivers = input.members.slice(1)
+        balance({ ...input, receivers }).forEach((set) => {
+          for (const other of receivers.filter((member) => !set.includes(member)))
+            for (const member of set)
+              expect.ok(unevenness(input, [...set.filter((each) => each !== member), other]) >= unevenness(input, set))
+        })
+      }),
+      RUNS
+    )
+  })
+
+  test('spreads a set before it balances others', () => {
+    const partitions = [
+      [1, 3, 5],
+      [1, 3, 5],
+      [1, 3, 5],
+      [2, 1, 3]
+    ]
+    const moves = nextMoves({
+      partitions,
+      members: membersUpTo(6),
+      replicaCount: 3,
+      zoneOf: inZones('aabbcc'),
+      busy: new Set(),
+      movesMax: 1,
+      perMemberMax: 1
+    })
+    expect.equal(
+      moves.map(({ partition }) => partition),
+      [3]
+    )
+  })
+})
+
+function voters(letters: string, seated: readonly number[], more: Partial<VotersInput<number>> = {}): number[] {
+  return chooseVoters({
+    seated,
+    desired: seated,
+    members: membersUpTo(letters.length),
+    countMax: 5,
+    zoneOf: inZones(letters),
+    mayBeThree: true,
+    isPresent: () => true,
+    isAwaited: () => true,
+    isCutOff: () => false,
+    ...more
+  })
+}
+
+suite('the voters of the map in zones', ({ test }) => {
+  test('are spread evenly, with the fewest changes', () => {
+    expect.equal(voters('aaabbbccc', [1, 2, 3, 4, 5]), [1, 2, 4, 5, 7])
+  })
+
+  test('do not lose a vote for that while one is away', () => {
+    expect.equal(voters('aaabbbccc', [1, 2, 3, 4, 5], { isPresent: (member) => member !== 4 }), [1, 2, 3, 5, 4])
+  })
+
+  test('are three if five could not survive a zone, unless partitions have more', () => {
+    expect.equal(voters('aaabc', [1, 2, 3, 4, 5]), [1, 4, 5])
+    expect.equal(voters('aaabc', [1, 4, 5], { isPresent: (member) => member !== 4 }), [1, 5, 4])
+    expect.equal(voters('aaabc', [1, 4, 5], { mayBeThree: false }), [1, 4, 5, 2, 3])
+    expect.equal(voters('aaabb', [1, 2, 3, 4, 5]), [1, 2, 3, 4, 5])
+  })
+
+  test('begin with a member of the preferred zone, which gets a vote if it has none', () => {
+    expect.equal(voters('abcdef', [1, 2, 3, 4, 5], { preferredZone: 'f' }), [6, 1, 2, 3, 4])
+    expect.equal(
+      voters('aabbc', [3, 1, 2, 4, 5], { preferredZone: 'b', isPresent: (member) => member !== 3 }),
+      [4, 1, 2, 5, 3]
+    )
+  })
+})
