@@ -40,6 +40,9 @@ cluster:
   # fallback_without_secret: false
   #   If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while
   #   you introduce or remove the secret, instead of a fallback secret. Default false.
+  # prefer_zone: eu-west-1a
+  #   Keeps the masters and the coordinator in this zone, as far as it has copies. If nodes name different zones, the
+  #   one that most of them name counts. Default: none, so masters are spread over all nodes.
 
 storage:
   path: ./data
@@ -98,6 +101,10 @@ network:
   # mdns: true
   #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
   #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.
+  # zone: eu-west-1a
+  #   The zone of this node, such as a rack or a data centre: a name like that of a node. The copies of each partition
+  #   are spread over the zones. If nodes in several zones share this file, give each its own with --zone or
+  #   GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.
   # drain: 3s
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see

@@ -27,6 +27,7 @@ export const FORMATS = {
   Bucket: { what: 'bucket', max: BUCKET_COUNT - 1 },
   PeerId: { what: 'peer id', max: PEER_ID_SIZE_BYTES_MAX, test: isPeerId },
   NodeName: { what: 'node name', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
+  ZoneName: { what: 'zone', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
   ClusterId: { what: 'cluster id', max: CLUSTER_ID_SIZE_BYTES, test: isClusterId },
   Multiaddr: { what: 'multiaddr', max: MULTIADDR_SIZE_BYTES_MAX, test: isMultiaddrText },
   HttpAddress: { what: 'HTTP address', max: HTTP_SIZE_BYTES_MAX, test: isHttpText },

@@ -100,6 +100,7 @@ import type {
   MapSeal,
   MapSplit,
   MapToken,
+  MapZones,
   Mark,
   MasteredPartition,
   MemberGroup,
@@ -200,7 +201,9 @@ export const helloCodec = message<Hello>('hello', {
     { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' },
     { number: 20, name: 'expected', codec: uint(), absent: 'omitted' },
     { number: 24, name: 'hasNoCopies', codec: bool, absent: 'omitted', zeroIsNone: true },
-    { number: 25, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }), absent: 'omitted' }
+    { number: 25, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }), absent: 'omitted' },
+    { number: 30, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
+    { number: 31, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
   ]
 })
 
@@ -258,7 +261,9 @@ export const mapMemberCodec = message<MapMember>('map member', {
     { number: 2, name: 'name', codec: text(FORMATS.NodeName) },
     { number: 3, name: 'peer', codec: text(FORMATS.PeerId), absent: 'undefined' },
     { number: 4, name: 'leaving', codec: bool, absent: 'zero' },
-    { number: 5, name: 'leavingProcess', codec: uint(), absent: 'omitted' }
+    { number: 5, name: 'leavingProcess', codec: uint(), absent: 'omitted' },
+    { number: 6, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
+    { number: 7, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
   ]
 })
 
@@ -589,7 +594,9 @@ export const mapBindingCodec = message<MapBinding>('map binding', {
   fields: [
     { number: 1, name: 'name', codec: text(FORMATS.NodeName) },
     { number: 2, name: 'peer', codec: text(FORMATS.PeerId) },
-    { number: 3, name: 'invite', codec: text(FORMATS.PeerId), absent: 'omitted' }
+    { number: 3, name: 'invite', codec: text(FORMATS.PeerId), absent: 'omitted' },
+    { number: 4, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
+    { number: 5, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
   ]
 })
 
@@ -782,6 +789,15 @@ export const mapRevokeNodeCodec = message<MapRevokeNode>('map revoke node', {
   ]
 })
 
+export const mapZonesCodec = message<MapZones>('map zones', {
+  kind: 'zone',
+  fields: [
+    { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 2, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
+    { number: 3, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
+  ]
+})
+
 export const mapCommandCodec = oneof<MapCommand>('map command', [
   { number: 1, kind: 'bind', codec: mapBindingCodec },
   { number: 2, kind: 'admit', codec: mapBindingCodec },
@@ -804,7 +820,8 @@ export const mapCommandCodec = oneof<MapCommand>('map command', [
   { number: 19, kind: 'revoke-token', codec: mapRevokeTokenCodec },
   { number: 20, kind: 'add-invite', codec: mapAddInviteCodec },
   { number: 21, kind: 'cancel-invites', codec: mapCancelInvitesCodec },
-  { number: 22, kind: 'revoke-node', codec: mapRevokeNodeCodec }
+  { number: 22, kind: 'revoke-node', codec: mapRevokeNodeCodec },
+  { number: 24, kind: 'zone', codec: mapZonesCodec }
 ])
 
 export const changeRequestCodec = message<ChangeRequest>('change request', {
@@ -907,7 +924,15 @@ export const planReplyCodec = message<PlanReply>('plan reply', {
     { number: 1, name: 'id', codec: uint() },
     { number: 2, name: 'plan', codec: planViewCodec },
     { number: 3, name: 'underReplicatedCount', codec: uint(), absent: 'omitted' },
-    { number: 4, name: 'tolerance', codec: uint(), absent: 'omitted' }
+    { number: 4, name: 'tolerance', codec: uint(), absent: 'omitted' },
+    {
+      number: 8,
+      name: 'neededZones',
+      codec: text(FORMATS.ZoneName),
+      list: 'repeated',
+      countMax: MAP_MEMBER_COUNT_MAX,
+      absent: 'omitted'
+    }
   ]
 })
 

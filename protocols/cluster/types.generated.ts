@@ -78,6 +78,9 @@ export interface Hello {
   readonly hasNoCopies?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
+  /** As in `MapMember`. */
+  readonly zone?: string
+  readonly preferredZone?: string
   /**
    * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
    * disk from copies of it.
@@ -183,6 +186,9 @@ export interface MapMember {
    * operator's request.
    */
   readonly leavingProcess?: Generation
+  /** The zone that its node is in, and the one in which that node wants the masters. Absent if it was given none. */
+  readonly zone?: string
+  readonly preferredZone?: string
 }
 
 /**
@@ -561,6 +567,9 @@ export interface MapBinding {
   readonly peer: PeerId
   /** The key of the invite that this uses up. Absent if the cluster needs none. */
   readonly invite?: PeerId
+  /** As in `MapMember`. */
+  readonly zone?: string
+  readonly preferredZone?: string
 }
 
 /**
@@ -731,6 +740,14 @@ export interface MapRevokeNode {
   readonly force: boolean
 }
 
+/** Replaces the zones in the `MapMember` of a peer, which was started with others. Only that peer may ask for it. */
+export interface MapZones {
+  readonly kind: 'zone'
+  readonly peer: PeerId
+  readonly zone?: string
+  readonly preferredZone?: string
+}
+
 /**
  * A change of the map, one log entry of the system partition. In a log, an unknown kind is an error, because a replica
  * must understand its whole log.
@@ -771,6 +788,7 @@ export type MapCommand =
   | MapAddInvite
   | MapCancelInvites
   | MapRevokeNode
+  | MapZones
 
 /** Asks the coordinator to make a change that was requested at the sender. */
 export interface ChangeRequest {
@@ -885,6 +903,8 @@ export interface PlanReply {
   readonly underReplicatedCount?: number
   /** How many nodes may fail, no matter which ones, while everything can still be read and written. */
   readonly tolerance?: number
+  /** The zones without which not everything could be read and written. */
+  readonly neededZones?: readonly string[]
 }
 
 /** The changes of the map after epoch `after`, each of which led to the next epoch. */
@@ -1077,7 +1097,8 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start
+   * there.
    */
   readonly promise: number
 }
@@ -1228,7 +1249,8 @@ export interface FoundNeighbour {
 
 /**
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is durable.
+ * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is
+ * durable.
  */
 export interface FoundStatus {
   readonly kind: 'found-status'

@@ -171,6 +171,8 @@ function describeMapCommand(command: MapCommand): string {
     case 'bind':
     case 'admit':
       return `${command.kind} ${command.name} as ${command.peer}`
+    case 'zone':
+      return `put ${command.peer} into zone ${command.zone ?? 'none'}, preferring ${command.preferredZone ?? 'none'}`
     case 'place':
       return `place ${command.partition} from ${command.from.join(' ')} to ${command.to.join(' ')}`
     case 'leave':

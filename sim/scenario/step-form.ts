@@ -25,6 +25,7 @@ const SLICE_COMMANDS = ['split', 'seal', 'unseal', 'absorb'] as const
 const MAP_COMMANDS = Object.keys({
   bind: 1,
   admit: 1,
+  zone: 1,
   place: 1,
   leave: 1,
   lose: 1,

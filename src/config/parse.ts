@@ -21,6 +21,9 @@ export interface CommonSettings {
   /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
   readonly replicas: number
   readonly clusterName: string
+  /** The zone that the node is in, and the one in which it wants the masters. */
+  readonly zone: string | undefined
+  readonly preferredZone: string | undefined
   /**
    * The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster
    * has no secret.
@@ -122,6 +125,8 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
   return {
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
+    zone: keys['network.zone']?.value,
+    preferredZone: keys['cluster.prefer_zone']?.value,
     secret: keys.secret,
     fallback: keys.fallback,
     tls: keys.tls,

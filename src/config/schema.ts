@@ -102,7 +102,8 @@ export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(
   v.transform(toNodeName)
 )
 
-export const clusterNameSchema: ValueSchema<string> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE))
+/** The name of a cluster or a zone. */
+export const nameSchema: ValueSchema<string> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE))
 
 const IP_MESSAGE = 'must be an IP address of this machine, or 0.0.0.0 for all of them'
 

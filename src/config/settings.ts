@@ -6,7 +6,7 @@ import type { Field, MappingReader } from './reader.js'
 import {
   bindIpSchema,
   booleanSchema,
-  clusterNameSchema,
+  nameSchema,
   durationMs,
   MEMORY_MIN_TEXT,
   memorySchema,
@@ -98,7 +98,7 @@ export const SETTINGS = {
     usedIn: 'src/program/node-options.ts',
     usedAs: 'clusterName',
     option: 'clusterName',
-    ...text(clusterNameSchema),
+    ...text(nameSchema),
     default: 'gokeydb',
     comment:
       'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
@@ -144,6 +144,13 @@ export const SETTINGS = {
     default: false,
     comment:
       'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
+  },
+  'cluster.prefer_zone': {
+    usedIn: 'src/program/node-options.ts',
+    usedAs: 'preferredZone',
+    ...text(nameSchema),
+    comment:
+      'Keeps the masters and the coordinator in this zone, as far as it has copies. If nodes name different zones, the one that most of them name counts. Default: none, so masters are spread over all nodes.'
   },
   'storage.path': {
     usedIn: 'src/program/start-node.ts',
@@ -278,6 +285,13 @@ export const SETTINGS = {
     ...list(multiaddrSchema('announce')),
     comment:
       'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
+  },
+  'network.zone': {
+    usedIn: 'src/program/node-options.ts',
+    usedAs: 'zone',
+    ...text(nameSchema),
+    comment:
+      'The zone of this node, such as a rack or a data centre: a name like that of a node. The copies of each partition are spread over the zones. If nodes in several zones share this file, give each its own with --zone or GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.'
   },
   'network.drain': {
     usedIn: 'src/cli/start/stop-signals.ts',

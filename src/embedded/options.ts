@@ -109,6 +109,10 @@ export interface OpenOptions {
   readonly copies?: boolean | undefined
   /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
+  /** The rack or data centre of this node. The copies of each partition are spread over the zones. Default: none. */
+  readonly zone?: string | undefined
+  /** Keeps the masters in this zone, as far as it has copies. The zone that most members name counts. Default: none. */
+  readonly preferZone?: string | undefined
   /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */
   readonly secret?: string | undefined
   /** Instead of `secret`: a file that holds it. */

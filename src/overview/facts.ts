@@ -4,7 +4,7 @@ import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.
 export interface Facts {
   readonly status: Pick<
     StatusReport,
-    'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'clusterVersion'
+    'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'clusterVersion' | 'zones'
   >
   /** Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined

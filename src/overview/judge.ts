@@ -8,6 +8,7 @@ import { availabilityFindings, safetyFindings } from './partition-findings.js'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
 import { Votes, healthOf } from './votes.js'
 import { counted, sentence } from './words.js'
+import { Zones } from './zones.js'
 
 /** The summary repeats at most this many findings. */
 const SUMMARY_FINDINGS_MAX = 2
@@ -44,6 +45,7 @@ export function overviewOf(gathered: Facts): Overview {
     }
   })
   const failureTolerance = toleranceOf(facts, state, votes)
+  const zones = new Zones(facts, state, votes)
   const findings = [
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
@@ -52,14 +54,17 @@ export function overviewOf(gathered: Facts): Overview {
     ...conditionFindings(facts, state),
     ...safetyFindings(state, votes),
     ...relayFindings(state),
+    ...zones.findings(),
     ...planFindings(facts, state),
     ...agreementFindings(facts, state)
   ]
-  const health = verdict(findings, allIsWell(state, failureTolerance))
+  const health = verdict(findings, allIsWell(state, failureTolerance, zones))
   return {
     ...own,
     epoch: state.epoch,
     failureTolerance,
+    ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
+    ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
     health,
     members: membersOf(state, partitions),
     ...(state.withoutCopies && { withoutCopies: state.withoutCopies }),
@@ -91,7 +96,7 @@ function membersOf({ members, relayed }: ClusterState, partitions: readonly Over
     for (const name of partition.slaves) slaves.set(name, (slaves.get(name) ?? 0) + 1)
   }
   return members.map((member) => {
-    const { name, http, self, leaving, revoked } = member
+    const { name, http, self, leaving, revoked, zone } = member
     return {
       name,
       health: healthOf(member),
@@ -100,6 +105,7 @@ function membersOf({ members, relayed }: ClusterState, partitions: readonly Over
       leaving,
       revoked,
       relayed: relayedOf(relayed, name),
+      ...(zone === undefined ? {} : { zone }),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
       masters: masters.get(name) ?? 0
     }
@@ -152,7 +158,7 @@ function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterabl
 export const isPlanActive = (plan: ClusterState['plan']): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'
 
-function allIsWell({ members, partitions, plan }: ClusterState, tolerance: number | undefined): string {
+function allIsWell({ members, partitions, plan }: ClusterState, tolerance: number | undefined, zones: Zones): string {
   const safety =
     tolerance === undefined || members.length === 1
       ? ''
@@ -163,7 +169,7 @@ function allIsWell({ members, partitions, plan }: ClusterState, tolerance: numbe
     plan !== undefined && isPlanActive(plan)
       ? ` Changing to ${counted(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
       : ''
-  return `All is well: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}.${change}`
+  return `All is well: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
 }
 
 function verdict(found: readonly Finding[], summaryIfWell: string): Health {

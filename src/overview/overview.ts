@@ -1,4 +1,4 @@
-import type { MemberReport, PlanReport } from '../ports/index.js'
+import type { MemberReport, PlanReport, ZoneReport } from '../ports/index.js'
 
 /** A report as it arrives in JSON, where `undefined` has become `null`. */
 export type Json<Report> = Report extends undefined
@@ -36,7 +36,7 @@ export interface Health {
 
 export interface OverviewMember extends Pick<
   MemberReport,
-  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed'
+  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed' | 'zone'
 > {
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number
@@ -70,6 +70,10 @@ export interface Overview {
   readonly epoch: number
   /** How many more nodes can fail. Undefined while that is not known. */
   readonly failureTolerance: number | undefined
+  /** By name. Absent if no member has a zone. */
+  readonly zones?: readonly ZoneReport[]
+  /** The zone in which the masters are kept. Absent if there is none. */
+  readonly preferredZone?: string
   readonly health: Health
   readonly members: readonly OverviewMember[]
   /**

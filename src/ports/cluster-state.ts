@@ -8,6 +8,9 @@ export interface MemberState {
   readonly self: boolean
   readonly leaving: boolean
   readonly revoked: boolean
+  readonly zone?: string
+  /** Its own `--prefer-zone`, which the cluster may not follow. */
+  readonly preferredZone?: string
   /**
    * False while the configuration file names it, but no node has taken the name: at first, and after the last one was
    * declared lost.
@@ -37,6 +40,16 @@ export interface RelayedLink {
   /** The running members that both reach directly. Any of them can become their relay. */
   readonly possibleRelays: readonly string[]
 }
+
+/** The zones that have all possible relays of two members outside them. */
+export const zonesOfRelays = <Member>(
+  links: ReadonlyArray<{ readonly members: readonly Member[]; readonly possibleRelays: readonly Member[] }>,
+  zoneOf: (member: Member) => string | undefined
+): string[] =>
+  links.flatMap(({ members, possibleRelays }) => {
+    const [zone, ...others] = new Set(possibleRelays.map(zoneOf))
+    return zone === undefined || others.length > 0 || members.some((member) => zoneOf(member) === zone) ? [] : zone
+  })
 
 /** A member's end of a `RelayedLink`. */
 export interface RelayedPeer extends Pick<RelayedLink, 'through'> {
@@ -122,5 +135,7 @@ export interface ClusterState {
    * gone.
    */
   readonly isPlacedByFile: boolean
+  /** The zone in which the cluster keeps its masters, if there is one. */
+  readonly preferredZone?: string | undefined
   readonly plan: { readonly state: PlanState; readonly from: number; readonly to: number } | undefined
 }

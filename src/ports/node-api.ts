@@ -103,6 +103,14 @@ export interface StatusReport extends Counters {
    * the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
+  /** The zones of the members, by name. Absent if no member has one. */
+  readonly zones?: readonly ZoneReport[]
+}
+
+export interface ZoneReport {
+  readonly name: string
+  /** Whether all its members can fail now, in the sense of `failureTolerance`. Undefined while that is not known. */
+  readonly mayFail: boolean | undefined
 }
 
 /** A node's estimate of the time, by which keys expire. */
@@ -180,6 +188,8 @@ export interface MemberReport {
    * none.
    */
   readonly leaving: boolean
+  /** Its zone according to the cluster map. Absent if it has none. */
+  readonly zone?: string
   /** Whether an operator has shut the node out. Its `health` is then `dead`, even if it runs. */
   readonly revoked: boolean
   /**
@@ -359,6 +369,9 @@ export interface MapReport {
     /** Undefined if no process has joined with this name yet. */
     readonly peer: string | undefined
     readonly leaving: boolean
+    /** Its `--zone` and `--prefer-zone`. Absent if it has none. */
+    readonly zone?: string
+    readonly preferredZone?: string
   }>
   /** The desired voters of the system partition, which elect the coordinator. */
   readonly systemVoters: readonly string[]
@@ -405,6 +418,13 @@ export type MapChange = { readonly epoch: number } &
      * A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`).
      */
     | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove'; readonly member: string }
+    /** A member was started with another `--zone` or `--prefer-zone`. */
+    | {
+        readonly kind: 'zone'
+        readonly peer: string
+        readonly zone: string | undefined
+        readonly preferredZone: string | undefined
+      }
     /** The desired placement of a partition changed. */
     | { readonly kind: 'place'; readonly id: number; readonly from: readonly string[]; readonly to: readonly string[] }
     /** The desired voters of the system partition changed. */

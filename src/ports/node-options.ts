@@ -60,6 +60,9 @@ export interface NodeOptions {
   readonly name: NodeName
   readonly clusterName: string
   readonly origin: NodeOrigin
+  /** The zone that this node is in, and the one in which it wants the masters. */
+  readonly zone?: string | undefined
+  readonly preferredZone?: string | undefined
   /** Addresses of members to dial first, with or without `/p2p/…`. A name stands for all its addresses. */
   readonly join: readonly Multiaddr[]
   /** Whether the node also looks for others on the local network. */

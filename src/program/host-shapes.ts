@@ -181,12 +181,13 @@ const entryOf = ({ key, revision, value, expiresAtMs }: ScannedKey): Host.Stored
 const membersOf = (api: NodeApi): Host.Member[] =>
   api
     .members()
-    .map(({ name, peer, health, leaving, hasNoCopies, multiaddrs, http }) => ({
+    .map(({ name, peer, health, leaving, hasNoCopies, zone, multiaddrs, http }) => ({
       name,
       peer,
       health,
       leaving,
       ...(hasNoCopies && { hasNoCopies }),
+      ...(zone === undefined ? {} : { zone }),
       multiaddrs,
       url: http === '' ? undefined : http
     }))

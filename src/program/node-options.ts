@@ -20,6 +20,8 @@ export const nodeOptionsOf = (
   hasSecret:
     settings.secret !== undefined && (settings.fallback === undefined || settings.fallback.secret !== undefined),
   hasNoCopies: settings.hasNoCopies,
+  zone: settings.zone,
+  preferredZone: settings.preferredZone,
   memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
   version: VERSION,
   seed: randomSeed(),

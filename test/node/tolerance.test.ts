@@ -199,7 +199,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
       })
     )
     const at = (nowMs: number): number | undefined => {
-      const known = reported.at(nowMs)
+      const known = reported.at(nowMs)?.tolerance
       reported.tick(nowMs)
       return known
     }

@@ -451,7 +451,9 @@ const mapMembers: fc.Arbitrary<MapMember[]> = fc
         name: nodeName,
         peer: fc.option(peer, { nil: undefined }),
         leaving: fc.boolean(),
-        leavingProcess: process
+        leavingProcess: process,
+        zone: nodeName,
+        preferredZone: nodeName
       },
       { requiredKeys: ['id', 'name', 'peer', 'leaving'] }
     ),
@@ -691,6 +693,10 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record({ kind: fc.constant('raise' as const), clusterVersion: count, epoch }),
   fc.record({ kind: fc.constant('add-token' as const), token: mapToken, epoch }),
   mapToken.map(({ name, hash }) => ({ kind: 'revoke-token' as const, name, hash })),
+  fc.record(
+    { kind: fc.constant('zone' as const), peer, zone: nodeName, preferredZone: nodeName },
+    { requiredKeys: ['kind', 'peer'] }
+  ),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
   fc.record({ kind: fc.constant('split' as const), partitionCount }),
   fc.record({ kind: fc.constant('seal' as const), partition }),

@@ -45,7 +45,20 @@ them.`,
       value: 'COUNT',
       help: `how many nodes to run without --config (as many as before, or ${LOCAL_NODE_COUNT_DEFAULT})`
     },
-    ...startFlagsWithout('node', 'name', 'join', 'mdns', 'expect', 'announce', 'origin', 'drain', 'leave', 'no-copies'),
+    ...startFlagsWithout(
+      'node',
+      'name',
+      'join',
+      'mdns',
+      'expect',
+      'announce',
+      'zone',
+      'prefer-zone',
+      'origin',
+      'drain',
+      'leave',
+      'no-copies'
+    ),
     config: { ...START_FLAGS.config, help: 'runs the nodes of this configuration file' },
     data: { ...START_FLAGS.data, help: `where data is stored, in DIR/<node> (${SETTINGS['storage.path'].default})` },
     partitions: {

@@ -18,6 +18,7 @@ interface Member {
   readonly leaving?: boolean
   readonly revoked?: boolean
   readonly hasNoCopies?: boolean
+  readonly zone?: string
   readonly health: string
   readonly sinceMs: number
   readonly multiaddrs: readonly string[]
@@ -32,6 +33,7 @@ interface Member {
 
 const COLUMN_NAMES = [
   'NAME',
+  'ZONE',
   'STATE',
   'SINCE',
   'VERSION',
@@ -136,8 +138,10 @@ function peerAddressText({ multiaddrs }: Member): string {
 /** Renders one line per member. The queried node comes first, and is marked with `*`. */
 export function renderMembers(members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
+  const hasZones = members.some(({ zone }) => zone !== undefined)
   const rows = members.map((member) => [
     `${member.name}${member.self ? ' *' : ''}`,
+    ...(hasZones ? [member.zone ?? '-'] : []),
     member.revoked === true
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
@@ -150,5 +154,5 @@ export function renderMembers(members: readonly Member[]): string {
     member.http === '' ? '-' : member.http.replace('http://', ''),
     peerAddressText(member)
   ])
-  return tableText([COLUMN_NAMES, ...rows])
+  return tableText([COLUMN_NAMES.filter((name) => hasZones || name !== 'ZONE'), ...rows])
 }

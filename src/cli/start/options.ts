@@ -102,6 +102,16 @@ export const START_FLAGS = {
     key: 'network.announce',
     help: 'the address told to other nodes, if not where libp2p listens; repeatable'
   },
+  zone: {
+    value: 'NAME',
+    key: 'network.zone',
+    help: "this node's rack or data centre; copies are spread over the zones (none)"
+  },
+  'prefer-zone': {
+    value: 'NAME',
+    key: 'cluster.prefer_zone',
+    help: 'keeps the masters in this zone, as far as it has copies (none)'
+  },
   partitions: {
     value: 'COUNT',
     key: 'cluster.nodes',

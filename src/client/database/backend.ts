@@ -133,6 +133,8 @@ export interface Member {
   readonly leaving: boolean
   /** Set for a member without copies. It is listed only by itself, and by the nodes that it is connected to. */
   readonly hasNoCopies?: true
+  /** Its rack or data centre. Absent if it was started without a zone. */
+  readonly zone?: string
   /** Where other nodes reach it. */
   readonly multiaddrs: readonly string[]
   /** Where clients reach it. Undefined if it has no port for them. */

@@ -126,13 +126,14 @@ export class HttpBackend implements Backend {
 
   async members(options: RequestOptions = {}): Promise<readonly Member[]> {
     return (await this.nodes.members(options)).map(
-      ({ name, peer, health, leaving, hasNoCopies, multiaddrs, http }) =>
+      ({ name, peer, health, leaving, hasNoCopies, zone, multiaddrs, http }) =>
         ({
           name,
           peer,
           health,
           leaving,
           ...(hasNoCopies === true && { hasNoCopies }),
+          ...(zone !== undefined && { zone }),
           multiaddrs,
           url: http === '' ? undefined : http
         }) as Member

@@ -199,13 +199,19 @@ function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gather
 }
 
 function firstMap(setup: FoundingSetup, round: number, partners: readonly Fellow[]): ClusterMap {
-  const own = { name: setup.ownName, peer: setup.ownPeer, clusterVersion: setup.clusterVersion ?? 1 }
+  const own = {
+    name: setup.ownName,
+    peer: setup.ownPeer,
+    zones: setup.ownZones,
+    clusterVersion: setup.clusterVersion ?? 1
+  }
   const members = [own, ...withOwnNames(setup, partners)].slice(0, EXPECTED_NODE_COUNT_MAX)
   const map = foundMap({
     ...setup,
     clusterId: clusterIdOfRound(setup.freshClusterId, round),
     names: members.map(({ name }) => name),
     bound: new Map(members.map(({ name, peer }) => [name, peer])),
+    zones: new Map(members.map(({ name, zones }) => [name, zones])),
     replicaSets: setup.expected?.place(members),
     clusterVersion: Math.min(...members.map(({ clusterVersion }) => clusterVersion))
   })

@@ -118,13 +118,18 @@ function accept(
   setup: FoundingSetup,
   state: FoundingState,
   phase: Proposing,
-  { peer, name }: { readonly peer: PeerId; readonly name: NodeName },
+  { peer, name, zones }: FoundingInput & { readonly kind: 'acceptance' },
   nowMs: number
 ): FoundingStep {
   const acceptances = withName(phase.acceptances, name, peer)
   const isMajority = acceptances.size >= acceptancesNeeded(setup, state.record)
   const majorityAtMs = isMajority ? (phase.majorityAtMs ?? nowMs) : undefined
-  return foundOrWait(setup, state, { ...phase, acceptances, majorityAtMs }, nowMs)
+  return foundOrWait(
+    setup,
+    state,
+    { ...phase, acceptances, majorityAtMs, ...(zones && { zones: new Map(phase.zones).set(name, zones) }) },
+    nowMs
+  )
 }
 
 function askAgain(setup: FoundingSetup, state: FoundingState, phase: Proposing, nowMs: number): FoundingStep {
@@ -150,7 +155,12 @@ function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposin
       effects: [{ kind: 'wake', atMs: Math.min(graceEndMs, phase.askAgainAtMs) }]
     }
   }
-  const map = foundMap({ ...setup, clusterId, bound: new Map([[setup.ownName, setup.ownPeer], ...acceptances]) })
+  const map = foundMap({
+    ...setup,
+    clusterId,
+    bound: new Map([[setup.ownName, setup.ownPeer], ...acceptances]),
+    zones: new Map([[setup.ownName, setup.ownZones], ...(phase.zones ?? [])])
+  })
   return {
     state: { record: state.record, phase: { kind: 'member', clusterId } },
     effects: [

@@ -6,6 +6,7 @@ import type {
   FoundStatus,
   RefusalCode
 } from '../../../protocols/cluster/index.js'
+import type { GivenZones } from './member-steps.js'
 
 /**
  * How a node takes part in founding a cluster (`FOUNDING.md`, "Founding"):
@@ -19,6 +20,7 @@ export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expec
 
 /** A node that could be a member in a first map, as its handshake describes it. */
 export interface FoundingNode {
+  readonly zones?: GivenZones | undefined
   readonly peer: PeerId
   readonly name: NodeName
   /** The highest cluster version that it knows. */
@@ -38,6 +40,7 @@ export interface FoundingSetup {
   readonly role: FoundingRole
   readonly ownName: NodeName
   readonly ownPeer: PeerId
+  readonly ownZones?: GivenZones
   readonly clusterName: string
   /**
    * All nodes that the configuration names, in its order. For a lone node, only its own name. Empty for a joiner
@@ -140,6 +143,8 @@ export type FoundingPhase =
       readonly introduced: ReadonlyMap<NodeName, PeerId>
       /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
       readonly acceptances: ReadonlyMap<NodeName, PeerId>
+      /** The zones of those that have accepted. */
+      readonly zones?: ReadonlyMap<NodeName, GivenZones>
       /** For each peer that has accepted another cluster before, the id of that cluster. */
       readonly promised: ReadonlyMap<PeerId, ClusterId>
       /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
@@ -179,7 +184,13 @@ export type FoundingInput =
       readonly configuration: string
       readonly supersedes: ClusterId | undefined
     }
-  | { readonly kind: 'acceptance'; readonly peer: PeerId; readonly name: NodeName; readonly clusterId: ClusterId }
+  | {
+      readonly kind: 'acceptance'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly clusterId: ClusterId
+      readonly zones?: GivenZones
+    }
   /**
    * `isFounded` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its
    * proposal.

@@ -61,7 +61,12 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
 
   function foundAlone(plan: FoundingSetup, promises: FoundingRecord): FoundingStep {
     const clusterId = promises.proposed ?? plan.freshClusterId
-    const map = foundMap({ ...plan, clusterId, bound: new Map([[ownName, ownPeer]]) })
+    const map = foundMap({
+      ...plan,
+      clusterId,
+      bound: new Map([[ownName, ownPeer]]),
+      zones: new Map([[ownName, plan.ownZones]])
+    })
     return { state: { record: promises, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'found', map }] }
   }
 }

@@ -41,7 +41,7 @@ export { clusterMapProblem as findMapProblem } from '../../../protocols/cluster/
 export { foundMap, type FoundingPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome, MapStep } from './map-step.js'
-export { stayingMembers } from './member-steps.js'
+export { stayingMembers, zonesOf, type GivenZones } from './member-steps.js'
 export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
 export { decideOnFile, recordScale } from './setting-decisions.js'
 export {
@@ -69,3 +69,4 @@ export {
   SAFE_VOTER_COUNT
 } from './group-roles.js'
 export { bucketCountOf, isMerging, mergeTarget, nextPartitionId } from './slice-commands.js'
+export { hasSameZones, preferredZoneOf, zonesIn } from './zones.js'

@@ -6,8 +6,7 @@ import {
   type Generation,
   type MemberId,
   type NodeName,
-  type PartitionId,
-  type PeerId
+  type PartitionId
 } from '../../base/index.js'
 import {
   MAP_MEMBER_COUNT_MAX,
@@ -22,10 +21,11 @@ import { isSameList } from './group-roles.js'
 import { findPartition, isRevoked, clusterVersionOf, memberById, memberByName, memberByPeer } from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
 import { changed, refuse, unchanged, type MapStep } from './map-step.js'
-import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
+import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember, zonesOf } from './member-steps.js'
 import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
 import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
 import { applyAddToken, applyRevokeToken } from './token-commands.js'
+import { applyZone } from './zones.js'
 
 const NAME_LENGTH_MAX = 64
 
@@ -43,9 +43,11 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
   if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
   switch (command.kind) {
     case 'bind':
-      return withInviteUsed(map, applyBind(map, command.name, command.peer), command)
+      return withInviteUsed(map, applyBind(map, command), command)
     case 'admit':
-      return withInviteUsed(map, applyAdmit(map, command.name, command.peer), command)
+      return withInviteUsed(map, applyAdmit(map, command), command)
+    case 'zone':
+      return applyZone(map, command)
     case 'place':
       return applyPlace(map, command.partition, command.from, command.to)
     case 'leave':
@@ -94,7 +96,10 @@ function applyRaise(map: ClusterMap, clusterVersion: number, epoch: Epoch): MapS
     : refuse(map, 'outdated', 'the map has changed since its members promised the cluster version')
 }
 
-function applyBind(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
+type Binding = MapCommand & { readonly kind: 'bind' | 'admit' }
+
+function applyBind(map: ClusterMap, binding: Binding): MapStep {
+  const { name, peer } = binding
   const member = memberByName(map, name)
   if (member === undefined) return refuse(map, 'configuration_differs', `the cluster has no member named ${name}`)
   if (member.peer === peer) return { map, outcome: 'unchanged' }
@@ -102,13 +107,14 @@ function applyBind(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   const other = memberByPeer(map, peer)
   if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
   // A node has now joined under this name, so the member stays, even if it was marked as leaving before.
-  return withMember(map, { ...stayingMember(member), peer })
+  return withMember(map, { ...stayingMember(member), peer, ...zonesOf(binding) })
 }
 
-function applyAdmit(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
+function applyAdmit(map: ClusterMap, binding: Binding): MapStep {
+  const { name, peer } = binding
   const former = memberByName(map, name)
   if (former !== undefined && (!former.leaving || former.peer === undefined || former.peer === peer))
-    return applyBind(map, name, peer)
+    return applyBind(map, binding)
   const other = memberByPeer(map, peer)
   if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
   if (map.members.length >= MAP_MEMBER_COUNT_MAX)
@@ -121,7 +127,7 @@ function applyAdmit(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   // replica groups that the cluster returns to if the change is cancelled.
   const others = map.members.map((each) => (each === former ? { ...former, name: formerName(map, former) } : each))
   return changed(map, {
-    members: [...others, { id: toMemberId(id), name, peer, leaving: false }],
+    members: [...others, { id: toMemberId(id), name, peer, leaving: false, ...zonesOf(binding) }],
     memberIdMax: toMemberId(id),
     plan: former === undefined ? map.plan : replacedPlan(map.plan, new Map([[former.id, toMemberId(id)]]))
   })

@@ -11,6 +11,7 @@ import {
   type PeerId
 } from '../../base/index.js'
 import { rolesOf } from './group-roles.js'
+import { zonesOf, type GivenZones } from './member-steps.js'
 import {
   PLACED_BY_FILE,
   SYSTEM_VOTER_COUNT_MAX,
@@ -31,6 +32,8 @@ export interface FoundingPlan {
   readonly names: readonly NodeName[]
   /** The peer ids of the nodes that have joined so far, including the founder, by name. */
   readonly bound: ReadonlyMap<NodeName, PeerId>
+  /** The zones of these nodes. Default: none. */
+  readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
   /** A power of two. */
   readonly partitionCount: number
   /**
@@ -67,7 +70,8 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
     id: memberIdAt(position),
     name,
     peer: bound.get(name),
-    leaving: false
+    leaving: false,
+    ...zonesOf(plan.zones?.get(name) ?? {})
   }))
   const partitions = Array.from({ length: partitionCount }, (_, partition): MapPartition => {
     const positions = replicaSets === undefined ? [0] : (replicaSets[partition] as readonly number[])

@@ -7,12 +7,22 @@ export const MEMBER_ID_MAX = 0xffffffff
 export const withMember = (map: ClusterMap, member: MapMember): MapStep =>
   changed(map, { members: map.members.map((each) => (each.id === member.id ? member : each)) })
 
-export const stayingMember = ({ id, name, peer }: MapMember): MapMember => ({ id, name, peer, leaving: false })
+/** The zone that a node is in, and the one in which it wants the masters. */
+export interface GivenZones {
+  readonly zone?: string | undefined
+  readonly preferredZone?: string | undefined
+}
 
-export const leavingMember = ({ id, name, peer }: MapMember, leavingProcess: Generation | undefined): MapMember => ({
-  id,
-  name,
-  peer,
+/** Only the zones that are given, as messages have them. */
+export const zonesOf = ({ zone, preferredZone }: GivenZones): Pick<MapMember, 'zone' | 'preferredZone'> => ({
+  ...(zone === undefined ? {} : { zone }),
+  ...(preferredZone === undefined ? {} : { preferredZone })
+})
+
+export const stayingMember = ({ leavingProcess, ...member }: MapMember): MapMember => ({ ...member, leaving: false })
+
+export const leavingMember = (member: MapMember, leavingProcess: Generation | undefined): MapMember => ({
+  ...stayingMember(member),
   leaving: true,
   ...(leavingProcess === undefined ? {} : { leavingProcess })
 })

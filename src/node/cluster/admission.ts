@@ -1,6 +1,6 @@
 import type { MemberId, NodeName, PeerId } from '../../base/index.js'
-import { applyMapCommand, memberByName } from '../../core/cluster-map/index.js'
-import type { ClusterMap, MapCommand, RefusalCode } from '../../../protocols/cluster/index.js'
+import { applyMapCommand, memberByName, zonesOf } from '../../core/cluster-map/index.js'
+import type { ClusterMap, MapCommand, MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
 
 /** Whether a member is running, is absent but expected back (`awaited`), or is no longer expected (`gone`). */
 export type Presence =
@@ -16,7 +16,7 @@ export type Presence =
  * A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the
  * cluster needs none.
  */
-export interface Joining {
+export interface Joining extends Pick<MapMember, 'zone' | 'preferredZone'> {
   readonly name: NodeName
   readonly peer: PeerId
   readonly invite?: PeerId
@@ -39,7 +39,7 @@ export type Admission =
  */
 export function admissionOf(
   map: ClusterMap,
-  { name, peer, invite }: Joining,
+  { name, peer, invite, ...zones }: Joining,
   presenceOf: (member: MemberId) => Presence,
   awaitedMs: number
 ): Admission {
@@ -67,6 +67,7 @@ export function admissionOf(
     kind: holder === undefined || isHeld ? 'admit' : 'bind',
     name,
     peer,
+    ...zonesOf(zones),
     ...(invite === undefined ? {} : { invite })
   }
   const { outcome } = applyMapCommand(map, command)

@@ -1,5 +1,5 @@
 import type { NodeName, PeerId } from '../../base/index.js'
-import { memberByPeer } from '../../core/cluster-map/index.js'
+import { memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { clusterVersionKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
@@ -52,7 +52,7 @@ export function admit(
     return
   }
   const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
-  const joining = { name, peer, ...(invite === undefined ? {} : { invite }) }
+  const joining = { name, peer, ...zonesOf(hello ?? {}), ...(invite === undefined ? {} : { invite }) }
   if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) admissions.passAdmission(joining)
   if (map === undefined) return
   if (memberByPeer(map, peer) !== undefined) {

@@ -17,7 +17,8 @@ import {
   memberById,
   memberByPeer,
   membersBeside,
-  REVOKED_TEXT
+  REVOKED_TEXT,
+  zonesOf
 } from '../../core/cluster-map/index.js'
 import type { FoundingSetup } from '../../core/cluster-map/index.js'
 import { mapKey, withChecksum } from '../../core/disk-format/index.js'
@@ -333,7 +334,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       generation: this.#record.now.generation,
       epoch: this.epoch,
       durableBatch: this.announcedBatch,
-      lineage: this.#identity.lineage
+      lineage: this.#identity.lineage,
+      ...zonesOf(this.#options)
     }
   }
 
@@ -523,7 +525,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         return
       case 'found-accept':
         this.#founder.limitClusterVersion(clusterVersionKnownBy(hello))
-        this.#founder.step({ kind: 'acceptance', peer: from, name, clusterId: message.clusterId }, this.#nowMs)
+        this.#founder.step(
+          { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
+          this.#nowMs
+        )
         return
       case 'found-status':
         this.#founder.statusArrived(from, hello, message, nowMs)

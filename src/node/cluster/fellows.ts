@@ -1,5 +1,6 @@
 import { withPeer } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
+import { zonesOf } from '../../core/cluster-map/index.js'
 import type { Fellow, GatheringInput, OwnStatus } from '../../core/cluster-map/index.js'
 import { FOUND_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { FoundNeighbour, FoundStatus } from '../../../protocols/cluster/index.js'
@@ -49,7 +50,13 @@ export class Fellows {
   heard(peer: PeerId, hello: Hello, status: FoundStatus, nowMs: number): void {
     if (hello.expected === undefined || hello.clusterId !== undefined) return
     this.#heard.set(peer, { atMs: nowMs, status })
-    const fellow: Fellow = { peer, name: hello.name, clusterVersion: clusterVersionKnownBy(hello), status }
+    const fellow: Fellow = {
+      peer,
+      name: hello.name,
+      zones: zonesOf(hello),
+      clusterVersion: clusterVersionKnownBy(hello),
+      status
+    }
     this.#inputs.push({ kind: 'status', fellow })
   }
 

@@ -1,5 +1,5 @@
 import type { NodeName } from '../../base/index.js'
-import { placementOf } from '../../core/cluster-map/index.js'
+import { placementOf, zonesOf } from '../../core/cluster-map/index.js'
 import type { FoundingRole, FoundingSetup } from '../../core/cluster-map/index.js'
 import { balance, placeGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
@@ -25,7 +25,7 @@ export function foundingSetup(options: NodeOptions): FoundingSetup {
     freshClusterId,
     knownClusterVersion: clusterVersion = CLUSTER_VERSION_KNOWN
   } = options
-  const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId, clusterVersion }
+  const own = { ownName: name, ownPeer: peer, ownZones: zonesOf(options), clusterName, freshClusterId, clusterVersion }
   switch (origin.kind) {
     case 'lone':
       return {
@@ -63,7 +63,8 @@ export function foundingSetup(options: NodeOptions): FoundingSetup {
             balance({
               partitions: Array.from({ length: partitions }, () => []),
               members: [...members.keys()],
-              replicaCount: replicas
+              replicaCount: replicas,
+              zoneOf: (position) => members[position]?.zones?.zone
             })
         }
       }

@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION, unreachable } from '../../base/index.js'
 import type { Epoch, MemberId } from '../../base/index.js'
-import { memberById } from '../../core/cluster-map/index.js'
+import { memberById, zonesOf } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { MapChange, MapReport } from '../../ports/index.js'
@@ -18,7 +18,13 @@ export function mapReport(map: ClusterMap): MapReport {
     epoch: map.epoch,
     clusterId: map.clusterId,
     clusterName: map.clusterName,
-    members: map.members.map(({ id, name, peer, leaving }) => ({ name, memberId: id, peer, leaving })),
+    members: map.members.map(({ id, name, peer, leaving, ...rest }) => ({
+      name,
+      memberId: id,
+      peer,
+      leaving,
+      ...zonesOf(rest)
+    })),
     systemVoters: map.systemVoters.map(nameOf),
     replicas: placedCount(map),
     partitions: map.partitions.map(({ id, range, replicas, merge, recovery }, partition) => ({
@@ -54,6 +60,8 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'bind':
     case 'admit':
       return { epoch, kind: command.kind, member: command.name, peer: command.peer }
+    case 'zone':
+      return { epoch, kind: command.kind, peer: command.peer, zone: command.zone, preferredZone: command.preferredZone }
     case 'leave':
     case 'lose':
     case 'stay':

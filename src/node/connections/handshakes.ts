@@ -56,7 +56,7 @@ export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): numbe
 export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; readonly reason: string }
 
 /** A node's description of itself in its handshake. */
-export interface SelfIntroduction {
+export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> {
   /**
    * The node's cluster version, or 1 if it has no cluster. Every release refuses a handshake whose `version`
    * it does not know.

@@ -27,8 +27,8 @@ const FORGET_MS = 10_000
 const UNDECIDABLE_MS = 3000
 
 /**
- * Changes that clients may request. Members may also request that a node is admitted. All other changes are made by the
- * coordinator itself.
+ * Changes that clients may request. Members may also request that a node is admitted, and that their own zones change.
+ * All other changes are made by the coordinator itself.
  */
 const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
   'leave',
@@ -263,7 +263,8 @@ export class Changes {
     if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
     const isAdmissionByMember =
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
-    if (!isAdmissionByMember && !ASKABLE.includes(command.kind))
+    const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
+    if (!isAdmissionByMember && !isOwnZone && !ASKABLE.includes(command.kind))
       return { kind: 'refused', code: 'outdated', reason: `clients may not ask for "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.

@@ -10,7 +10,8 @@ import type { Coordinator } from './coordinator.js'
 import type { PlacementReports } from './placement-reports.js'
 import type { Recovery } from './recovery.js'
 import { logReplaced } from './settings-service.js'
-import { failureTolerance } from './tolerance.js'
+import { failureTolerance, zoneTolerance } from './tolerance.js'
+import type { ToleranceView } from './tolerance.js'
 
 type PlanAnswer = Answered<'plan'> | undefined
 
@@ -171,20 +172,22 @@ export class CoordinatorService implements ChangeReview {
     const plan = this.#coordinator.plan(partitionCount, nowMs)
     if (map === undefined || plan === undefined) return undefined
     const missing = this.#coordinator.missingCopies(map, nowMs)
+    const view = this.#toleranceView(map, nowMs)
+    const neededZones = zoneTolerance(view, () => 'all').flatMap(({ name, mayFail }) => (mayFail === true ? [] : name))
     return {
       plan,
-      tolerance: this.#toleranceOf(map, nowMs) ?? 0,
+      tolerance: failureTolerance(view) ?? 0,
+      ...(neededZones.length === 0 ? {} : { neededZones }),
       ...(missing === 0 ? {} : { underReplicatedCount: missing })
     }
   }
 
   /**
-   * How many nodes may fail while all data stays available, according to the reports that the partitions' leaders send
-   * to the coordinator.
+   * What may fail follows from the reports that the partitions' leaders send to the coordinator.
    */
-  #toleranceOf(map: ClusterMap, nowMs: number): number | undefined {
+  #toleranceView(map: ClusterMap, nowMs: number): ToleranceView {
     const { replicas, health, routes } = this.#node
-    return failureTolerance({
+    return {
       nowMs,
       map,
       replicas: replicas.all,
@@ -193,6 +196,6 @@ export class CoordinatorService implements ChangeReview {
       isPresent: (member: MemberId) => health.isPresent(member),
       reported: () => 0,
       relayedPairs: () => routes.pairs
-    })
+    }
   }
 }

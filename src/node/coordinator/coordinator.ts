@@ -5,9 +5,12 @@ import {
   isInConfiguredGroup,
   isSystemVoter,
   memberById,
+  preferredZoneOf,
+  rolesOf,
   runningPlan,
   SAFE_VOTER_COUNT,
-  stayingMembers
+  stayingMembers,
+  zonesIn
 } from '../../core/cluster-map/index.js'
 import { chooseVoters } from '../../core/placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
@@ -357,6 +360,8 @@ export class Coordinator {
     const isReached = (member: MemberId): boolean =>
       !this.#isUseless(placement, member) &&
       (seated.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
+    const zoneOf = zonesIn(map)
+    const preferredZone = preferredZoneOf(map)
     const voters = chooseVoters({
       seated,
       desired,
@@ -365,6 +370,10 @@ export class Coordinator {
         .filter(({ id, peer, leaving }) => !leaving && (peer !== undefined || desired.includes(id)))
         .map(({ id }) => id),
       countMax: SYSTEM_VOTER_COUNT_MAX,
+      zoneOf,
+      preferredZone,
+      // The map must not tolerate fewer lost nodes than the data.
+      mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) =>
         this.#attendance.isPresent(member) && this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
       isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
@@ -374,7 +383,11 @@ export class Coordinator {
         this.#isOutOfReach(placement, member)
     })
     const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, seated)
-    return voters.length === 0 || isPremature || hasSameReplicas(voters, desired) ? undefined : voters
+    // The order matters only in that the first voter is the preferred coordinator.
+    const [first] = voters
+    const hasNewFirst =
+      preferredZone !== undefined && first !== undefined && first !== desired[0] && zoneOf(first) === preferredZone
+    return voters.length === 0 || isPremature || (hasSameReplicas(voters, desired) && !hasNewFirst) ? undefined : voters
   }
 
   /**

@@ -5,11 +5,13 @@ import {
   hasSameReplicas,
   isSameList,
   memberById,
+  preferredZoneOf,
   rolesOf,
-  stayingMembers
+  stayingMembers,
+  zonesIn
 } from '../../core/cluster-map/index.js'
 import type { GroupRoles } from '../../core/cluster-map/index.js'
-import { MoveBudget, nextMoves } from '../../core/placement/index.js'
+import { MoveBudget, nextMoves, othersInZone } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
 import type { Attendance } from '../peers/attendance.js'
@@ -30,6 +32,12 @@ import type { Setbacks } from './setbacks.js'
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
+
+/** The replicas, with the first that is among `leaders` in front. */
+function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]): readonly MemberId[] {
+  const first = replicas.find((member) => leaders.includes(member))
+  return first === undefined ? replicas : [first, ...replicas.filter((member) => member !== first)]
+}
 
 /**
  * A copy that is of no use although its member runs, for example because the copy cannot be read
@@ -159,6 +167,8 @@ export class CopyPlacer implements CopyPlacement {
     // preferred masters are not balanced.
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
+    const zoneOf = zonesIn(map)
+    const preferredZone = preferredZoneOf(map)
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
       nextMoves({
         partitions: current,
@@ -171,6 +181,9 @@ export class CopyPlacer implements CopyPlacement {
         sizesBytes,
         ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)),
         repairsOnly,
+        spreads: how === 'balance',
+        zoneOf,
+        preferredZone,
         avoids
       })
     // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the
@@ -187,10 +200,16 @@ export class CopyPlacer implements CopyPlacement {
         kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
       )
     }
+    // Repairs do not choose masters, so the preferred zone is applied here too.
+    const leaders = present.filter(
+      (member) => preferredZone !== undefined && zoneOf(member) === preferredZone && !unfit.unsteady.includes(member)
+    )
     const commands = partitions.flatMap((partition, index): MapCommand[] => {
       const { id, replicas } = partition
       const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : (attainable[index] ?? replicas))
-      const desired = this.#preferConnectedMaster(this.keepingVotes(map, partition, chosen, nowMs))
+      const desired = this.#preferConnectedMaster(
+        withFirstOf(this.keepingVotes(map, partition, chosen, nowMs), leaders)
+      )
       const to =
         desired.length % 2 === 0
           ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs)
@@ -340,7 +359,8 @@ export class CopyPlacer implements CopyPlacement {
   /**
    * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a
    * member that is not expected back. The second choice is a member whose disk is nearly full. Such a member is chosen
-   * only if all replicas are present and have their data, so that another replica can take over its vote.
+   * only if all replicas are present and have their data, so that another replica can take over its vote. Otherwise it
+   * is one from the zone with the most replicas, so that the voters are spread evenly too.
    * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
    * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
    * other member. If each member were the voter of some partitions, the loss of either member would stop the cluster.
@@ -358,7 +378,13 @@ export class CopyPlacer implements CopyPlacement {
       if (!this.#attendance.isAwaited(map, member, nowMs)) return 3
       return mayYield && this.#parts.fullDisks.isFull(member) ? 2 : 1
     }
-    return [...replicas].sort((a, b) => rank(a) - rank(b))
+    const beside = (member: MemberId): number => othersInZone(replicas, member, zonesIn(map))
+    const [last] = replicas.slice(-1)
+    const mayVote = last !== undefined && this.#attendance.isPresent(last) && !this.#parts.fullDisks.isFull(last)
+    const learner = mayVote
+      ? replicas.reduceRight((best, member) => (beside(member) > beside(best) ? member : best))
+      : last
+    return [...replicas].sort((a, b) => rank(a) - rank(b) || Number(a === learner) - Number(b === learner))
   }
 
   /**

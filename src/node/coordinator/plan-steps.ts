@@ -1,7 +1,8 @@
 import { BUCKET_COUNT } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { hasSameReplicas } from '../../core/cluster-map/index.js'
-import { balance } from '../../core/placement/index.js'
+import { balance, NO_ZONES } from '../../core/placement/index.js'
+import type { ZoneOf } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js'
 
@@ -35,7 +36,8 @@ export function groupAt(
 export function planSteps(
   partitions: readonly PlannedPartition[],
   goal: ClusterShape,
-  members: readonly MemberId[]
+  members: readonly MemberId[],
+  zoneOf: ZoneOf<MemberId> = NO_ZONES
 ): PlanStep[] {
   const steps: PlanStep[] = []
   const sizeGoal = BUCKET_COUNT / goal.partitionCount
@@ -44,7 +46,12 @@ export function planSteps(
   while (planned.some(({ bucketCount }) => bucketCount < sizeGoal)) planned = merge(planned, goal, steps)
   const targets =
     goal.replicaCount !== PLACED_BY_FILE
-      ? balance({ partitions: planned.map(({ replicas }) => replicas), members, replicaCount: goal.replicaCount })
+      ? balance({
+          partitions: planned.map(({ replicas }) => replicas),
+          members,
+          replicaCount: goal.replicaCount,
+          zoneOf
+        })
       : planned.map(({ firstBucket, replicas }) => groupAt(goal, firstBucket) ?? replicas)
   for (const [index, to] of targets.entries()) move(planned, index, to, steps)
   return steps

@@ -14,10 +14,12 @@ import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
 import { Departures } from './departures.js'
 import { ClusterVersionRaiser } from './cluster-version-raiser.js'
+import { OwnZones } from './own-zones.js'
 import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
 import { SettingsService } from './settings-service.js'
+import type { NeededZones } from './tolerance.js'
 
 /**
  * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
@@ -46,6 +48,7 @@ export class Rebalancer {
   readonly #newcomer: Newcomer
   readonly #tolerance: ReportedTolerance
   readonly #file: FileProposal
+  readonly #ownZones: OwnZones
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
    * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
@@ -90,6 +93,7 @@ export class Rebalancer {
     this.#newcomer = new Newcomer(cluster, replicas, this.#plans)
     this.#tolerance = new ReportedTolerance(this.#plans)
     this.#file = new FileProposal(node, this.settings)
+    this.#ownZones = new OwnZones(node, this.#changes)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
   }
 
@@ -98,7 +102,12 @@ export class Rebalancer {
    * master has not reported the state of its replicas to this node. Implements `ToleranceView.reported`.
    */
   reportedTolerance(nowMs: number): number | undefined {
-    return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)
+    return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)?.tolerance
+  }
+
+  /** The same for the zones that must not fail. */
+  reportedZones(nowMs: number): NeededZones | undefined {
+    return this.reports.isListener ? 'all' : this.#tolerance.at(nowMs)?.neededZones
   }
 
   /**
@@ -147,6 +156,7 @@ export class Rebalancer {
       this.#newcomer.nextDeadlineMs,
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
+      this.#ownZones.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
       this.#clusterVersionRaiser.nextDeadlineMs
     )
@@ -170,6 +180,7 @@ export class Rebalancer {
     this.#departures.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
+    this.#ownZones.tick(map, nowMs)
     this.#newcomer.tick(nowMs)
     this.#tolerance.tick(nowMs)
   }

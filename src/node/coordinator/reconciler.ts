@@ -8,7 +8,8 @@ import {
   memberById,
   partitionById,
   rolesOf,
-  runningPlan
+  runningPlan,
+  zonesIn
 } from '../../core/cluster-map/index.js'
 import type { GroupRoles } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, SealReport, SliceReport } from '../../../protocols/cluster/index.js'
@@ -518,7 +519,8 @@ export class Reconciler {
       configuration,
       followers,
       desired: rolesOf(desired),
-      spares: spareCopiesOf(map, replica.partition)
+      spares: spareCopiesOf(map, replica.partition),
+      zoneOf: zonesIn(map)
     })
     if (step === undefined) return
     if (step.kind === 'hand-over') {

@@ -1,5 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import type { GroupRoles } from '../../core/cluster-map/index.js'
+import { NO_ZONES, othersInZone } from '../../core/placement/index.js'
+import type { ZoneOf } from '../../core/placement/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { Configuration } from '../../../protocols/replication/index.js'
 import type { SpareCopies } from './spare-copies.js'
@@ -38,6 +40,8 @@ export interface StepView {
   /** The desired voters and learners, the preferred master first. */
   readonly desired: GroupRoles
   readonly spares: SpareCopies
+  /** Default: no member has a zone. */
+  readonly zoneOf?: ZoneOf<MemberId>
 }
 
 /** A master's next step towards the desired placement. */
@@ -74,6 +78,9 @@ export type Step =
  * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two
  *   steps the group might tolerate one failure fewer, and with two voters it tolerates none. So if the group has a
  *   single voter, its replacement is not made a voter until all desired copies are complete.
+ * - Votes go first to the zone that has the fewest, and are taken first from the zone that has the most. A promotion
+ *   that gives a zone half of the votes also waits until all desired copies are complete, unless a voter does not
+ *   answer.
  */
 export function nextStep(view: StepView): Step | undefined {
   const {
@@ -81,7 +88,8 @@ export function nextStep(view: StepView): Step | undefined {
     configuration: { voters, learners },
     followers,
     desired,
-    spares: { copyCount, mayKeep }
+    spares: { copyCount, mayKeep },
+    zoneOf = NO_ZONES
   } = view
   const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
   const isPresent = (member: MemberId): boolean => member === self || followerOf(member)?.isPresent === true
@@ -117,24 +125,36 @@ export function nextStep(view: StepView): Step | undefined {
   const removable = undesired.find((member) => needsSlot || (!isReady(member) && !isSpare(member)))
   if (removable !== undefined) return { kind: 'remove', member: removable }
   const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
-  /** Voters that should not vote any more: unreachable ones first, then those that are behind, this master last. */
+  const votersBeside = (member: MemberId): number => othersInZone(voters, member, zoneOf)
+  /**
+   * Voters that should not vote any more: unreachable ones first, then those that are behind, then by zone, this master
+   * last.
+   */
   const leavers = voters
     .filter((member) => !desired.voters.includes(member))
     .sort(
       (a, b) =>
         Number(isPresent(a)) - Number(isPresent(b)) ||
         Number(isCurrent(a)) - Number(isCurrent(b)) ||
+        votersBeside(b) - votersBeside(a) ||
         Number(a === self) - Number(b === self)
     )
   const leaver = leavers[0]
   const unreachableCount = leavers.filter((member) => !isPresent(member)).length
   const staying = voters.filter((member) => member !== leaver)
   const mayLeave = leaver !== undefined && staying.filter(hasJustAnswered).filter(isCurrent).length > staying.length / 2
-  const ready = learners.filter((member) => desired.voters.includes(member) && isReady(member))
+  const ready = learners
+    .filter((member) => desired.voters.includes(member) && isReady(member))
+    .sort((a, b) => votersBeside(a) - votersBeside(b))
   if (ready[0] !== undefined) {
     if (mayLeave && !isPresent(leaver)) return removeVote(leaver)
     const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
-    if (voters.length % 2 === 0 || ready.length > 1 || (leaver !== undefined && (voters.length > 1 || isLast)))
+    const makesHalf = voters.length > 1 && 2 * votersBeside(ready[0]) === voters.length - 1
+    const waits = makesHalf && !isLast && voters.every(isPresent)
+    if (
+      !waits &&
+      (voters.length % 2 === 0 || ready.length > 1 || (leaver !== undefined && (voters.length > 1 || isLast)))
+    )
       return { kind: 'promote', member: ready[0] }
   }
   if (newcomer !== undefined) return { kind: 'add-learner', member: newcomer }

@@ -11,6 +11,12 @@ const ANSWER_MS = 5000
 /** How long an answer stays valid, in ms: long enough for a monitor that reads the value once a minute. */
 const TRUSTED_MS = 70_000
 
+interface Reported {
+  readonly tolerance: number
+  readonly neededZones: readonly string[]
+  readonly untilMs: number
+}
+
 /**
  * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the
  * node that leads the Raft group of the cluster's metadata (the system partition). A node can compute the tolerance
@@ -22,7 +28,7 @@ export class ReportedTolerance {
   readonly #questions: CoordinatorQuestion<'plan'>
   #isWanted = false
   #askAtMs = -Infinity
-  #reported: { readonly tolerance: number; readonly untilMs: number } | undefined
+  #reported: Reported | undefined
 
   constructor(questions: CoordinatorQuestion<'plan'>) {
     this.#questions = questions
@@ -31,9 +37,9 @@ export class ReportedTolerance {
   /**
    * Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due.
    */
-  at(nowMs: number): number | undefined {
+  at(nowMs: number): Reported | undefined {
     if (nowMs >= this.#askAtMs) this.#isWanted = true
-    return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported.tolerance : undefined
+    return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported : undefined
   }
 
   get nextDeadlineMs(): number {
@@ -45,7 +51,12 @@ export class ReportedTolerance {
     this.#isWanted = false
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#questions.ask({ partitionCount: undefined }, ANSWER_MS, nowMs, (found) => {
-      if (found?.tolerance !== undefined) this.#reported = { tolerance: found.tolerance, untilMs: nowMs + TRUSTED_MS }
+      if (found?.tolerance !== undefined)
+        this.#reported = {
+          tolerance: found.tolerance,
+          neededZones: found.neededZones ?? [],
+          untilMs: nowMs + TRUSTED_MS
+        }
     })
   }
 }

@@ -13,9 +13,11 @@ import {
   partitionById,
   rolesOf,
   runningPlan,
-  SAFE_VOTER_COUNT
+  SAFE_VOTER_COUNT,
+  zonesIn
 } from '../../core/cluster-map/index.js'
 import type { PlacedPartition } from '../../core/cluster-map/index.js'
+import { spreadOver } from '../../core/placement/index.js'
 import { PLACED_BY_FILE, PLAN_STEP_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type {
   ClusterMap,
@@ -282,7 +284,7 @@ export class Scaling {
           : placement.keepingVotes(
               map,
               partition,
-              reachableOf(this.#common([partition, partition], candidates, refusedBy)),
+              reachableOf(this.#common(map, [partition, partition], candidates, refusedBy)),
               nowMs
             )
       return hasSameReplicas(to, partition.replicas)
@@ -337,7 +339,7 @@ export class Scaling {
         to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed =
         goal.replicaCount !== PLACED_BY_FILE
-          ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to))
+          ? this.#common(map, [left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to))
           : (groupAt(goal, left.range.first) ?? left.replicas)
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
       // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected
@@ -382,11 +384,12 @@ export class Scaling {
   /**
    * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer
    * copies, those of the right one. A member is replaced if its new copy would be withdrawn immediately, or if the plan
-   * does not wait for it. The replacement is preferably a member that already holds one of the two partitions. Dropping
-   * the member without a replacement would cost both partitions a copy. A partition with three copies would then go
-   * from three voters to one, because only one of two copies votes.
+   * does not wait for it, or if another spreads the copies over more zones. The replacement is preferably a member that
+   * already holds one of the two partitions. Dropping the member without a replacement would cost both partitions a
+   * copy. A partition with three copies would then go from three voters to one, because only one of two copies votes.
    */
   #common(
+    map: ClusterMap,
     [left, right]: readonly [MapPartition, MapPartition],
     candidates: readonly MemberId[],
     refusedBy: (to: readonly MemberId[]) => MemberId | undefined
@@ -396,7 +399,7 @@ export class Scaling {
     const { length: count } = first
     let able = [...new Set([...first, ...[...second, ...candidates].filter(this.#parts.attendance.isPresent)])]
     for (;;) {
-      const members = able.slice(0, count)
+      const members = spreadOver(able, count, zonesIn(map))
       const refusing = refusedBy(members)
       if (refusing === undefined) return members
       able = able.filter((member) => member !== refusing)
@@ -642,7 +645,7 @@ export class Scaling {
         replicas: isPlaced ? replicas : report.voters
       }
     })
-    return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs))
+    return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs), zonesIn(map))
   }
 
   /**

@@ -1,10 +1,12 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { rolesOf } from '../../core/cluster-map/index.js'
+import { rolesOf, zonesIn } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
 import { spareRelays } from '../peers/routes.js'
 import type { RelayedPair } from '../peers/routes.js'
+import { zonesOfRelays } from '../../ports/index.js'
+import type { ZoneReport } from '../../ports/index.js'
 import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
@@ -56,49 +58,85 @@ export interface ToleranceView {
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
  * - Members that have no direct way to each other must keep a relay, whether or not they share a partition.
  */
-export function failureTolerance({
-  nowMs,
-  map,
-  replicas,
-  reportOf,
-  isRunning,
-  isPresent,
-  reported,
-  relayedPairs
-}: ToleranceView): number | undefined {
-  if (map === undefined) return 0
-  const spare = (partition: PartitionId, voters: readonly MemberId[]): number => {
+export function failureTolerance(view: ToleranceView): number | undefined {
+  if (view.map === undefined) return 0
+  let lowest = spareRelays(view.relayedPairs())
+  const isComplete = visitQuorums(view, view.map, (_, spare) => {
+    lowest = Math.min(lowest, spare)
+  })
+  const reported = isComplete ? Infinity : view.reported()
+  return reported === undefined ? undefined : Math.max(0, Math.min(lowest, reported))
+}
+
+/** The zones that must not fail. */
+export type NeededZones = readonly string[] | 'all'
+
+/**
+ * For each zone, whether all its members may fail, by the same rules as `failureTolerance`. Empty without zones.
+ * @param reported like `ToleranceView.reported`
+ */
+export function zoneTolerance(view: ToleranceView, reported: () => NeededZones | undefined): ZoneReport[] {
+  const { map } = view
+  const names = [...new Set(map?.members.flatMap(({ zone }) => zone ?? []))].sort()
+  if (map === undefined || names.length === 0) return []
+  const zoneOf = zonesIn(map)
+  const needed = new Set<string | undefined>(zonesOfRelays(view.relayedPairs(), zoneOf))
+  let lowest = Infinity
+  const isComplete = visitQuorums(view, map, (working, spare) => {
+    lowest = Math.min(lowest, spare)
+    const zones = working.map(zoneOf)
+    for (const zone of zones) if (zones.filter((other) => other === zone).length > spare) needed.add(zone)
+  })
+  const told = isComplete ? [] : reported()
+  return names.map((name) => ({
+    name,
+    mayFail: lowest < 0 || needed.has(name) || told === 'all' ? false : told && !told.includes(name)
+  }))
+}
+
+/**
+ * Calls `visit` for each set of voters whose quorum is needed, with those that work, and how many of them may fail.
+ * That is negative if the group does not work now.
+ * @returns false if the voters of some partition are not known here, so that its desired ones were taken
+ */
+function visitQuorums(
+  { nowMs, replicas, reportOf, isRunning, isPresent }: ToleranceView,
+  map: ClusterMap,
+  visit: (working: readonly MemberId[], spare: number) => void
+): boolean {
+  const count = (voters: readonly MemberId[], works: (member: MemberId) => boolean, lostCount = 0): void => {
+    const working = voters.filter(works)
+    visit(working, working.length - quorumOf(voters.length) - lostCount)
+  }
+  const worksIn = (partition: PartitionId): ((member: MemberId) => boolean) => {
     const { full = [], silent = [], unavailable = [] } = reportOf(partition) ?? {}
     const unusable = [...silent, ...unavailable, ...(partition === SYSTEM_PARTITION ? [] : full)]
-    return spareOf(voters, (member) => isRunning(member) && !unusable.includes(member))
+    return (member) => isRunning(member) && !unusable.includes(member)
   }
   const local = new Set<PartitionId>()
   const lostHere = new Set<PartitionId>()
-  let lowest = spareRelays(relayedPairs())
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
     // contradicted: its log conflicts with the master's log.
     if (failure !== undefined || !group.isMember || group.isContradicted) continue
     local.add(partition)
-    if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
-    lowest = Math.min(
-      lowest,
-      spare(partition, group.configuration.voters),
-      spare(partition, group.configurationAt(group.commitIndex).voters)
-    )
+    if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) visit([], -1)
+    const works = worksIn(partition)
+    count(group.configuration.voters, works)
+    count(group.configurationAt(group.commitIndex).voters, works)
   }
+  let isComplete = true
   for (const { id, replicas: desired } of [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]) {
     if (local.has(id)) continue
     const voters = reportOf(id)?.voters
-    if (voters !== undefined) lowest = Math.min(lowest, spare(id, voters) - Number(lostHere.has(id)))
+    if (voters !== undefined) count(voters, worksIn(id), Number(lostHere.has(id)))
     else {
-      const reportedCount = reported()
-      if (reportedCount === undefined) return undefined
+      isComplete = false
       // This node notices a lost member before the coordinator reports it.
-      lowest = Math.min(lowest, reportedCount, spareOf(rolesOf(desired).voters, isPresent))
+      count(rolesOf(desired).voters, isPresent)
     }
   }
-  return Math.max(0, lowest)
+  return isComplete
 }
 
 /** How many more voters may fail before the quorum is lost. Negative if it is lost already. */

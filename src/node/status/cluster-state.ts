@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { memberById, rolesOf } from '../../core/cluster-map/index.js'
+import { memberById, preferredZoneOf, rolesOf, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
@@ -58,6 +58,7 @@ export class ClusterStates {
       hearsMasters: rebalancer.reports.isListener,
       replaceAfterMs: options.tuning.replaceAfterMs,
       isPlacedByFile: map.replicaCount === PLACED_BY_FILE,
+      preferredZone: preferredZoneOf(map),
       plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
     }
     return this.#state
@@ -106,7 +107,7 @@ function memberStates(
 ): MemberState[] {
   const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
   return map.members
-    .map(({ id, name, peer, leaving }): MemberState => {
+    .map(({ id, name, peer, leaving, ...zones }): MemberState => {
       const record = peer === undefined ? undefined : records.get(peer)
       const revoked = peer !== undefined && cluster.entry.isRevoked(peer)
       const goneSinceMs = peer === undefined ? undefined : peerManager.goneSinceMs(peer)
@@ -117,6 +118,7 @@ function memberStates(
         self,
         leaving,
         revoked,
+        ...zonesOf(zones),
         health: revoked ? 'dead' : (record?.health ?? 'unknown'),
         http: record?.http ?? '',
         hasJoined: peer !== undefined,

@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
-import { memberById, memberByPeer } from '../../core/cluster-map/index.js'
+import { memberById, memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
 import type {
   MemberReport,
   NodeCounts,
@@ -115,6 +115,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,
       localHealth,
       leaving: isLeaving(memberId),
+      ...zonesOf({ zone: map && memberByPeer(map, record.peer)?.zone }),
       revoked: cluster.entry.isRevoked(record.peer),
       replicas: replicasOf(memberId),
       ...(record.peer === options.peer && options.hasNoCopies === true ? { hasNoCopies: true } : {})
@@ -161,6 +162,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       rttMs: undefined,
       localHealth: undefined,
       leaving: member.leaving,
+      ...zonesOf({ zone: member.zone }),
       revoked: member.peer !== undefined && cluster.entry.isRevoked(member.peer),
       replicas: replicasOf(member.id)
     })

@@ -4,7 +4,7 @@ import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { countersOf } from './counters.js'
 import { admission, readinessReport } from './readiness.js'
-import { failureTolerance } from '../coordinator/tolerance.js'
+import { failureTolerance, zoneTolerance } from '../coordinator/tolerance.js'
 import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
 
@@ -12,6 +12,8 @@ import type { NodeView } from './reports.js'
 export function statusReport(view: NodeView): StatusReport {
   const { options, cluster } = view
   const readiness = readinessReport(view)
+  const tolerance = toleranceView(view)
+  const zones = zoneTolerance(tolerance, () => view.rebalancer.reportedZones(view.nowMs))
   return {
     name: options.name,
     peer: options.peer,
@@ -39,7 +41,8 @@ export function statusReport(view: NodeView): StatusReport {
       memoryBytes: options.memoryBytes
     },
     ...countersOf(view),
-    failureTolerance: failureTolerance(toleranceView(view))
+    failureTolerance: failureTolerance(tolerance),
+    ...(zones.length === 0 ? {} : { zones })
   }
 }
 

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { Json, OverviewMember } from '../../overview/index.js'
+import type { Json, Overview, OverviewMember } from '../../overview/index.js'
 import { Badge, Card, type Column, formatCount, Table, type Tone } from '../parts/index.js'
 import { byName, colourOf } from './colours.js'
 
@@ -18,15 +18,19 @@ const UNSCROLLED_COUNT_MAX = 8
 const NAMED_COUNT_MAX = 20
 
 interface NodesProps {
-  readonly members: readonly Member[]
-  readonly withoutCopies: readonly string[]
+  readonly overview: Pick<Json<Overview>, 'members' | 'withoutCopies' | 'zones' | 'preferredZone'>
   readonly chosenNode: string | undefined
   readonly onChoose: (name: string | undefined) => void
 }
 
-export function Nodes({ members, withoutCopies, chosenNode, onChoose }: NodesProps): JSX.Element {
+export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Element {
+  const { members, preferredZone } = overview
+  const withoutCopies = overview.withoutCopies ?? []
+  const zones = overview.zones ?? []
   const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
-  const rows = members.toSorted((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
+  const rows = members.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || byName(a.zone ?? '', b.zone ?? '') || byName(a.name, b.name)
+  )
   const columns: Array<Column<Member>> = [
     {
       title: 'Node',
@@ -45,6 +49,7 @@ export function Nodes({ members, withoutCopies, chosenNode, onChoose }: NodesPro
         </button>
       )
     },
+    ...(zones.length === 0 ? [] : [{ title: 'Zone', cell: ({ zone }: Member) => zone ?? '–' }]),
     { title: 'State', cell: stateOf },
     { title: 'Masters', cell: ({ masters }) => formatCount(masters), isNumber: true },
     { title: 'Replicas', cell: ({ replicas }) => formatCount(replicas), isNumber: true },
@@ -61,6 +66,19 @@ export function Nodes({ members, withoutCopies, chosenNode, onChoose }: NodesPro
         </small>
       }
     >
+      {zones.length > 0 && (
+        <ul class="cluster-zones" aria-label="Zones">
+          {zones.map(({ name, mayFail }) => (
+            <li key={name}>
+              {name}{' '}
+              {mayFail !== null && (
+                <Badge tone={mayFail ? 'ok' : 'warning'}>{mayFail ? 'may fail' : 'must not fail'}</Badge>
+              )}{' '}
+              {name === preferredZone && <Badge>preferred</Badge>}
+            </li>
+          ))}
+        </ul>
+      )}
       <Table
         label="Nodes with their state"
         columns={columns}

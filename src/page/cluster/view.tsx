@@ -30,12 +30,7 @@ export function ClusterView(): JSX.Element | null {
             <Partitions overview={overview} chosenNode={chosenNode} />
             <Cards>
               {overview.plan !== null && isUnderWay(overview.plan) && !isStale && <RunningPlan plan={overview.plan} />}
-              <Nodes
-                members={overview.members}
-                withoutCopies={overview.withoutCopies ?? []}
-                chosenNode={chosenNode}
-                onChoose={setWantedNode}
-              />
+              <Nodes overview={overview} chosenNode={chosenNode} onChoose={setWantedNode} />
               <RecentChanges />
             </Cards>
           </div>

@@ -31,6 +31,13 @@ function node({ status, node }: Readings): Family[] {
       'How many more nodes can fail while all keys can be read and written. Absent while it is not known.',
       status.failureTolerance
     ),
+    gauge(
+      'zone_may_fail',
+      'Whether all nodes of the zone can fail while all keys can be read and written. Absent without zones.',
+      (status.zones ?? []).flatMap(({ name, mayFail }) =>
+        mayFail === undefined ? [] : [[{ zone: name }, Number(mayFail)] as const]
+      )
+    ),
     gauge('map_epoch', 'The version of the cluster map that this node has.', status.epoch),
     gauge('coordinator', 'Whether this node is the coordinator.', status.coordinator === status.name),
     gauge('scaling', 'Whether a plan is changing the number of partitions.', node.isScaling),

@@ -19,7 +19,16 @@ const clusterMapSchema = s.namedObject('ClusterMap', {
   clusterName: s.text(),
   systemVoters: s.list(s.text()),
   replicas: s.nullable(s.whole()),
-  members: s.list(s.object({ name: s.text(), memberId: s.whole(), peer: s.nullable(s.text()), leaving: s.flag() })),
+  members: s.list(
+    s.object({
+      name: s.text(),
+      memberId: s.whole(),
+      peer: s.nullable(s.text()),
+      leaving: s.flag(),
+      zone: s.optional(s.text()),
+      preferredZone: s.optional(s.text())
+    })
+  ),
   partitions: s.list(
     s.object({
       partition: s.whole(),

@@ -29,6 +29,7 @@ const memberSchema = s.namedObject(
     rttMs: s.nullable(s.number()),
     localHealth: s.nullable(s.whole()),
     leaving: s.flag(),
+    zone: s.optional(s.text('Absent if it has none.')),
     revoked: s.flag(),
     replicas: s.nullable(s.whole()),
     hasNoCopies: s.optional(s.flag('Only for a member without copies.')),

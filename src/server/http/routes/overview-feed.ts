@@ -246,9 +246,9 @@ class Observer {
     // The splits of a plan cause elections too, but may go on for minutes and are not worth the haste.
     this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : informants(state)
-    const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion } = status
+    const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status
     const facts: Facts = {
-      status: { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion },
+      status: { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones },
       state,
       overdue,
       surveyed: this.#surveyed,

@@ -7,6 +7,7 @@ import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from '../answer/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
+import { zones } from './status.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
 import { eventHeaders } from '../store/watch-route.js'
 import { toJson } from '../answer/to-json.js'
@@ -46,6 +47,8 @@ const overviewSchema = s.namedObject('Overview', {
   clusterName: s.text(),
   epoch: s.whole(),
   failureTolerance: s.nullable(s.whole('How many more nodes can fail.')),
+  zones,
+  preferredZone: s.optional(s.text('Where the masters are kept.')),
   health: healthSchema,
   members: s.list(
     s.object({
@@ -56,6 +59,7 @@ const overviewSchema = s.namedObject('Overview', {
       leaving: s.flag(),
       revoked: s.flag(),
       relayed: relayedSchema,
+      zone: s.optional(s.text()),
       replicas: s.whole(),
       masters: s.whole()
     })

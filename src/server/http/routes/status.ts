@@ -18,6 +18,13 @@ const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, '
 /** How much free space a node's disk has. */
 export const freeSpace = s.oneOfWords('ample', 'short', 'none')
 
+export const zones = s.optional(
+  s.list(
+    s.object({ name: s.text(), mayFail: s.nullable(s.flag('Whether all its nodes may fail now.')) }),
+    'Absent if no member has a zone.'
+  )
+)
+
 /** `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
   name: s.text(),
@@ -44,6 +51,7 @@ const statusSchema = s.namedObject('Status', {
     memoryBytes: s.nullable(s.whole())
   }),
   failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
+  zones,
   clusterVersion: s.object({
     current: s.whole('Which commands the cluster accepts.'),
     known: s.whole('The highest cluster version that this release knows.'),
