@@ -37,6 +37,7 @@ const SEED_COUNTS = {
   '--scaling': 20,
   '--losses': 20,
   '--names': 6,
+  '--zones': 8,
   '--edits': 8,
   '--expect': 10,
   '--no-copies': 8,

@@ -50,6 +50,7 @@ What to run
   --scaling            partitions split and merge during all kinds of faults
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
+  --zones              nodes in zones join, leave and are lost, and whole zones fail and return
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
   --expect             nodes start alike, and found one cluster among crashes, cuts and lost disks
   --no-copies          members without copies come, pause and vanish, among the faults of --scaling; at most 4s
@@ -75,7 +76,7 @@ What to see
 `
 
 /** The kinds of random scenarios that do not accept a number of nodes. */
-const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'edits', 'access'])
+const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'zones', 'edits', 'access'])
 
 /** @returns the arguments, or what is wrong with them */
 export function parseArguments(args: readonly string[]): SimArguments | { readonly problem: string } {
@@ -143,7 +144,7 @@ export function parseArguments(args: readonly string[]): SimArguments | { readon
   const hasFile = parsed.scenario !== undefined || parsed.kept
   if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind)))
     problems.push(
-      '--nodes: scenario files, --steady, --lies, --losses, --edits and --access have their own number of nodes'
+      '--nodes: scenario files, --steady, --lies, --losses, --zones, --edits and --access have their own number of nodes'
     )
   if (parsed.operationsPerSecond !== undefined && (hasFile || parsed.scenarioKind === 'steady'))
     problems.push('--ops: scenario files and --steady have their own number of operations')
@@ -158,6 +159,7 @@ const FLAGGED_KINDS = [
   'leases',
   'losses',
   'names',
+  'zones',
   'edits',
   'expect',
   'no-copies',
@@ -178,6 +180,7 @@ const FLAGS: ReadonlySet<string> = new Set([
   '--leases',
   '--losses',
   '--names',
+  '--zones',
   '--edits',
   '--expect',
   '--no-copies',

@@ -6,6 +6,7 @@ import {
   expectingScenario,
   leasingScenario,
   losingScenario,
+  zonedScenario,
   lyingScenario,
   movingScenario,
   namingScenario,
@@ -38,6 +39,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `leases`: masters read under leases.
  * - `losses`: machines are lost permanently.
  * - `names`: nodes find each other by one name.
+ * - `zones`: nodes in zones, which fail.
  * - `edits`: configuration files and commands disagree.
  * - `no-copies`: members without copies come and go.
  * - `access`: invites, revoked nodes and tokens.
@@ -56,6 +58,7 @@ export type ScenarioKind =
   | 'leases'
   | 'losses'
   | 'names'
+  | 'zones'
   | 'edits'
   | 'expect'
   | 'no-copies'
@@ -116,6 +119,8 @@ function loadOrDraw(job: Job): Scenario {
       return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'leases':
       return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'zones':
+      return zonedScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'losses':
       return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'names':

@@ -97,6 +97,11 @@ export const RUN_PROMISES = {
    * cluster map's Raft group.
    */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
+  zones: 'a healed cluster spreads copies and votes evenly over the zones, and has its masters in the preferred one',
+  /** Judged only by nodes to which nothing has happened, and until the first fault that may affect all. */
+  'zone-steps': 'no placement and no step of a move spreads a group worse than it has to',
+  /** A zone that is said to be dispensable is killed at the end. All keys must then be read and written. */
+  'zone-claim': 'a node says that a zone may fail exactly if that is true',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
   /**

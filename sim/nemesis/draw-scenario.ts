@@ -53,6 +53,7 @@ export function drawScenario(seed: string, options: DrawOptions): Scenario {
     durationUs: options.durationUs,
     late: late.names,
     joiners: [],
+    zones: {},
     expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }
   }
   const { steps, lost } = drawFaults(new Prng(`${seed}/faults`), {
@@ -265,6 +266,7 @@ export function steadyScenario(durationUs: number): Scenario {
     slowness: {},
     late: [],
     joiners: [],
+    zones: {},
     clients: {
       operationsPerSecond: 200,
       keys: 50,

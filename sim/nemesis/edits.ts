@@ -50,6 +50,7 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
     groups: undefined,
     replicas: hasGroups && random.chance(1, 2) ? 0 : random.between(1, 3),
     joiners: [],
+    zones: {},
     late: [],
     store: undefined,
     tuning: {

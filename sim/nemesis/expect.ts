@@ -86,6 +86,7 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
     replicas: 3,
     alike: { expected, finds },
     joiners: [],
+    zones: {},
     late: [],
     store: undefined,
     tuning: {

@@ -192,6 +192,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
     groups: undefined,
     replicas,
     joiners: joining,
+    zones: {},
     late: [],
     store: undefined,
     tuning: {

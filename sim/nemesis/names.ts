@@ -54,6 +54,7 @@ export function namingScenario(seed: string, options: DrawOptions): Scenario {
     replicas: 3,
     alike: { expected: 3, finds: 'name' },
     joiners: [],
+    zones: {},
     late: [],
     store: undefined,
     tuning: { heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000 },

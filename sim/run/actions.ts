@@ -194,6 +194,13 @@ export class Actions {
       case 'edit':
         this.#edit(action, node, note, selection)
         return
+      case 'rezone':
+        if (node.driver === undefined || node.hasDeparted) return
+        note(`${name} restarts in zone ${action.zone ?? 'none'}, preferring ${action.preferredZone ?? 'none'}`)
+        world.crash(name, 'nothing')
+        node.zones = { zone: action.zone, preferredZone: action.preferredZone }
+        world.startIfStopped(name)
+        return
       case 'leave':
         this.#leave(name, selectNode(world, action.through, selection), note)
         return

@@ -26,6 +26,7 @@ import { Triggers } from './triggers.js'
 import type { Occurrence } from './triggers.js'
 import { verify } from './verify.js'
 import type { Linearizations } from './verify.js'
+import { hasZones, SpreadWatch } from './zones.js'
 
 export interface RunOptions {
   readonly seed: string
@@ -129,6 +130,7 @@ class Run {
         scenario.clocks[name] ?? { offsetUs: 0, driftPpm: 0 }
       )
       node.slowness = scenario.slowness[name] ?? 1
+      node.zones = scenario.zones[name] ?? {}
     }
     this.#observer = new Observer({
       onFact: (fact) => {
@@ -377,6 +379,15 @@ class Run {
     const world = this.#world
     this.#isChaos = true
     this.#masterChanges = 0
+    if (hasZones(scenario))
+      new SpreadWatch(
+        { world, observer: this.#observer },
+        scenario,
+        () => this.#coordinator,
+        (text) => {
+          this.#violate('zone-steps', text)
+        }
+      ).start()
     this.#triggers.start(startUs)
     for (const step of scenario.steps)
       if (step.when.kind === 'at')

@@ -17,7 +17,7 @@ export interface SafetyContext {
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** The newest cluster map (the replicated list of members and partitions) that any of the given nodes has. */
-function newestMap(nodes: readonly VirtualNode[]): MapReport | undefined {
+export function newestMap(nodes: readonly VirtualNode[]): MapReport | undefined {
   const maps = nodes.flatMap(({ driver }) => driver?.map() ?? [])
   return maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
 }
@@ -93,6 +93,16 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
 /** Maximum number of voters of the system partition. */
 const SYSTEM_VOTERS_MAX = 5
 
+/** Three are enough if only they can survive the loss of any zone, and no partition has more. */
+function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]): number {
+  const zones = able.map(({ name, zones: { zone } }) => zone ?? `of ${name}`)
+  const seats = (perZone: number): number =>
+    zones.filter((zone, at) => zones.slice(0, at).filter((other) => other === zone).length < perZone).length
+  return seats(1) >= 3 && seats(2) < SYSTEM_VOTERS_MAX && partitions.every(({ replicas }) => replicas.length < 5)
+    ? 3
+    : SYSTEM_VOTERS_MAX
+}
+
 /**
  * Finds a group that tolerates fewer node failures, or has fewer copies, than would be possible with the members that
  * are present.
@@ -114,7 +124,7 @@ export function weakness(
     const desired = map.partitions.find((partition) => partition.id === id)?.replicas ?? []
     const possibleCopies =
       id === SYSTEM_PARTITION
-        ? Math.min(SYSTEM_VOTERS_MAX, able.length)
+        ? Math.min(systemVotersMax(map, able), able.length)
         : replicas > 0
           ? Math.min(replicas, able.length)
           : able.filter(({ name }) => desired.includes(name)).length

@@ -14,6 +14,7 @@ import { PlanWatch } from './plan-watch.js'
 import { dispensableRelay, routeProblem, spareRelays } from './relays.js'
 import { findReunionProblem } from './reunion.js'
 import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
+import { claimedZones, claimProblem, hasZones, spreadProblem } from './zones.js'
 
 /**
  * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no
@@ -58,6 +59,11 @@ const READ_RETRIES_MAX = 10
 const CATCH_UP_MS = 60_000
 /** Time limit for a plan (a change of the number of partitions) to end if no node is missing, in virtual ms. */
 const PLAN_MS = 120_000
+/**
+ * The coordinator avoids a link that a master has reported as broken for a minute, or twice as long after each further
+ * report.
+ */
+const BROKEN_LINK_MS = 300_000
 /** The interval between requests about plans, and the timeout of each request, in virtual ms. */
 const ASK_EVERY_MS = 5000
 /**
@@ -125,6 +131,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
         context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
     if (world.network.hasRelays) await checkRelays(context)
+    else if (hasZones(scenario)) await checkZones(context)
   } else await context.store?.verify(lost)
   if (clients.history.acknowledgedCount < expect.acknowledgedMin) {
     context.violate(
@@ -164,6 +171,32 @@ async function checkRelays(context: VerifyContext): Promise<void> {
   await checkWrites({ ...context, lost: new Set([...lost, relay.name]), violate: without })
   if (!(await settles(world, () => routeProblem(world, left) === undefined, CATCH_UP_MS)))
     without('routes', `${routeProblem(world, left)}`)
+}
+
+/** Checks the placement, and what the nodes say about zones. Then kills a zone that may fail, and works without it. */
+async function checkZones(context: VerifyContext): Promise<void> {
+  const { world, scenario, lost, violate } = context
+  const nodes = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
+  const problem = (): string | undefined => spreadProblem(context, nodes())
+  if (!(await settles(world, () => problem() === undefined, BROKEN_LINK_MS)))
+    violate('zones', `after healing, ${problem()}`)
+  const untrue = (): string | undefined => claimProblem(context, nodes())
+  if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
+    violate('zone-claim', `after healing, ${untrue()}`)
+  const claimed = claimedZones(nodes())
+  const zone = claimed[scenario.steps.length % Math.max(1, claimed.length)]
+  if (zone === undefined) return
+  const killed = nodes().flatMap(({ name, zones }) => (zones.zone === zone ? name : []))
+  for (const name of killed) world.lose(name)
+  const without: VerifyContext = {
+    ...context,
+    lost: new Set([...lost, ...killed]),
+    violate(_invariant, text) {
+      violate('zone-claim', `zone ${zone} was killed, which was said to be safe: ${text}`)
+    }
+  }
+  await checkWrites(without)
+  await checkReads(without)
 }
 
 /**

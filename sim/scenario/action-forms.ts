@@ -7,7 +7,7 @@ import { count, duration, listOf, mapped, oneOf, optional, partitionCount, perio
 import type { Context, Kind, Read } from './kinds.js'
 import type { Action, CrashLoss, DiskFault, NodeSelector } from './actions.js'
 import { nodeName, selector, selectorOrAll } from './selector.js'
-import { linkFields } from './setup-forms.js'
+import { linkFields, zoneFields } from './setup-forms.js'
 import { describe } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
 
@@ -180,6 +180,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
       undefined
     )
   }),
+  rezone: form({ node, ...zoneFields }, 'node'),
   'cancel-plan': form({ through }, 'through'),
   leave: form({ node, through }, 'node'),
   invite: form(

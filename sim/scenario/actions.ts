@@ -32,6 +32,13 @@ export type Action =
       readonly replicas: number | undefined
       readonly groups: ReadonlyArray<readonly string[]> | undefined
     }
+  /** A running node is restarted with these zones. */
+  | {
+      readonly do: 'rezone'
+      readonly node: NodeSelector
+      readonly zone: string | undefined
+      readonly preferredZone: string | undefined
+    }
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan'; readonly through: NodeSelector }
   /**

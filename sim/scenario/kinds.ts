@@ -1,4 +1,4 @@
-import { didYouMean } from '../../src/base/index.js'
+import { didYouMean, isNodeName } from '../../src/base/index.js'
 import type { Report } from './problem.js'
 import { describe } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
@@ -220,6 +220,12 @@ export const yesNo: Kind<boolean> = textual({
   parse: (text) =>
     text === 'true' || text === 'false' ? { value: text === 'true' } : { wrong: 'must be true or false' },
   write: String
+})
+
+export const zoneName: Kind<string> = textual({
+  expected: 'the name of a zone',
+  parse: (value) => (isNodeName(value) ? { value } : { wrong: 'must be the name of a zone, such as west' }),
+  write: writeText
 })
 
 /** One of a few words. */

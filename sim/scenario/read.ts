@@ -21,7 +21,8 @@ import {
   segmentSetup,
   storeLoad,
   TURN_US_DEFAULT,
-  tuningFields
+  tuningFields,
+  zoneFields
 } from './setup-forms.js'
 import { endOf, readSteps, scaledTo } from './step-form.js'
 import type { LocatedStep } from './step-form.js'
@@ -67,6 +68,7 @@ export const setupFields: Fields<Setup> = {
   turnUs: defaulted('turn', period, TURN_US_DEFAULT),
   clocks: defaulted('clocks', perNode(nodeName, clock), {}),
   slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
+  zones: defaulted('zones', perNode(nodeName, form(zoneFields, 'zone')), {}),
   clients: defaulted('clients', optional(clientLoad), undefined),
   store: defaulted('store', optional(storeLoad), undefined),
   alike: defaulted('alike', optional(alike), undefined),

@@ -48,6 +48,8 @@ export interface Scenario {
   readonly clocks: Readonly<Record<string, Clock>>
   /** How many times slower than normal each node computes. It is 1 for a node that is missing here. */
   readonly slowness: Readonly<Record<string, number>>
+  /** The `--zone` and `--prefer-zone` of each node. A node that is missing here has neither. */
+  readonly zones: Readonly<Record<string, NodeZones>>
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
   /**
@@ -95,6 +97,11 @@ export interface SegmentSetup extends Pick<SegmentLogOptions, 'segmentBytes' | '
   readonly tickUs: number
   /** One in this many of the clients' values is padded to between 200 B and 8 KiB; none with 0. */
   readonly paddedOneIn: number
+}
+
+export interface NodeZones {
+  readonly zone: string | undefined
+  readonly preferredZone: string | undefined
 }
 
 export interface Clock {

@@ -22,11 +22,21 @@ import {
   ppm,
   rate,
   text,
-  yesNo
+  yesNo,
+  zoneName
 } from './kinds.js'
 import type { Kind } from './kinds.js'
 import { WORKLOADS } from './scenario.js'
-import type { Alike, ClientLoad, Clock, DiskSpeed, Expectation, SegmentSetup, StoreLoad } from './scenario.js'
+import type {
+  Alike,
+  ClientLoad,
+  Clock,
+  DiskSpeed,
+  Expectation,
+  NodeZones,
+  SegmentSetup,
+  StoreLoad
+} from './scenario.js'
 import { nodeName } from './selector.js'
 
 const COUNT_MAX = 1_000_000
@@ -114,6 +124,11 @@ export const clock: Kind<Clock> = form<Clock>({
   offsetUs: defaulted('offset', duration, 0),
   driftPpm: defaulted('drift', ppm, 0)
 })
+
+export const zoneFields: Fields<NodeZones> = {
+  zone: defaulted('zone', optional(zoneName), undefined),
+  preferredZone: defaulted('prefers', optional(zoneName), undefined)
+}
 
 const weight = count(0, COUNT_MAX)
 

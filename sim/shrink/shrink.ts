@@ -160,6 +160,7 @@ const simplifications: ReadonlyArray<(scenario: Scenario) => Scenario | undefine
 const withoutLastNode = (scenario: Scenario): Scenario => ({
   ...scenario,
   nodes: scenario.nodes - 1,
+  zones: Object.fromEntries(Object.entries(scenario.zones).filter(([name]) => name !== `node${scenario.nodes}`)),
   joiners: scenario.joiners.filter((name) => name !== `node${scenario.nodes}`)
 })
 

@@ -72,6 +72,8 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
+  /** The zones that the next process is started with. */
+  zones: Pick<NodeOptions, 'zone' | 'preferredZone'> = {}
   /** The cluster version that the next process knows; undefined for that of this release. */
   knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
@@ -164,6 +166,7 @@ export class VirtualNode implements Machine {
         name,
         clusterName: this.clusterName,
         origin: this.origin,
+        ...this.zones,
         join: this.join,
         invite: this.invite,
         hasNoCopies: this.hasNoCopies,

@@ -185,7 +185,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   program: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {
-    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log'],
+    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log', 'overview'],
     packages: ['node:', 'yaml'],
     pure: false
   }

@@ -46,6 +46,7 @@ const SCENARIO: Scenario = {
   durationUs: 1_000_000,
   late: [],
   joiners: [],
+  zones: {},
   addresses: 1,
   steps: [],
   expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }

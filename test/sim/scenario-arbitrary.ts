@@ -2,6 +2,8 @@ import fc from 'fast-check'
 import { EVENTS, lateMax, segmentsProblem, WORKLOADS } from '../../sim/scenario/index.js'
 import type { Action, Check, Scenario, Step, When } from '../../sim/scenario/index.js'
 
+const ZONES = { zone: fc.constantFrom('a', '1', undefined), preferredZone: fc.constantFrom('b', undefined) }
+
 const us = (max: number): fc.Arbitrary<number> =>
   fc.oneof(
     fc.nat({ max }),
@@ -120,6 +122,7 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('crash-all'), loses, restartUs }),
     ofNode('start', 'stop', 'wipe', 'bridge', 'star', 'readdress', 'upgrade'),
     fc.record({ do: fc.constant('lose'), node, replacedUs: maybe(us(9_000_000)), declaredUs: maybe(us(9_000_000)) }),
+    fc.record({ do: fc.constant('rezone'), node, ...ZONES }),
     fc.constantFrom('start-all', 'ring', 'chain', 'heal').map((name) => ({ do: name })),
     fc.record({ do: fc.constant('pause'), node, forUs: periodUs }),
     fc.record({ do: fc.constant('slow'), node, factor: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
@@ -316,6 +319,7 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
       durationUs: fc.constant(sizes.durationUs),
       late: fc.subarray(names.slice(1), { maxLength: lateMax(sizes.nodes) }),
       joiners: fc.constant([]),
+      zones: fc.dictionary(fc.constantFrom(...names), fc.record(ZONES), { noNullPrototype: true }),
       steps: fc.array(fc.tuple(stepOf(sizes), fc.nat({ max: 3 })), { maxLength: 12 }).map((drawn) => {
         let id = -1
         return drawn.map(([step, gap]) => ({ id: (id += 1 + gap), ...step }))

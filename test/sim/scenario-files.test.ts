@@ -353,6 +353,7 @@ suite('reading a scenario file', ({ test }) => {
       durationUs: 10_000_000,
       late: [],
       joiners: [],
+      zones: {},
       addresses: 1,
       steps: [
         {

@@ -36,6 +36,7 @@ const LOSING: Scenario = {
   durationUs: 3_000_000,
   late: [],
   joiners: ['node4'],
+  zones: {},
   addresses: 1,
   steps: [
     ...[1, 2, 3].map((node, id): Step => ({

@@ -1,0 +1,104 @@
+import { Prng } from '../../src/base/index.js'
+import { calmLink } from '../network/link-options.js'
+import type { Action } from '../scenario/actions.js'
+import type { Scenario, Step } from '../scenario/scenario.js'
+import { nodeNames } from '../scenario/selector.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { losingScenario, pick } from './losses.js'
+
+const US_PER_S = 1_000_000
+/** The zones of the nodes, a letter each. `-` is a node without one. */
+const LAYOUTS = 'aabbcc aabbc aaabc aabc aabc aabc abc aabb aaab abcd aab- aa--'.split(' ')
+/** A run has only a few faults, so a longer one would only cost more. */
+const DURATION_US_MAX = 5 * US_PER_S
+/** Slow timers keep a seed cheap. */
+const TIMERS = {
+  heartbeatMs: 250,
+  electionTimeoutMsMin: 750,
+  electionTimeoutMsMax: 1500,
+  probeIntervalMs: 500,
+  probeTimeoutMs: 200,
+  reconnectIntervalMs: 2000
+}
+
+/**
+ * Nodes in zones join, leave, crash, are lost, and restart in other zones, while partitions split and merge. Whole
+ * zones are down for a while, cut off, or lost for good. In a sixth of the runs the file places the copies.
+ */
+export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPerSecond = 3 }: DrawOptions): Scenario {
+  const durationUs = Math.min(wantedUs, DURATION_US_MAX)
+  const random = new Prng(`${seed}/zones`)
+  const letters = random.shuffle(pick(random, LAYOUTS).split(''))
+  const names = nodeNames(letters.length)
+  const zoneNames = [...new Set(letters)].filter((letter) => letter !== '-')
+  const preferred = random.chance(2, 3) ? pick(random, zoneNames) : undefined
+  const drawPreferred = (): string | undefined =>
+    random.chance(1, 8) ? pick(random, [...zoneNames, undefined]) : preferred
+  const replicas = pick(random, [0, 0, 2, 3, 3, 3, 3, 3, 3, 3, 4, 5])
+  const named = names.slice(0, Math.max(3, names.length - pick(random, [0, 0, 1, 2])))
+  const joiners = names.slice(named.length)
+  const steps: Array<Omit<Step, 'id'>> = []
+  const at = (atUs: number, ...actions: readonly Action[]): void => {
+    for (const action of actions) steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
+  }
+  const time = (): number => random.between(US_PER_S / 10, 6 * US_PER_S)
+  const crash = (node: string, restartUs: number): Action => ({
+    do: 'crash',
+    node,
+    loses: 'tail',
+    restartUs,
+    effects: 0
+  })
+  const lose = (node: string): Action => ({
+    do: 'lose',
+    node,
+    replacedUs: random.chance(1, 4) ? time() : undefined,
+    declaredUs: random.chance(1, 2) ? time() : undefined
+  })
+  for (const node of joiners) at(random.below(durationUs), { do: 'start', node })
+  for (let left = random.between(2, 4); left > 0; left--) {
+    const [atUs, forUs, zone] = [random.below(durationUs), time(), pick(random, zoneNames)]
+    const inZone = names.filter((_, position) => letters[position] === zone)
+    const actions = pick<readonly Action[]>(random, [
+      inZone.map((node) => crash(node, forUs)),
+      inZone.map((node) => crash(node, forUs)),
+      inZone.map(lose),
+      [{ do: 'cut', groups: [inZone, names.filter((name) => !inZone.includes(name))] }],
+      [crash(pick(random, ['any running', 'coordinator', 'master of 0']), forUs)],
+      [lose('any running')],
+      [{ do: 'leave', node: 'any running', through: 'any running' }],
+      [
+        {
+          do: 'rezone',
+          node: 'any running',
+          zone: pick(random, [...zoneNames, 'e', undefined]),
+          preferredZone: drawPreferred()
+        }
+      ],
+      [{ do: 'scale', partitions: pick(random, [1, 1, 2, 4]), through: 'any running' }]
+    ])
+    at(atUs, ...actions)
+    if (actions[0]?.do === 'cut') at(atUs + forUs, { do: 'heal' })
+  }
+  const base = losingScenario(seed, { durationUs, operationsPerSecond })
+  return {
+    ...base,
+    name: `zones ${seed}`,
+    about: 'Copies are spread over zones, which fail and return.',
+    nodes: names.length,
+    partitions: pick(random, [1, 1, 2, 2, 4]),
+    groups: replicas === 0 ? [named.slice(0, 3), named.slice(-3)] : undefined,
+    replicas,
+    joiners,
+    zones: Object.fromEntries(
+      names.map((name, position) => [
+        name,
+        { zone: letters[position] === '-' ? undefined : letters[position], preferredZone: drawPreferred() }
+      ])
+    ),
+    tuning: { ...TIMERS, replaceAfterMs: pick(random, [300, 1000, 3000]), planStallMsMax: 5000 },
+    network: { ...calmLink, delayUs: pick(random, [100, 1000, 10_000]), cutNoticedUs: base.network.cutNoticedUs },
+    clients: base.clients && { ...base.clients, keys: 4 },
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
+}

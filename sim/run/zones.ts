@@ -1,0 +1,266 @@
+/** The checks of zones. They count for themselves, and use nothing of `src/core/placement`. */
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import { overviewOf } from '../../src/overview/index.js'
+import type { MapReport } from '../../src/ports/index.js'
+import type { Scenario } from '../scenario/scenario.js'
+import type { VirtualNode } from '../world/world.js'
+import { groupsOf, hasWholeReplica, newestMap, toleranceOf } from './safety.js'
+import type { SafetyContext } from './safety.js'
+
+/** Less than the time between two steps of a move, in virtual µs. */
+const WATCH_EVERY_US = 9000
+/** After one of these steps, only its node is a bad place for copies. Any other may affect all nodes. */
+const CONFINED: ReadonlySet<string> = new Set(['start', 'crash', 'lose', 'leave', 'rezone', 'scale', 'cancel-plan'])
+
+export const hasZones = ({ zones, steps }: Scenario): boolean =>
+  Object.keys(zones).length > 0 || steps.some(({ action }) => action.do === 'rezone')
+
+const sharesZone = (one: VirtualNode, other: VirtualNode): boolean =>
+  one === other || (one.zones.zone !== undefined && one.zones.zone === other.zones.zone)
+const countBeside = (nodes: readonly VirtualNode[], node: VirtualNode): number =>
+  nodes.filter((other) => other !== node && sharesZone(node, other)).length
+const hasMajorityInZone = (nodes: readonly VirtualNode[]): boolean =>
+  nodes.some((node) => 2 * (1 + countBeside(nodes, node)) > nodes.length)
+const text = (nodes: readonly VirtualNode[]): string =>
+  nodes.map(({ name, zones }) => `${name} (${zones.zone ?? 'no zone'})`).join(', ')
+const groupName = (id: number): string => (id === SYSTEM_PARTITION ? 'the cluster map' : `partition ${id}`)
+
+/** One of `others` that would spread `nodes` more evenly in place of `node`. */
+function betterThan(
+  node: VirtualNode,
+  nodes: readonly VirtualNode[],
+  others: readonly VirtualNode[]
+): VirtualNode | undefined {
+  const rest = nodes.filter((each) => each !== node)
+  return others.find((other) => !nodes.includes(other) && countBeside(rest, other) < countBeside(rest, node))
+}
+
+const desiredIn = ({ partitions, systemVoters }: MapReport): ReadonlyMap<number, readonly string[]> =>
+  new Map([...partitions.map(({ id, replicas }) => [id, replicas] as const), [SYSTEM_PARTITION, systemVoters]])
+
+/** The committed voters of a group, or undefined if one of them is not among `nodes`. */
+function votersAmong(
+  { observer }: SafetyContext,
+  id: number,
+  nodes: readonly VirtualNode[]
+): VirtualNode[] | undefined {
+  const [peers = []] = observer.votersOf(
+    id,
+    nodes.slice(0, 1).map(({ name }) => name)
+  )
+  const voters = nodes.filter(({ peer }) => peers.includes(peer))
+  return voters.length === peers.length ? voters : undefined
+}
+
+/**
+ * Finds changes that make a spread worse without need. It judges only by *steady* nodes: those that have run since the
+ * warm-up, and were never asked to leave. The coordinator has no reason to avoid them.
+ */
+export class SpreadWatch {
+  readonly #context: SafetyContext
+  readonly #coordinator: () => string | undefined
+  readonly #violate: (text: string) => void
+  /** The steady nodes, with the numbers of their processes. */
+  readonly #steady: Map<VirtualNode, number>
+  /** The zones of each node at the beginning. */
+  readonly #zones: ReadonlyMap<VirtualNode, VirtualNode['zones']>
+  readonly #untilUs: number
+  readonly #voters = new Map<number, readonly VirtualNode[] | undefined>()
+  #map: MapReport | undefined
+
+  constructor(
+    context: SafetyContext,
+    { steps }: Scenario,
+    coordinator: () => string | undefined,
+    violate: (text: string) => void
+  ) {
+    const { world } = context
+    this.#context = context
+    this.#coordinator = coordinator
+    this.#violate = violate
+    this.#steady = new Map(world.running().map((node) => [node, node.processNumber]))
+    this.#zones = new Map([...world.nodes.values()].map((node) => [node, node.zones]))
+    const ends = steps.map(({ when, action }) =>
+      CONFINED.has(action.do) ? Infinity : when.kind === 'at' ? when.atUs : 0
+    )
+    this.#untilUs = world.events.nowUs + Math.min(Infinity, ...ends)
+  }
+
+  start(): void {
+    const { world } = this.#context
+    if (world.events.nowUs >= this.#untilUs) return
+    const coordinator = world.nodes.get(this.#coordinator() ?? '')
+    const map = coordinator?.driver?.map()
+    for (const [node, processNumber] of this.#steady)
+      if (node.processNumber !== processNumber) this.#steady.delete(node)
+    if (coordinator !== undefined && map !== undefined) {
+      // A coordinator that has just started may take steady nodes for absent.
+      if (map !== this.#map) this.#checkPlacements(map, this.#steady.has(coordinator) ? this.#map : undefined)
+      this.#map = map
+      this.#checkSteps(map)
+    }
+    world.events.after(WATCH_EVERY_US, () => {
+      this.start()
+    })
+  }
+
+  /** Undefined if one of them has changed its zone, or was replaced. */
+  #nodesOf(names: readonly string[]): VirtualNode[] | undefined {
+    const nodes = names.flatMap((name) => this.#context.world.nodes.get(name) ?? [])
+    return nodes.length === names.length && nodes.every((node) => this.#zones.get(node) === node.zones)
+      ? nodes
+      : undefined
+  }
+
+  /** A new copy or vote must not go to one zone while a steady node is in an emptier one. */
+  #checkPlacements(map: MapReport, before: MapReport | undefined): void {
+    for (const node of this.#steady.keys())
+      if (!map.members.some(({ peer, leaving }) => peer === node.peer && !leaving)) this.#steady.delete(node)
+    if (before === undefined) return
+    const earlier = desiredIn(before)
+    for (const [id, names] of desiredIn(map)) {
+      const nodes = (id === SYSTEM_PARTITION || map.replicas !== undefined ? this.#nodesOf(names) : undefined) ?? []
+      // Copies are kept from members whose link to the master was reported as broken, which may have been its own
+      // fault.
+      const mayLead = (name: string): boolean => {
+        const node = this.#context.world.nodes.get(name)
+        return node?.isUp === true && !this.#steady.has(node)
+      }
+      if (earlier.get(id)?.some(mayLead) === true) continue
+      for (const node of nodes) {
+        const isNew = earlier.get(id)?.includes(node.name) === false
+        const better = isNew ? betterThan(node, nodes, [...this.#steady.keys()]) : undefined
+        // A move that is taken back returns to the voters that it began with.
+        if (better !== undefined && this.#context.observer.votersOf(id, [better.name])[0]?.includes(node.peer) !== true)
+          this.#violate(
+            `${groupName(id)} was given ${node.name}, and so is on ${text(nodes)}, although ${text([better])} was free`
+          )
+      }
+    }
+  }
+
+  /** Among steady nodes, a move between two placements without a majority in one zone has none on its way. */
+  #checkSteps(map: MapReport): void {
+    const steady = [...this.#steady.keys()]
+    for (const [id, names] of desiredIn(map)) {
+      const [before, voters] = [this.#voters.get(id), votersAmong(this.#context, id, steady)]
+      this.#voters.set(id, voters)
+      if (
+        before === undefined ||
+        voters === undefined ||
+        voters.length < 3 ||
+        hasMajorityInZone(before) ||
+        !hasMajorityInZone(voters)
+      )
+        continue
+      const desired = this.#nodesOf(names.slice(0, names.length - 1 + (names.length % 2)))
+      if (desired?.every((node) => steady.includes(node)) === true && !hasMajorityInZone(desired))
+        this.#violate(
+          `${groupName(id)} has the voters ${text(voters)} on its way from ${text(before)} to ${text(desired)}`
+        )
+    }
+  }
+}
+
+/** The zone that most nodes prefer, or in a tie the first by name. */
+function preferredBy(nodes: ReadonlyArray<{ readonly preferredZone?: string }>): string | undefined {
+  const named = nodes.flatMap(({ preferredZone }) => preferredZone ?? []).sort()
+  const countOf = (zone: string): number => named.filter((other) => other === zone).length
+  return named.find((zone) => named.every((other) => countOf(other) <= countOf(zone)))
+}
+
+/** Finds a zone that the map lacks, a group that could be spread more evenly, or a master in the wrong place. */
+export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
+  const map = newestMap(nodes)
+  if (map === undefined) return 'no node has a map'
+  for (const { name, peer, zones } of nodes) {
+    const member = map.members.find((each) => each.peer === peer)
+    if (member?.zone !== zones.zone || member?.preferredZone !== zones.preferredZone)
+      return `${name} was started with ${JSON.stringify(zones)}, but the map has ${JSON.stringify(member)}`
+  }
+  const preferred = preferredBy(map.members.filter(({ leaving }) => !leaving))
+  const isPreferred = ({ zones }: VirtualNode): boolean => preferred !== undefined && zones.zone === preferred
+  const reports = new Map(nodes.map((node) => [node, node.driver?.partitions() ?? []]))
+  const mastered = (node: VirtualNode): number[] =>
+    reports.get(node)?.flatMap(({ id, role }) => (role === 'master' ? id : [])) ?? []
+  for (const id of map.replicas === undefined ? [SYSTEM_PARTITION] : groupsOf(nodes)) {
+    const voters = votersAmong(context, id, nodes)
+    if (voters === undefined) continue // it keeps a lost voter for lack of others
+    const copies = nodes.filter((node) =>
+      reports.get(node)?.some((report) => report.id === id && report.role !== 'none')
+    )
+    for (const [group, others] of [
+      [copies, nodes],
+      [voters, id === SYSTEM_PARTITION ? nodes : copies]
+    ] as const) {
+      const [better] = group.flatMap((node) => betterThan(node, group, others) ?? [])
+      if (better !== undefined) return `${groupName(id)} is on ${text(group)}, although ${text([better])} is free`
+    }
+    const master = voters.find((node) =>
+      id === SYSTEM_PARTITION ? node.driver?.status().coordinator === node.name : mastered(node).includes(id)
+    )
+    const choices = (id === SYSTEM_PARTITION ? nodes : copies).filter(isPreferred)
+    if (choices.length === 0) continue
+    if (master === undefined || !isPreferred(master))
+      return `the master of ${groupName(id)} is ${master?.name}, although ${text(choices)} is in the preferred zone`
+    // Of two members, one has all votes.
+    const idle =
+      id === SYSTEM_PARTITION || nodes.length === 2
+        ? undefined
+        : choices.find((node) => mastered(node).length + 1 < mastered(master).length)
+    if (idle !== undefined)
+      return `${master.name} is the master of ${groupName(id)}, although ${idle.name} has at least two masterships fewer`
+  }
+  return undefined
+}
+
+/** What `gokeydb check` would say through a node. */
+function checked({ driver }: VirtualNode): ReturnType<typeof overviewOf> | undefined {
+  return (
+    driver &&
+    overviewOf({
+      status: driver.status(),
+      state: driver.clusterState(),
+      surveyed: [],
+      overdue: new Set(),
+      planWaitsFor: '',
+      certificate: undefined
+    })
+  )
+}
+
+/** The zones that have nodes, and may fail according to the first node. */
+export const claimedZones = (nodes: readonly VirtualNode[]): string[] =>
+  nodes
+    .slice(0, 1)
+    .flatMap((node) => checked(node)?.zones ?? [])
+    .flatMap(({ name, mayFail }) => (mayFail === true && nodes.some(({ zones }) => zones.zone === name) ? name : []))
+
+/**
+ * Finds a node whose status or overview is wrong about whether a zone may fail, according to the voters on the disks.
+ */
+export function claimProblem(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
+  const names = [...new Set(newestMap(nodes)?.members.flatMap(({ zone }) => zone ?? []))].sort()
+  const truth = names.map((name) => ({
+    name,
+    mayFail: groupsOf(nodes).every(
+      (id) =>
+        toleranceOf(
+          context,
+          id,
+          (node) => nodes.includes(node),
+          (node) => node.zones.zone !== name && hasWholeReplica(node, id)
+        ) >= 0
+    )
+  }))
+  for (const node of nodes) {
+    const overview = checked(node)
+    const warns = overview?.health.findings.some(({ code }) => code === 'zone_needed')
+    for (const said of [node.driver?.status().zones ?? [], overview?.zones ?? []])
+      if (JSON.stringify(said) !== JSON.stringify(truth))
+        return `${node.name} says ${JSON.stringify(said)}, but ${JSON.stringify(truth)} is true`
+    if (warns !== (truth.length > 1 && truth.some(({ mayFail }) => !mayFail)))
+      return `${node.name} says "${overview?.health.summary}", but ${JSON.stringify(truth)} is true`
+  }
+  return undefined
+}
