@@ -31,7 +31,9 @@ export const thisMachine = (present: Machine['present']): Machine => ({
   resolve: async (source, settings) => {
     if (source !== LAN) return await resolveName(source)
     const lan = new Lan(settings, () => (settings.announce.length > 0 ? settings.announce : settings.listen))
-    return await lan.search().finally(() => lan.stop())
+    const resolution = await lan.search()
+    await lan.stop()
+    return resolution
   },
   lanRoute,
   cards: () =>
