@@ -7,7 +7,6 @@ import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from '../runtime/index.js'
 import { examineDirectory } from '../disk/level/index.js'
 import { IDENTITY_FILE, Lan, lanRoute, readIdentity, resolveName, tryHandshakes } from '../net/transport/index.js'
-import { LAN } from '../ports/index.js'
 import { VERSION } from './version.js'
 
 /** This machine, as `gokeydb doctor` looks at it. */
@@ -28,8 +27,8 @@ export const thisMachine = (present: Machine['present']): Machine => ({
       () => undefined
     ),
   tryHandshakes,
-  resolve: async (source, settings) => {
-    if (source !== LAN) return await resolveName(source)
+  resolveName,
+  searchLan: async (settings) => {
     const lan = new Lan(settings, () => (settings.announce.length > 0 ? settings.announce : settings.listen))
     const resolution = await lan.search()
     await lan.stop()

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 /**
  * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measured.md`, "A paused reader".
  */
-const CITATION = /(?<![\w./-])([\w./-]+\.md)`?((?:,? (?:and )?"[^"]+")*)/g
+const CITATION = /(?<![\w./-])([\w./-]+\.md)\b`?((?:,? (?:and )?"[^"]+")*)/g
 
 /**
  * All wrong citations in the texts, one line for each. A citation is wrong if its path leads to no document, either

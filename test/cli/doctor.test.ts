@@ -100,7 +100,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
         ['--mdns', '--port', '0', '--listen', `/ip4/${ip}/tcp/0`],
         {
           ...withDisk({}),
-          resolve: () => Promise.resolve({ multiaddrs: [], error: undefined }),
+          searchLan: () => Promise.resolve({ multiaddrs: [], error: undefined }),
           lanRoute: () => Promise.resolve(route),
           cards: () => names.map((name, at) => ({ name, address: `10.0.${at}.1` }))
         },

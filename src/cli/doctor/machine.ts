@@ -1,4 +1,3 @@
-import type { AddressSource, Resolution } from '../../ports/index.js'
 import type { WithToken } from '../asking/ask-node.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
@@ -26,6 +25,12 @@ export type DirectoryFacts =
       readonly syncMs: readonly number[]
     }
 
+/** `Resolution` of `src/ports/transport.ts`, which documents the fields. */
+export interface Resolved {
+  readonly multiaddrs: readonly string[]
+  readonly error: string | undefined
+}
+
 /** What the doctor needs to know of this process and its machine. */
 export interface Machine {
   /** Of GoKeyDB. */
@@ -46,8 +51,10 @@ export interface Machine {
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
-  /** What a name or the LAN stands for, for a node with these settings. Other nodes do not find the doctor by this. */
-  resolve(source: AddressSource, settings: StartSettings): Promise<Resolution>
+  /** The addresses that a multiaddr with a name stands for. */
+  resolveName(multiaddr: string): Promise<Resolved>
+  /** What a node with these settings would find on the LAN. Other nodes do not find the doctor by this. */
+  searchLan(settings: StartSettings): Promise<Resolved>
   /** The address from which mDNS is sent, or why it cannot be. */
   lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
   /** The IPv4 addresses of the network cards, without loopback. */

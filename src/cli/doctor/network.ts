@@ -2,7 +2,6 @@ import { connect, createServer } from 'node:net'
 import type { Server } from 'node:net'
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { dialableIp } from '../../config/index.js'
-import { LAN } from '../../ports/index.js'
 import { endpointOf, endpointText } from '../asking/addresses.js'
 import type { Endpoint } from '../asking/addresses.js'
 import { diagnosesOf } from './diagnosis.js'
@@ -189,23 +188,21 @@ async function resolveSources(
   machine: Machine
 ): Promise<{ readonly multiaddrs: readonly string[]; readonly found: Diagnosis[] }> {
   const names = settings.join.filter((multiaddr) => multiaddr.startsWith('/dns'))
-  const answers = await Promise.all(
-    (settings.hasMdns ? ([...names, LAN] as const) : names).map(async (source) => ({
-      source,
-      ...(await machine.resolve(source, settings))
-    }))
-  )
-  const found = answers.flatMap(({ source, multiaddrs, error }): Diagnosis[] => {
-    const listed = someOf(multiaddrs.map((multiaddr) => endpointText(endpointOf(multiaddr))))
-    // `lanDiagnoses` reports the LAN's error.
-    if (source === LAN && multiaddrs.length > 0) return [reach.ok('mdns_found', `mDNS finds ${listed}.`)]
-    if (source === LAN) return [reach.skipped('mdns_none', 'mDNS finds no running node with this secret.')]
-    if (error === undefined && multiaddrs.length > 0) return [reach.ok('name', `${source} resolves to ${listed}.`)]
+  const listed = (multiaddrs: readonly string[]): string =>
+    someOf(multiaddrs.map((multiaddr) => endpointText(endpointOf(multiaddr))))
+  const answers = await Promise.all(names.map(async (name) => ({ name, ...(await machine.resolveName(name)) })))
+  const found = answers.map(({ name, multiaddrs, error }) => {
+    if (error === undefined && multiaddrs.length > 0)
+      return reach.ok('name', `${name} resolves to ${listed(multiaddrs)}.`)
     const what = error === undefined ? 'resolves to no address' : `cannot be resolved: ${error}`
-    return [reach.warning('peers_unnamed', `${source} ${what}.`, 'Correct the name, or add it to DNS.')]
+    return reach.warning('peers_unnamed', `${name} ${what}.`, 'Correct the name, or add it to DNS.')
   })
+  // `lanDiagnoses` reports the LAN's error.
+  const onLan = settings.hasMdns ? (await machine.searchLan(settings)).multiaddrs : []
+  if (onLan.length > 0) found.push(reach.ok('mdns_found', `mDNS finds ${listed(onLan)}.`))
+  else if (settings.hasMdns) found.push(reach.skipped('mdns_none', 'mDNS finds no running node with this secret.'))
   const direct = settings.join.filter((multiaddr) => !names.includes(multiaddr))
-  return { multiaddrs: [...direct, ...answers.flatMap(({ multiaddrs }) => multiaddrs)], found }
+  return { multiaddrs: [...direct, ...answers.flatMap(({ multiaddrs }) => multiaddrs), ...onLan], found }
 }
 
 /** An open port may still belong to another program, or to a node with another secret. */
