@@ -20,10 +20,12 @@ const QUEUE_MS = 150
  * busy node delays only some.
  */
 const LATE_MS = 1000
-/** How many markers are in flight in a full window, unless they would be closer than `MARKED_BYTES_MIN`. */
-const MARKERS_PER_WINDOW = 4
-const MARKED_BYTES_MIN = 16 * 1024
-/** The most markers that a peer may have unanswered. A window that is full of the closest markers has 128. */
+/**
+ * A marker follows each quarter of the window, or this many bytes if that is more. Each echo costs as much as a small
+ * frame does.
+ */
+const MARKED_BYTES = 32 * 1024
+/** The most markers that a peer may have unanswered. A window that is full of the closest markers has 64. */
 const MARKERS_MAX = 256
 
 interface Marker {
@@ -57,7 +59,8 @@ export class BulkWindow {
 
   /** Whether a marker has to be sent. A full window always has one in flight or due. */
   get isMarkerDue(): boolean {
-    return this.#unmarkedBytes >= Math.max(MARKED_BYTES_MIN, this.#bytesAllowed / MARKERS_PER_WINDOW)
+    const allowed = this.#bytesAllowed
+    return this.#unmarkedBytes >= Math.min(allowed / 2, Math.max(MARKED_BYTES, allowed / 4))
   }
 
   sent(bytes: number): void {

@@ -84,7 +84,7 @@ class GuardedConnection extends WrappedConnection {
         }
         const size = this.#sizeAt(chunk, at)
         if (at + size <= chunk.length) {
-          this.#pass(chunk.subarray(at, (at += size)))
+          this.#passWhole(chunk.subarray(at, (at += size)))
           continue
         }
         this.#partial = Buffer.allocUnsafeSlow(size)
@@ -97,7 +97,7 @@ class GuardedConnection extends WrappedConnection {
       this.#partialBytes += piece.length
       if (this.#partialBytes < partial.length) return
       this.#partial = undefined
-      this.#pass(partial)
+      this.#passWhole(partial)
     }
   }
 
@@ -114,11 +114,11 @@ class GuardedConnection extends WrappedConnection {
     return 1 + first
   }
 
-  #pass(whole: Uint8Array): void {
+  #passWhole(whole: Uint8Array): void {
     if (!this.#isNoiseAgreed) {
       if (this.#lines++ === 0 && !FIRST_LINE.equals(whole)) throw new Error('not a libp2p handshake')
       this.#isNoiseAgreed = NOISE_LINE.equals(whole)
     }
-    this.onData(whole)
+    this.pass(whole)
   }
 }

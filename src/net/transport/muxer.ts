@@ -1,4 +1,4 @@
-import { serviceCapabilities, StreamMessageEvent } from '@libp2p/interface'
+import { serviceCapabilities } from '@libp2p/interface'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
 import { toError } from './errors.js'
@@ -143,8 +143,11 @@ class MuxedConnection extends WrappedConnection {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
     this.writeBuffer.appendAll(this.#updates.take())
+    if (this.writeBufferLength === 0) return
+    const data = this.writeBuffer.sublist()
+    this.writeBuffer.consume(data.byteLength)
     try {
-      this.processSendQueue()
+      this.writableNeedsDrain = !this.sendData(data).canSendMore
     } catch (error) {
       this.abort(toError(error))
     }
@@ -162,7 +165,7 @@ class MuxedConnection extends WrappedConnection {
     const isOpening = header.streamId !== 0 && (header.flags & FLAG.syn) !== 0
     if (isOpening) this.#countOpening()
     if (header.type === TYPE.data) this.#passFlags(header, FLAG.syn | FLAG.ack)
-    else this.#pass(encodeHeader(header))
+    else this.pass(encodeHeader(header))
     if (isOpening) this.#allowanceOf(header.streamId)
   }
 
@@ -179,17 +182,13 @@ class MuxedConnection extends WrappedConnection {
   /** Passes some flags of a data frame on in an empty window update, which means the same. */
   #passFlags({ flags, streamId }: Header, mask: number): void {
     if ((flags & mask) !== 0)
-      this.#pass(encodeHeader({ type: TYPE.windowUpdate, flags: flags & mask, streamId, length: 0 }))
+      this.pass(encodeHeader({ type: TYPE.windowUpdate, flags: flags & mask, streamId, length: 0 }))
   }
 
   #passData(streamId: number, bytes: Uint8Array): void {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return
-    this.#pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
-    this.#pass(bytes.buffer.byteLength > 2 * bytes.length + SLACK_BYTES ? copyOf(bytes) : bytes)
-  }
-
-  #pass(bytes: Uint8Array): void {
-    if (this.status === 'open') this.dispatchEvent(new StreamMessageEvent(bytes))
+    this.pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
+    this.pass(bytes.buffer.byteLength > 2 * bytes.length + SLACK_BYTES ? copyOf(bytes) : bytes)
   }
 
   /** Undefined if no stream with this id is open. */

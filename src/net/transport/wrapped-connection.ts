@@ -1,3 +1,4 @@
+import { StreamMessageEvent } from '@libp2p/interface'
 import type { AbortOptions, MessageStream } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import { toError } from './errors.js'
@@ -33,6 +34,13 @@ export abstract class WrappedConnection extends AbstractMessageStream {
 
   /** Takes bytes that have arrived. @throws {Error} to reset the connection */
   protected abstract read(chunk: Uint8Array): void
+
+  /** Passes bytes to the layer above. They skip the list of unread bytes, unless they have to wait. */
+  protected pass(bytes: Uint8Array): void {
+    if (this.readBufferLength > 0 || this.readStatus !== 'readable' || this.listenerCount('message') === 0)
+      this.onData(bytes)
+    else this.dispatchEvent(new StreamMessageEvent(bytes))
+  }
 
   async close(options?: AbortOptions): Promise<void> {
     await this.inner.close(options)
