@@ -45,7 +45,7 @@ const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.value
 const RESEND_BYTES_PER_MS = 64
 /**
  * Back-pressure: a large write waits at this node while this many bytes of values are already in flight to its master.
- * Of those bytes, up to 256 KiB are on the wire, and the rest is in the transport's queue. A higher limit gives more
+ * Those of them that exceed the transport's window wait in its queue. A higher limit gives more
  * throughput if masters are slow to commit. With a lower limit, a write that times out is more likely to be still
  * unsent, and thus known to have had no effect.
  */
