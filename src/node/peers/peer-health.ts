@@ -29,7 +29,7 @@ export interface PeerHealth {
   isOutOfReach(peer: PeerId, nowMs: number): boolean
   /**
    * The connected members that get this node's periodic reports. In a large cluster, these are only the ones whose
-   * connections stay open anyway, and the voters of the cluster map.
+   * connections stay open anyway, the voters of the cluster map, and members without copies.
    */
   audience(): PeerId[]
   /** The generation (start count) of a peer's newest process, or undefined if this node has heard of none. */

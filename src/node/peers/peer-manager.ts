@@ -249,9 +249,10 @@ export class PeerManager implements PeerHealth {
     const { cluster } = this.#node
     const isKept = (member: MemberId, peer: PeerId): boolean =>
       !this.usesOverlay || this.#membership.needsConnection(peer) || cluster.map?.systemVoters.includes(member) === true
-    return (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
+    const members = (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
       peer !== undefined && cluster.isAccepted(peer) && isKept(id, peer) ? [peer] : []
     )
+    return [...members, ...cluster.withoutCopies().map(({ peer }) => peer)]
   }
 
   /**

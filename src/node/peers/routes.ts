@@ -83,9 +83,10 @@ export class Routes {
   tick(nowMs: number): void {
     const { cluster, transport } = this.#node
     const { map, selfMember } = cluster
-    if (nowMs < this.#checkAtMs || map === undefined || selfMember === undefined) return
+    if (nowMs < this.#checkAtMs || map === undefined) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const [member, { untilMs }] of this.#reports) if (untilMs <= nowMs) this.#reports.delete(member)
+    if (selfMember === undefined) return
     const direct: MemberId[] = []
     const relayed: RelayedMember[] = []
     let isAnyOutOfReach = false
