@@ -23,6 +23,7 @@ const SLOW: readonly string[] = [
   'node/many-large-values.',
   'node/map-watch.',
   'node/newcomer.',
+  'node/other-clusters.',
   'node/survey.',
   'node/hostile-members.',
   'node/restless.',

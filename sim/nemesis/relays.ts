@@ -10,9 +10,9 @@ import { pick } from './losses.js'
 const US_PER_S = 1_000_000
 /** Slow timers keep a seed cheap: most of its time passes while dials wait for their timeouts. */
 const TIMERS = {
-  heartbeatMs: 250,
-  electionTimeoutMsMin: 750,
-  electionTimeoutMsMax: 1500,
+  heartbeatMs: 400,
+  electionTimeoutMsMin: 800,
+  electionTimeoutMsMax: 1600,
   probeIntervalMs: 1000,
   probeTimeoutMs: 500
 }
@@ -26,7 +26,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const base = drawScenario(seed, {
     ...options,
     nodes: options.nodes ?? pick(random, [3, 3, 4, 4, 4, 5]),
-    operationsPerSecond: options.operationsPerSecond ?? 8
+    operationsPerSecond: options.operationsPerSecond ?? 5
   })
   const { durationUs, nodes } = base
   const names = random.shuffle(nodeNames(nodes))

@@ -19,7 +19,7 @@ const DIAL_TRIPS = 3
 const FIND_TRIPS = 10
 
 /** How often a relayed peer is dialled directly, in µs. */
-const DIRECT_EVERY_US = 5_000_000
+const DIRECT_EVERY_US = 10_000_000
 
 /** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
 export type Legs = readonly [End, End]

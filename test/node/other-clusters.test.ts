@@ -1,5 +1,7 @@
 import { toClusterId, toPeerId } from '../../src/base/index.js'
+import type { Multiaddr } from '../../src/base/index.js'
 import { SIGHTING_COUNT_MAX } from '../../protocols/cluster/index.js'
+import { NODES_NAME } from '../../sim/network/name-server.js'
 import { strangerAddressAt } from '../../sim/world/identities.js'
 import { askForInvite } from '../../sim/world/invites.js'
 import { Stranger } from '../../sim/world/stranger.js'
@@ -26,6 +28,31 @@ async function afterVisits(count: number, said: Partial<Hello>, isClosed = false
 }
 
 suite('handshakes of other clusters', ({ test }) => {
+  test('are exchanged by healthy clusters that come to share a name, and nothing is merged', async () => {
+    const world = new World({ seed: 'one name' })
+    let listed: Multiaddr[] = []
+    for (const [founder, joiner] of [
+      ['a', 'b'],
+      ['c', 'd']
+    ] as const) {
+      const { address } = world.add(founder, { kind: 'lone', partitions: 1, replicas: 3 })
+      world.add(joiner, { kind: 'joiner' }, [address, NODES_NAME])
+    }
+    world.network.names.records.set(NODES_NAME, () => listed)
+    for (const name of 'abcd') world.start(name)
+    await world.run(12_000)
+    const states = (): string =>
+      world
+        .running()
+        .map(({ driver }) => driver?.clusterState())
+        .map((state) => `${state?.members.length} ${state?.otherClusters.map(({ memberCount }) => memberCount).join()}`)
+        .join()
+    expect.is(states(), '2 ,2 ,2 ,2 ')
+    listed = world.running().map(({ address }) => address)
+    await world.run(22_000)
+    expect.is(states(), '2 2,2 2,2 2,2 2')
+  })
+
   test('are remembered up to a limit', async () => {
     expect.is(await afterVisits(SIGHTING_COUNT_MAX + 2, {}), SIGHTING_COUNT_MAX)
   })

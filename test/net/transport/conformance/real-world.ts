@@ -20,6 +20,8 @@ const LIMITS = {
   discoveryDelayMs: 100,
   discoveryRetryMs: 250,
   lookupSpacingMs: 50,
+  relayCheckMs: 50,
+  directRetryMs: 600_000, // on loopback there is always a direct way
   dialTimeoutMs: 60_000,
   addressDialTimeoutMs: 60_000,
   handshakeTimeoutMs: 60_000,

@@ -58,6 +58,25 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       )
     })
 
+    test('a relay connects two members for as long as it runs', async () => {
+      const [a, b, relay] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
+      for (const each of [a, b]) {
+        each.transport.useRelays([relay.peer])
+        await connect(world, each, relay)
+      }
+      await world.until('they are connected', () => {
+        a.send(b, 'hello', 'membership')
+        return a.isTold(b.peer) && b.isTold(a.peer)
+      })
+      expect.equal([a.transport.relayOf(b.peer), b.transport.relayOf(a.peer)], [relay.peer, relay.peer])
+      expect.is(a.transport.relayOf(relay.peer), undefined)
+      b.send(a, 'relayed')
+      await world.until('the frame arrives', () => a.texts('kv').includes('relayed'))
+      await world.stop(relay)
+      await world.until('the connection ends', () => !a.isTold(b.peer) && !b.isTold(a.peer))
+      expect.is(a.transport.relayOf(b.peer), undefined)
+    })
+
     test('a dial connects both sides, and each is notified once, before the first frame', async () => {
       const [a, b] = await two()
       a.transport.dial(b.address)

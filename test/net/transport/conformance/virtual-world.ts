@@ -16,6 +16,10 @@ export class VirtualWorld implements TransportWorld {
   readonly #network = new VirtualNetwork(this.#events, 'conformance', calmLink)
   readonly #transports = new Map<Endpoint, VirtualTransport>()
 
+  constructor() {
+    this.#network.setHomes([]) // all are public, and relay for each other
+  }
+
   async start(): Promise<Endpoint> {
     return this.#start(peerOf(`p${this.#transports.size}`), this.#newAddress())
   }
