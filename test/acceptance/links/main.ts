@@ -48,14 +48,17 @@ async function longLink(trio: Trio, seconds: number): Promise<string> {
 /** The master sends entries and snapshots, and a slave forwards values to it. */
 async function slowLink(trio: Trio, seconds: number): Promise<string> {
   await trio.start()
-  const terms = await trio.terms()
   await trio.kill(2)
   // 16 MB of entries, which leave 2 MB of values
   await each([...Array(160).keys()], 4, async (count) => {
     await ask(trio.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
+  // The next processes have never seen the fast link.
+  await trio.kill(0, 1)
   trio.slowDown(SLOW_RATE)
   try {
+    await trio.start([0, 1])
+    const terms = await trio.terms()
     trio.run(2)
     const writers = new Writers(
       [0, 0, 1, 1, 1].map((index) => trio.http(index)),
@@ -67,8 +70,9 @@ async function slowLink(trio: Trio, seconds: number): Promise<string> {
     const hasCaughtUp = async (): Promise<boolean> =>
       (await ask(trio.http(2), 'GET', '/readyz?caught-up')).status === 200
     await eventually('the third node has caught up', hasCaughtUp, 120_000, 500)
-    expect.is(await trio.terms(), terms)
-    expect.is(writers.failures, 0)
+    const later = await trio.terms()
+    expect.is(later, terms, `from ${terms} to ${later}`)
+    expect.is(writers.failures, 0, `${writers.failures} sets have failed`)
     return `${writers.acknowledged.length} values of 300 kB, ${trio.snapshotsInstalledAt(2)} snapshots, and still ${terms}`
   } finally {
     trio.speedUp()

@@ -45,9 +45,9 @@ export class Trio {
     this.#main = main
   }
 
-  async start(): Promise<void> {
-    for (const index of [0, 1, 2]) this.run(index)
-    for (const node of this.#nodes) await node.ready()
+  async start(indexes = [0, 1, 2]): Promise<void> {
+    for (const index of indexes) this.run(index)
+    for (const index of indexes) await this.#nodes[index]!.ready()
     await eventually(
       'the first node leads',
       async () => (await this.#partitions()).every(({ master }) => master === 'node1'),
