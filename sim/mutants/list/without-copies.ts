@@ -12,6 +12,7 @@ export const withoutCopiesMutants: readonly Mutant[] = [
     file: 'src/node/requests/gateway.ts',
     find: "if (request.uncertain) return this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason } })",
     replace: '',
+    scenario: 'forgotten-while-cut-off',
     seedsMax: 100
   },
   {
@@ -22,6 +23,7 @@ export const withoutCopiesMutants: readonly Mutant[] = [
     file: 'src/core/kv/state.ts',
     find: 'counts.forgottenMs = Math.max(counts.forgottenMs, forgetMs)',
     replace: 'this.#sessions.forget(forgetMs, changedSessions)',
+    scenario: 'forgotten-while-cut-off',
     seedsMax: 100
   },
   {
@@ -32,6 +34,7 @@ export const withoutCopiesMutants: readonly Mutant[] = [
     file: 'src/core/kv/counts.ts',
     find: 'forgottenMs: this.forgottenMs, databases',
     replace: 'forgottenMs: 0, databases',
+    scenario: 'forgotten-while-cut-off',
     seedsMax: 100
   },
   {
