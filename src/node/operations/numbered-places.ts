@@ -4,7 +4,7 @@
  * `place`, and other nodes ask it. If the node is gone or has forgotten the key, the bucket begins again: keys may come
  * twice, but none is left out. The place 0 is the beginning of a bucket.
  */
-import { FairQueue, toBucket } from '../../base/index.js'
+import { FairQueue, Prng, toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import type { PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Holder } from '../../ports/index.js'
@@ -99,7 +99,11 @@ export class NumberedPlaces {
   constructor(node: NodeContext, calls: Calls, gateway: Gateway) {
     this.asked = new PeerRequests(calls, gateway, ASK_EVERY_MS)
     this.#node = node
-    this.#lastPlace = (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
+    // All members without copies have the same member number and generation, and may get each other's cursors.
+    this.#lastPlace =
+      node.options.hasNoCopies === true
+        ? new Prng(`${node.options.seed}/places`).below(PLACES)
+        : (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
   }
 
   cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
