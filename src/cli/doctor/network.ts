@@ -161,7 +161,7 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
   const isSpread = others.some(
     ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost'
   )
-  if (isSpread && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
+  if (isSpread && !settings.hasNoCopies && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
     const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
     found.push(
       reach.critical(

@@ -37,6 +37,7 @@ interface Member {
   readonly self: boolean
   readonly health: string
   readonly memberId: number | null
+  readonly hasNoCopies?: boolean
   readonly multiaddrs: readonly string[]
   readonly answer?: string
   readonly version?: string | null
@@ -151,6 +152,8 @@ async function reachDiagnoses(
   members: readonly Member[]
 ): Promise<Diagnosis[]> {
   const { ok, skipped, warning } = diagnosesOf('reachability')
+  if (members.some(({ self, hasNoCopies }) => self && hasNoCopies === true))
+    return [skipped('not_joined', `${name} is a member without copies, so no node needs to reach it.`)]
   if (members.some(({ self, memberId }) => self && memberId === null))
     return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)

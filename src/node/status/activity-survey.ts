@@ -50,7 +50,7 @@ export class ActivitySurvey {
     this.#node = node
     this.#meter = meter
     this.#question = new MembersQuestion(node, calls, 'activity', {
-      from: 'members',
+      from: 'trusted',
       cost: 'own',
       nextId: idsFrom(new Prng(`${node.options.seed}/activity`).uint32() + 1),
       everyMs: Infinity,
