@@ -138,13 +138,15 @@ export class Lan {
     if (this.#isStopped) return
     const self = this.#self
     const told = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
-    const machine = told().length > 0 && told().every(isLoopbackMultiaddr) ? hostname() : ''
+    // A node without a port only dials, and can reach both kinds.
+    const machines = told().length === 0 ? ['', hostname()] : [told().every(isLoopbackMultiaddr) ? hostname() : '']
     const getAddresses = (): unknown[] =>
       self === undefined ? [] : told().map((each) => multiaddr(withPeer(each, self)))
     // The package uses no more of libp2p than this.
     const components = { addressManager: { getAddresses }, logger: silent } as unknown as MulticastDNSComponents
-    this.#services = this.#prologues.map((prologue) => {
-      const service = mdns({ serviceTag: serviceTag(prologue, machine), interval: NEVER_MS })(components)
+    const tags = this.#prologues.flatMap((prologue) => machines.map((machine) => serviceTag(prologue, machine)))
+    this.#services = tags.map((tag) => {
+      const service = mdns({ serviceTag: tag, interval: NEVER_MS })(components)
       service.addEventListener('peer', ({ detail }) => {
         this.#hear(detail)
       })
