@@ -88,11 +88,15 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
 export async function refuseCopies(directory: string, log: Logger): Promise<void> {
   if (!existsSync(join(directory, IDENTITY_FILE))) return
   const disk = await openNodeDisk(directory, { log })
-  const { node, map } = await readBoot(disk, directory).finally(() => disk.close())
-  if (node === undefined || map === undefined || memberByPeer(map, node.peer) === undefined) return
-  throw new Error(
-    `${directory} holds the copies of member ${node.name}, so this node cannot be one without copies: start it as before, and run "gokeydb leave" first; or give it another directory`
-  )
+  try {
+    const { node, map } = await readBoot(disk, directory)
+    if (node === undefined || map === undefined || memberByPeer(map, node.peer) === undefined) return
+    throw new Error(
+      `${directory} holds the copies of member ${node.name}, so this node cannot be one without copies: start it as before, and run "gokeydb leave" first; or give it another directory`
+    )
+  } finally {
+    await disk.close()
+  }
 }
 
 export const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
