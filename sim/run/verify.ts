@@ -405,17 +405,17 @@ async function checkFaultTolerance({
 }
 
 /**
- * Whether all other members in a node's map were replaced while it was away. Such a node deliberately waits a minute
- * before it trusts the new members.
+ * Whether all other members in a node's map were replaced while it was away, or are behind other routers. Such a node
+ * deliberately waits a minute before it trusts the new members.
  */
-function knowsOnlyLostMembers(world: World, { peer, driver }: VirtualNode): boolean {
+function knowsOnlyLostMembers(world: World, { peer, address, driver }: VirtualNode): boolean {
+  const { network } = world
   const map = driver?.map()
+  if (map === undefined) return false
   const others = world.running().filter((other) => other.peer !== peer)
-  return (
-    map !== undefined &&
-    others.some((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch) &&
-    !others.some((other) => map.members.some((member) => member.peer === other.peer))
-  )
+  const newer = others.filter((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch)
+  const informants = network.hasRelays ? newer.filter((other) => network.hasDirectWay(address, other.address)) : others
+  return newer.length > 0 && !informants.some((other) => map.members.some((member) => member.peer === other.peer))
 }
 
 /**

@@ -103,6 +103,11 @@ export class EventRouter implements PartListener {
     return this.#parts.peerManager.isPresent(member)
   }
 
+  isMajorityConnected(members: readonly MemberId[]): boolean {
+    const { peerManager } = this.#parts
+    return 2 * members.filter((member) => peerManager.isConnected(member) !== false).length > members.length
+  }
+
   isMajorityPresent(members: readonly MemberId[]): boolean {
     return 2 * members.filter((member) => this.#parts.peerManager.isPresent(member)).length > members.length
   }

@@ -29,6 +29,19 @@ export const relayMutants: readonly Mutant[] = [
     liveness: true
   },
   {
+    id: 'gossip-keeps-an-old-map',
+    area: 'routing',
+    about:
+      'A hidden node keeps its old map as long as gossip says that the voters run, and so never learns of its relay.',
+    breaks: 'members that both reach a third one are connected',
+    file: 'src/node/cluster/map-trust.ts',
+    find: '(this.#hasQuorum && this.#events.isMajorityConnected(map.systemVoters))',
+    replace: 'this.#hasQuorum',
+    scenario: 'relay-admitted-meanwhile',
+    seedsMax: 1,
+    liveness: true
+  },
+  {
     id: 'tolerance-forgets-relays',
     area: 'routing',
     about: 'The only relay counts as a node that may fail.',

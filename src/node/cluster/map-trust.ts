@@ -10,7 +10,9 @@ import type { MemberContacts } from './member-contacts.js'
  *
  * If this node's map has had no quorum for this many ms, most members may have been replaced while the node was away.
  * The node then takes a newer map from any peer that claims to belong to the same cluster. It does so even if some
- * members are connected, because they may have been away as well, and have the same old map.
+ * members are connected, because they may have been away as well, and have the same old map. It also does so if it
+ * could not connect to most voters for as long: behind NAT, the only node that it reaches may be a newer member, whose
+ * gossip says that the voters are present.
  */
 const OUTDATED_MS = 60_000
 /** Milliseconds between two checks whether the map has a quorum. */
@@ -36,8 +38,8 @@ export class MapTrust {
   readonly #events: NodeEvents
   readonly #system: SystemPartition
   /**
-   * The last time at which this node's map had a quorum, or the node had no map. Initially the start time of this
-   * process.
+   * The last time at which this node reached a quorum of its map, or the node had no map. Initially the start time of
+   * this process.
    */
   #quorumSeenMs: number
   #checkAtMs: number
@@ -57,7 +59,7 @@ export class MapTrust {
   tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    if (this.#hasQuorum) this.#quorumSeenMs = nowMs
+    if (this.#reachesQuorum) this.#quorumSeenMs = nowMs
     if (!this.#isAlone) this.#contradictedSinceMs = Infinity
   }
 
@@ -97,11 +99,19 @@ export class MapTrust {
     return map === undefined || this.#events.isMajorityPresent(map.systemVoters)
   }
 
+  /** Whether most of them are also connected, so that this node would hear of a newer map from them. */
+  get #reachesQuorum(): boolean {
+    const { map } = this.#cluster
+    return map === undefined || (this.#hasQuorum && this.#events.isMajorityConnected(map.systemVoters))
+  }
+
   /**
-   * Whether this node's map has had no quorum for so long that it is probably outdated. Never true on the coordinator
-   * (the leader of the Raft group that replicates the map).
+   * Whether this node has reached no quorum of its map for so long that the map is probably outdated. Never true on the
+   * coordinator (the leader of the Raft group that replicates the map).
    */
   #isOutdated(nowMs: number): boolean {
-    return nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#hasQuorum && this.#system.coordinatorMap === undefined
+    return (
+      nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#reachesQuorum && this.#system.coordinatorMap === undefined
+    )
   }
 }

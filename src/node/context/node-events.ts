@@ -51,6 +51,8 @@ export interface NodeEvents {
    * present.
    */
   isMajorityPresent(members: readonly MemberId[]): boolean
+  /** Whether most of these members are this node, or connected to it. Always true without a full mesh. */
+  isMajorityConnected(members: readonly MemberId[]): boolean
   /** A new map has revoked this member's node. Its frames are ignored from now on. */
   memberRevoked(member: MemberId): void
   /** A new map no longer lists this node: it has left the cluster. */
