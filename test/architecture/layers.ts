@@ -33,7 +33,7 @@ const LIBP2P = [
   '@libp2p/peer-id',
   '@libp2p/ping',
   '@libp2p/tcp',
-  '@libp2p/noise',
+  '@chainsafe/libp2p-noise',
   '@libp2p/utils',
   '@libp2p/yamux',
   '@multiformats/multiaddr',

@@ -1,4 +1,4 @@
-import type { NoiseComponents } from '@libp2p/noise'
+import type { NoiseComponents } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
 import { isWrongSecret } from './dial-errors.js'
 import type * as Packages from './libp2p-packages.js'

@@ -5,7 +5,7 @@
 export { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 export { identify } from '@libp2p/identify'
 export { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
-export { noise } from '@libp2p/noise'
+export { noise } from '@chainsafe/libp2p-noise'
 export { ping } from '@libp2p/ping'
 export { tcp } from '@libp2p/tcp'
 export { yamux } from '@libp2p/yamux'

@@ -3,7 +3,7 @@
  * the node at that address, sends its own address to the parent process, and then runs each load that the parent sends.
  */
 import '../../../src/runtime/polyfill.js'
-import { noise } from '@libp2p/noise'
+import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@libp2p/yamux'
 import { identify } from '@libp2p/identify'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
