@@ -69,7 +69,8 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
     partitions,
     groups: undefined,
     replicas: 3,
-    late: nodes > 3 ? base.late.slice(0, 1) : [],
+    // Only members relay. So a late public node could be needed for the quorum that has to admit it.
+    late: nodes > 3 ? base.late.filter((name) => hidden.includes(name)).slice(0, 1) : [],
     tuning: { ...base.tuning, ...TIMERS, replaceAfterMs: pick(random, [3000, 300_000]) },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
