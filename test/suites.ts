@@ -98,6 +98,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   founding: row('rest', 10, acceptance('founding/main'), 'five nodes that start alike, 20 times, and a lost disk'),
   links: row('rest', 10, acceptance('links/main'), 'long and slow links, and Kubo (needs root, iproute2, micromamba)'),
+  zones: row('rest', 15, acceptance('zones/main'), 'six nodes lose a zone under load, and what distance costs'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),

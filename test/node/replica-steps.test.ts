@@ -20,6 +20,8 @@ interface Sketch {
   readonly empty?: number[]
   readonly leaving?: number[]
   readonly copies?: number
+  /** Member n is in the zone that is the n-th letter. */
+  readonly zones?: string
 }
 
 /** The next change that member 1, the master, makes to move its group towards the desired replicas. */
@@ -35,7 +37,8 @@ function step({
   unfit = [],
   empty = [],
   leaving = [],
-  copies = desired.length
+  copies = desired.length,
+  zones = ''
 }: Sketch): string {
   const followers = [...voters, ...learners]
     .filter((number) => number !== 1)
@@ -54,7 +57,8 @@ function step({
     configuration: { index: toLogIndex(1), voters: ids(...voters), learners: ids(...learners) } as never,
     followers,
     desired: rolesOf(ids(...desired)),
-    spares: { copyCount: copies, mayKeep: (member) => !leaving.includes(member) }
+    spares: { copyCount: copies, mayKeep: (member) => !leaving.includes(member) },
+    zoneOf: (member) => zones[member - 1]
   })
   return found === undefined
     ? 'nothing'
@@ -66,6 +70,26 @@ function step({
 suite('one safe step towards the desired replicas', ({ test }) => {
   for (const [what, sketch, expected] of [
     ['does nothing if the replicas are as desired', { voters: [1, 2, 3], desired: [3, 1, 2] }, 'nothing'],
+    [
+      'gives no zone half of the votes while another copy is incomplete',
+      { voters: [1, 2, 3], learners: [4, 5], desired: [1, 4, 5], behind: [5], zones: 'abcbc' },
+      'nothing'
+    ],
+    [
+      'gives a zone half of the votes early if a voter does not answer',
+      { voters: [1, 2, 3], learners: [4, 5], desired: [4, 5, 3], behind: [5], gone: [3], zones: 'abcba' },
+      'promote 4'
+    ],
+    [
+      'gives the first vote to the zone that has the fewest',
+      { voters: [1], learners: [2, 3], desired: [1, 2, 3], zones: 'aab' },
+      'promote 3'
+    ],
+    [
+      'takes the first vote from the zone that has the most',
+      { voters: [1, 2, 3, 4, 5], desired: [1, 4, 5], zones: 'abacd' },
+      'remove 3'
+    ],
     ['adds a new member as a learner first', { voters: [1], desired: [1, 2, 3] }, 'add-learner 2'],
     [
       'adds the next new member before the first has caught up',

@@ -27,12 +27,34 @@ const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Fact
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
 const relayedBy = (...possibleRelays: string[]): Facts =>
   factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })
+/** Four nodes, the first three with the map. Each letter is a node's zone, and `preferring` what each prefers. */
+function zoned(letters: string, preferring = '', state = wellState(4, 4)): Facts {
+  const members = state.members.map((member, at) => ({
+    ...member,
+    ...(letters[at] !== undefined && { zone: letters[at] }),
+    ...(preferring[at] !== undefined && { preferredZone: preferring[at] })
+  }))
+  return factsOf({ ...state, members, preferredZone: preferring[0] })
+}
 const nextOf = (facts: Facts, code: string): string =>
   overviewOf(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
 
 const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string]> = [
   ['one node runs alone', factsOf(wellState(1, 4)), 'ok'],
   ['two nodes run', factsOf(wellState(2, 4)), 'ok'],
+  ['all members are in one zone', zoned('aaaa'), 'ok'],
+  ['a zone has two of three voters', zoned('abca'), 'warning zone_needed'],
+  [
+    'a zone has the only relays',
+    zoned('abcd', '', {
+      ...wellState(4, 4),
+      relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays: ['n2'] }]
+    }),
+    'warning single_relay zone_needed'
+  ],
+  ['a member has no zone', zoned('abc'), 'warning zone_missing'],
+  ['members prefer different zones', zoned('abcd', 'aab'), 'warning zone_preferences_differ'],
+  ['the preferred zone has no member', zoned('abcd', 'e'), 'warning preferred_zone_empty'],
   ['two members have one relay', relayedBy('n2'), 'warning single_relay'],
   ['they could use another', relayedBy('n2', 'n3'), 'ok'],
   [
@@ -184,6 +206,21 @@ suite('the judgement', ({ test }) => {
     const table = readFileSync('docs/how-to/is-it-well.md', 'utf8').split('## Findings')[1] ?? ''
     const documented = table.split('\n').flatMap((row) => row.split('|')[1]?.match(/(?<=`)\w+(?=`)/g) ?? [])
     expect.equal(documented.sort(), [...new Set(CASES.flatMap(([, , verdict]) => verdict.split(' ').slice(1)))].sort())
+  })
+
+  test('says whether a zone may fail, and otherwise which partitions need it', () => {
+    const summaryOf = (facts: Facts): string => overviewOf(facts).health.summary
+    expect.is(
+      summaryOf(zoned('abcd', 'b')),
+      'All is well: 4 nodes, 4 partitions; any 1 node may fail; any one of 4 zones may fail; masters prefer zone b.'
+    )
+    expect.is(summaryOf(zoned('abca')), 'The loss of zone a can stop partitions 2 and 3.')
+    const far = zoned('abcd', '', { ...wellState(4, 4), hearsMasters: false })
+    expect.is(summaryOf(far), 'All is well: 4 nodes, 4 partitions; any 1 node may fail.')
+    expect.is(
+      summaryOf({ ...far, status: { ...status, zones: [{ name: 'c', mayFail: false }] } }),
+      'The loss of zone c can stop some partitions.'
+    )
   })
 
   test('says when the copies of a dead member are replaced, or why they are not', () => {

@@ -22,6 +22,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { zoneMutants } from './zones.js'
 import { withoutCopiesMutants } from './without-copies.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
@@ -46,6 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...otherClusterMutants,
   ...scalingMutants,
   ...attendanceMutants,
+  ...zoneMutants,
   ...fitnessMutants,
   ...storeMutants,
   ...accessMutants,

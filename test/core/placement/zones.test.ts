@@ -74,7 +74,8 @@ suite('a placement in zones', ({ test }) => {
         const costOf = (placement: Placement): number =>
           100 * squares(loads(input.members, placement)) + movedCount(input.partitions, placement)
         const placement = balance(input)
-        for (const set of placement) expect.ok(sets.some((even) => even.join() === set.toSorted().join()))
+        for (const set of placement)
+          expect.ok(sets.some((even) => even.length === set.length && even.every((member) => set.includes(member))))
         expect.is(
           costOf(placement),
           leastCost(

@@ -22,7 +22,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
 
   before(async () => {
     const { cert, key } = writeFiles(issue('node'))
-    node = await startRealNode('node1', '--tls-cert', cert, '--tls-key', key, '--memory', '1GiB')
+    node = await startRealNode('node1', '--tls-cert', cert, '--tls-key', key, '--memory', '1GiB', '--zone', 'a')
     url = node.http.replace('https:', 'http:')
     redis = new RespClient(Number(new URL(url).port))
   })

@@ -1,0 +1,75 @@
+import type { Mutant } from '../mutant.js'
+
+/** Bugs in how copies are spread over zones, and in what nodes say about that. */
+export const zoneMutants: readonly Mutant[] = [
+  {
+    id: 'balance-ignores-zones',
+    area: 'zones',
+    about: 'Balancing gives a partition any member, whatever its zone.',
+    breaks: 'copies are spread evenly over the zones',
+    file: 'src/core/placement/balance.ts',
+    find: 'new Spread(zones, copies)',
+    replace: 'new Spread(zones.map(NO_ZONES), copies)',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  },
+  {
+    id: 'repair-ignores-zones',
+    area: 'zones',
+    about: 'While a member is away, a lost copy is replaced on the emptiest member of any zone.',
+    breaks: 'no placement spreads a group worse than it has to',
+    file: 'src/core/placement/repair.ts',
+    find: 'const beside = (number: number): number => othersInZone(set, number, zoneOf)',
+    replace: 'const beside = (number: number): number => othersInZone([], number, zoneOf)',
+    scenario: 'zone-repaired-while-one-is-away',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  },
+  {
+    id: 'new-zone-not-recorded',
+    area: 'zones',
+    about: 'The map keeps the old zone of a node that is restarted in another.',
+    breaks: 'copies are spread evenly over the zones',
+    file: 'src/node/coordinator/own-zones.ts',
+    find: 'this.#differs = differs',
+    replace: 'this.#differs = differs && nowMs < 0',
+    scenario: 'zone-fails-and-returns',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  },
+  {
+    id: 'coordinator-stays-far',
+    area: 'zones',
+    about: 'The coordinator does not move to a voter in the preferred zone.',
+    breaks: 'the coordinator is in the preferred zone',
+    file: 'src/node/coordinator/coordinator.ts',
+    find: '(hasSameReplicas(voters, desired) && !hasNewFirst)',
+    replace: '(hasSameReplicas(voters, desired) && (!hasNewFirst || nowMs >= 0))',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  },
+  {
+    id: 'slave-not-told-it-is-preferred',
+    area: 'zones',
+    about: 'A slave that becomes the preferred master while it is unfit never asks an idle master for the mastership.',
+    breaks: 'masters are in the preferred zone',
+    file: 'src/node/coordinator/reconciler.ts',
+    find: 'if (tellsSlaves &&',
+    replace: 'if (tellsSlaves && nowMs < 0 &&',
+    scenario: 'preferred-while-unfit',
+    liveness: true,
+    scenarioKind: 'zones',
+    seedsMax: 1
+  },
+  {
+    id: 'zone-claim-off-by-one',
+    area: 'zones',
+    about: 'The overview says that a zone may fail although it has one voter too many.',
+    breaks: 'a zone that is said to be dispensable is so',
+    file: 'src/overview/zones.ts',
+    find: 'other === zone).length > spare)',
+    replace: 'other === zone).length > spare + 1)',
+    scenarioKind: 'zones',
+    seedsMax: 30
+  }
+]
