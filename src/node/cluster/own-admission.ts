@@ -10,6 +10,11 @@ const ASK_EVERY_MS = 1000
  * this one.
  */
 const ASK_SOON_MS = 20
+/**
+ * A node that has reached no voter for this many ms asks the other members, which pass its request on. Behind NAT it
+ * may never reach one, because it is relayed only once it is a member.
+ */
+const VOTERLESS_MS = 3000
 
 /**
  * Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until
@@ -22,6 +27,7 @@ export class OwnAdmission {
   /** Whether this node has left its cluster, and is not to be admitted again. */
   hasLeft = false
   #askAtMs = Infinity
+  #voterSeenMs = 0
 
   constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoCopies'>) {
     this.#cluster = cluster
@@ -53,6 +59,7 @@ export class OwnAdmission {
   /** Called when this node gets its first cluster map, which might not list it. */
   begin(nowMs: number): void {
     this.#askAtMs = nowMs
+    this.#voterSeenMs = nowMs
   }
 
   /** Called when a peer that might be the coordinator has connected. */
@@ -63,7 +70,11 @@ export class OwnAdmission {
   tick(nowMs: number): void {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = this.isNeeded ? nowMs + ASK_EVERY_MS : Infinity
-    for (const peer of this.admitters())
+    const voters = this.admitters()
+    if (voters.some((voter) => this.#cluster.isAccepted(voter))) this.#voterSeenMs = nowMs
+    const isVoterless = this.isNeeded && nowMs - this.#voterSeenMs >= VOTERLESS_MS
+    const members = isVoterless ? this.#cluster.map?.members.flatMap(({ peer }) => peer ?? []) : undefined
+    for (const peer of members ?? voters)
       if (this.#cluster.isAccepted(peer))
         this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#options.name })
   }
