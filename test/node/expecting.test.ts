@@ -4,7 +4,7 @@ import { WRONG_SECRET } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 import { NODES_NAME } from '../../sim/network/name-server.js'
 import { addressAt } from '../../sim/world/identities.js'
-import { World } from '../../sim/world/world.js'
+import { NEXT_CLUSTER_VERSION, World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
 const expecting = (count: number, partitions = 2): NodeOrigin => ({ kind: 'expecting', count, partitions, replicas: 3 })
@@ -62,6 +62,28 @@ suite('nodes that start alike', ({ test }) => {
     expect.match(said(world, 'node1'), 'no answer yet from the name server')
     mend()
     expect.ok(await world.until(haveMaps(world), 2000))
+  })
+
+  test('found nothing beside a member whose cluster version is too high for them', async () => {
+    const world = worldOf([expecting(1), expecting(1)], () => [addressAt(0)])
+    world.node('node1').knownClusterVersion = NEXT_CLUSTER_VERSION
+    world.start('node1')
+    await world.run(2000)
+    world.start('node2')
+    expect.not.ok(await world.until(haveMaps(world), 3000))
+    expect.match(said(world, 'node2'), 'node1 belongs to cluster')
+  })
+
+  test('found a cluster although a member without copies has outlived the last one', async () => {
+    const world = worldOf([expecting(2), expecting(2)])
+    startAll(world)
+    const app = world.startWithoutCopies('app')
+    expect.ok(await world.until(() => app.driver?.readiness().ready === true, 5000))
+    for (const name of world.nodes.keys()) world.wipe(name)
+    world.startIfStopped('node1')
+    await world.run(3000)
+    startAll(world)
+    expect.ok(await world.until(haveMaps(world), 3000), said(world, 'node1'))
   })
 
   test('take an address that fails for tried, unless the secret is the reason', () => {

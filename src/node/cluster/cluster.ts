@@ -473,6 +473,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   step(from: PeerId, message: ClusterMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (message.kind === 'hello') {
+      this.#founder.helloArrived(message, nowMs)
       this.#handshakes.hello(from, message, nowMs)
       return
     }

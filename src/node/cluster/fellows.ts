@@ -43,7 +43,6 @@ export class Fellows {
     const isFellow = hello.expected !== undefined && hello.clusterId === undefined
     if (!isFellow) this.forget(peer)
     else if (!this.#heard.has(peer)) this.#heard.set(peer, { atMs: nowMs, status: undefined })
-    this.#noteMember(hello, nowMs)
     return isFellow
   }
 
@@ -87,13 +86,17 @@ export class Fellows {
     return obstacle === '' ? [...news, { kind: 'obstacle', obstacle }] : [{ kind: 'obstacle', obstacle }, ...news]
   }
 
-  #noteMember(hello: Hello | undefined, atMs: number): void {
-    if (hello?.clusterId !== undefined)
+  /**
+   * To be called with every handshake, even one that is refused. A member without copies does not count: it may have
+   * outlived its cluster, and nobody could join through it.
+   */
+  noteMember(hello: Hello | undefined, atMs: number): void {
+    if (hello?.clusterId !== undefined && hello.hasNoCopies !== true)
       this.#member = { obstacle: `${hello.name} belongs to cluster ${hello.clusterId} already`, atMs }
   }
 
   #obstacle(nowMs: number): string {
-    for (const peer of this.#handshakes.peers) this.#noteMember(this.#handshakes.helloOf(peer), nowMs)
+    for (const peer of this.#handshakes.peers) this.noteMember(this.#handshakes.helloOf(peer), nowMs)
     if (this.#member !== undefined && nowMs - this.#member.atMs < MEMBER_REMEMBERED_MS) return this.#member.obstacle
     const unsearched = this.#node.events.unsearched()
     if (unsearched !== undefined) return unsearched

@@ -104,6 +104,11 @@ export class Founder {
     this.#logged = waiting
   }
 
+  /** A handshake has arrived, and may yet be refused. */
+  helloArrived(hello: Hello, nowMs: number): void {
+    if (this.#isGathering) this.#fellows.noteMember(hello, nowMs)
+  }
+
   introduced(peer: PeerId, hello: Hello, nowMs: number): void {
     if (this.#isGathering && this.#fellows.introduced(peer, hello, nowMs)) this.#announce([peer])
   }
