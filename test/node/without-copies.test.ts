@@ -1,17 +1,23 @@
-import { silentLogger } from '../../src/base/index.js'
+import { silentLogger, toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import { recordRanges } from '../../src/core/disk-format/index.js'
 import type { KvAnswer, NodeTuning } from '../../src/ports/index.js'
+import { encodeKvFrames } from '../../protocols/kv/index.js'
 import { leftBehind } from '../../sim/run/verify.js'
+import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite } from '../../sim/world/invites.js'
 import { NEXT_CLUSTER_VERSION, World } from '../../sim/world/world.js'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { invite, revoke } from './closed-world.js'
+import { connect, invite, revoke } from './closed-world.js'
 
 const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
 
 /** A cluster of members with copies, and the warnings that they have logged since it was ready. */
-async function cluster(names: string, tuning: Partial<NodeTuning> = {}): Promise<{ world: World; warnings: string[] }> {
+async function cluster(
+  names: string,
+  tuning: Partial<NodeTuning> = {},
+  partitions = 2
+): Promise<{ world: World; warnings: string[] }> {
   const warnings: string[] = []
   const warn = (message: string): void => void warnings.push(message)
   const world = new World({
@@ -20,7 +26,7 @@ async function cluster(names: string, tuning: Partial<NodeTuning> = {}): Promise
     log: (name) => (name.length === 1 ? { ...silentLogger, warn, error: warn } : silentLogger)
   })
   for (const name of names) {
-    if (name === 'a') world.add(name, { kind: 'lone', partitions: 2, replicas: 3 })
+    if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas: 3 })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])
     world.start(name)
   }
@@ -120,5 +126,33 @@ suite('members without copies', ({ test }) => {
     await world.run(3000)
     expect.match(one.fatal ?? '', /revoked/)
     expect.match(two.fatal ?? '', /cancelled/)
+  })
+
+  test('cannot write after a revocation through a slave that has not heard of it, whatever epoch they claim', async () => {
+    const { world } = await cluster('abc', {}, 1)
+    await world.set('a', 'k', 'v')
+    const slave = world.node('c')
+    expect.is(
+      slave.driver?.partitions().some(({ role }) => role === 'master'),
+      false
+    )
+    const thief = await connect(world, 'c', peerOf('thief'), { hasNoCopies: true })
+    await started(world, 'stolen')
+    for (const name of 'ab') world.network.cut(world.node(name).address, slave.address)
+    expect.is(await revoke(world, 'a', 'stolen'), 'done')
+    const request = {
+      id: 1,
+      partition: toPartitionId(0),
+      epoch: toEpoch(1e6),
+      timeoutMs: 1000,
+      op: 'write',
+      origin: peerOf('thief'),
+      generation: toGeneration(1),
+      floor: 1,
+      command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
+    } as const
+    for (const frame of encodeKvFrames([{ kind: 'request', request }])) thief.send('kv', frame)
+    await world.run(500)
+    expect.is((await world.get('a', 'k')).kind, 'value')
   })
 })

@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.js'
+import { assert, toEpoch } from '../../base/index.js'
 import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
@@ -166,8 +166,10 @@ export class ReceivedRequests {
   }
 
   #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
+    // The sender's right to write was judged by this node's map, which may lack its revocation.
+    const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
     const attempt = (id: number): void => {
-      this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id } })
+      this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
     }
     const giveUp = (): void =>
       settle(failed('mastership_lost', 'the master did not answer the node that passed the write on'))
