@@ -44,7 +44,7 @@ export const foundingMutants: readonly Mutant[] = [
     more: [
       {
         file: CORE,
-        find: 'if (record.accepted !== undefined && record.accepted !== map.clusterId) return record',
+        find: 'if (record.promised !== undefined && record.promised.map.clusterId !== map.clusterId) return record',
         replace: ''
       }
     ],

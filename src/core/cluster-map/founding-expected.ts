@@ -187,7 +187,7 @@ function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gather
   const map = status?.proposal
   const promises = record.promised?.promises ?? []
   if (status === undefined || map === undefined || assess(setup, record, phase).obstacle !== '') return record
-  if (record.accepted !== undefined && record.accepted !== map.clusterId) return record
+  if (record.promised !== undefined && record.promised.map.clusterId !== map.clusterId) return record
   if (promises.length >= FOUND_PROMISE_COUNT_MAX || promises.some((promise) => promise.proposer === proposer))
     return record
   if (clusterMapProblem(map) !== undefined) return record

@@ -3,7 +3,7 @@ import type { FoundingInput, FoundingSetup, FoundingState } from '../../../src/c
 import { decodeFoundingRecord, encodeFoundingRecord } from '../../../src/core/disk-format/index.js'
 import { expect, suite } from '../../harness.js'
 import { expectingSetup } from './gatherings.js'
-import { NO_PROMISES, nodeName } from './harness.js'
+import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 
 class Node {
   readonly setup: FoundingSetup
@@ -67,5 +67,17 @@ suite('a node that expects others', ({ test }) => {
   test('does not found a cluster alone after it has promised, when it is started without expect', () => {
     const { setup, state } = promised()
     expect.is(new Node({ ...setup, role: 'lone' }, state.record).state.phase.kind, 'promised')
+  })
+
+  test('keeps its promise although the founder of a configuration file has called it withdrawn in between', () => {
+    const { setup, state } = promised()
+    const clusterId = state.record.accepted
+    const named = new Node(setupOf(2), state.record)
+    named.step({ kind: 'refusal', peer: peerOf(1, 1), name: nodeName(1), code: 'founding_withdrawn', clusterId })
+    const again = new Node(setup, named.state.record)
+    const others = [3, 4].map((number) => new Node(expectingSetup(number, 2)))
+    talk(others, () => others[1]!.state.record.promised !== undefined)
+    again.hear(others[0]!)
+    expect.is(again.state.record.promised?.map.clusterId, clusterId)
   })
 })
