@@ -184,7 +184,9 @@ export class CircuitRelay {
  */
 function keepPace(from: Stream, to: Stream): void {
   from.addEventListener('message', () => {
-    if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
+    // a stream closes without an error when its connection does, and the package would go on queueing for it
+    if (to.writeStatus !== 'writable') from.abort(new Error('the other end of the circuit has closed'))
+    else if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
   })
   to.addEventListener('drain', () => {
     // the package first passes on what it holds, which may fill `to` again

@@ -181,6 +181,25 @@ suite('relays', ({ test, afterEach }) => {
     expect.is(await askForCircuit(ofSource, destination), undefined)
   })
 
+  test('reset a circuit on which data still arrive after its other end has gone', async () => {
+    const { relay, source, destination, ofSource, ofDestination } = await rawPeers()
+    for (const { peer } of [source, destination]) relay.transport.trust(peer)
+    await askForReservation(ofDestination)
+    const circuit = (await askForCircuit(ofSource, destination)) as Stream
+    await ofDestination.close()
+    await until('the destination is gone', () => !relay.transport.isConnected(destination.peer))
+    const piece = new Uint8Array(1024 * 1024)
+    let pieces = 0
+    await until('the circuit is reset, or the relay has taken too much', () => {
+      if (circuit.status !== 'open' || pieces > 8) return true
+      if (circuit.writeBufferLength > 0) return false
+      circuit.send(piece)
+      pieces++
+      return false
+    })
+    expect.is(circuit.status, 'reset')
+  })
+
   test('slow the sender down while the receiver does not read', async () => {
     const { relay, source, destination, ofSource, ofDestination, accepted } = await rawPeers()
     for (const { peer } of [source, destination]) relay.transport.trust(peer)
