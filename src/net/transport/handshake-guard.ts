@@ -1,6 +1,7 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
 import type { Cable } from './cable.js'
+import { setStackTraces } from './stack-traces.js'
 import { WrappedConnection } from './wrapped-connection.js'
 
 /** Each line of multistream-select begins with its length. Both sides send this one first. */
@@ -84,7 +85,7 @@ class GuardedConnection extends WrappedConnection {
         }
         const size = this.#sizeAt(chunk, at)
         if (at + size <= chunk.length) {
-          this.#passWhole(chunk.subarray(at, (at += size)))
+          this.#passWhole(chunk.subarray(at, (at = this.#endOfWhole(chunk, at + size))))
           continue
         }
         this.#partial = Buffer.allocUnsafeSlow(size)
@@ -114,11 +115,27 @@ class GuardedConnection extends WrappedConnection {
     return 1 + first
   }
 
+  /** Where the whole noise messages from `start` on end. They are passed on together, which costs less. */
+  #endOfWhole(chunk: Uint8Array, start: number): number {
+    let end = start
+    while (this.#isNoiseAgreed && end + LENGTH_BYTES <= chunk.length) {
+      const next = end + this.#sizeAt(chunk, end)
+      if (next > chunk.length) break
+      end = next
+    }
+    return end
+  }
+
   #passWhole(whole: Uint8Array): void {
     if (!this.#isNoiseAgreed) {
       if (this.#lines++ === 0 && !FIRST_LINE.equals(whole)) throw new Error('not a libp2p handshake')
       this.#isNoiseAgreed = NOISE_LINE.equals(whole)
     }
-    this.pass(whole)
+    const hadTraces = setStackTraces(false)
+    try {
+      this.pass(whole)
+    } finally {
+      setStackTraces(hadTraces)
+    }
   }
 }

@@ -86,8 +86,8 @@ class MuxedConnection extends WrappedConnection {
     begin: (header) => {
       this.#beginFrame(header)
     },
-    data: (bytes, header) => {
-      this.#passData(header.streamId, bytes)
+    data: (bytes, header, frame) => {
+      this.#passData(header.streamId, bytes, header.flags === FLAG.none ? frame : undefined)
     },
     end: (header) => {
       if (header.type === TYPE.data) this.#passFlags(header, FLAG.fin | FLAG.reset)
@@ -142,7 +142,7 @@ class MuxedConnection extends WrappedConnection {
   readonly #flush = (): void => {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
-    this.writeBuffer.appendAll(this.#updates.take())
+    if (this.#updates.areDue) this.writeBuffer.appendAll(this.#updates.take())
     if (this.writeBufferLength === 0) return
     const data = this.writeBuffer.sublist()
     this.writeBuffer.consume(data.byteLength)
@@ -185,10 +185,13 @@ class MuxedConnection extends WrappedConnection {
       this.pass(encodeHeader({ type: TYPE.windowUpdate, flags: flags & mask, streamId, length: 0 }))
   }
 
-  #passData(streamId: number, bytes: Uint8Array): void {
+  /** @param frame the same bytes behind a header that needs no change, which saves an event */
+  #passData(streamId: number, bytes: Uint8Array, frame: Uint8Array | undefined): void {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return
-    this.pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
-    this.pass(bytes.buffer.byteLength > 2 * bytes.length + SLACK_BYTES ? copyOf(bytes) : bytes)
+    if (frame === undefined)
+      this.pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
+    const piece = frame ?? bytes
+    this.pass(piece.buffer.byteLength > 2 * piece.length + SLACK_BYTES ? copyOf(piece) : piece)
   }
 
   /** Undefined if no stream with this id is open. */

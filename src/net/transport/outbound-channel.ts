@@ -160,7 +160,8 @@ export class OutboundChannel implements Writer {
       this.#host.writeScheduler.request()
     })
     stream.addEventListener('idle', () => {
-      this.#host.writeScheduler.request()
+      // it follows nearly every send
+      if (this.#queue.count > 0) this.#host.writeScheduler.request()
     })
     stream.addEventListener('close', () => {
       this.#detach(stream)

@@ -1,23 +1,26 @@
 import { encodeHeader, FLAG, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
 
 /**
- * Updates are held back until another frame is sent, or until they grant this many bytes in total. It is a quarter of
- * the smallest window, so a sender never has to wait for them.
+ * Updates are held back until they grant this many bytes in total. It is a quarter of the smallest window, so a sender
+ * never has to wait for them.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
+/** They are also sent once they are for this many streams, most of which have probably closed. */
+const HELD_STREAMS_MAX = 64
 
 /**
  * The window updates of one connection that are not sent yet. libp2p's yamux answers every data frame with one, and on
- * its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up.
+ * its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even
+ * beside other frames, it costs the peer an event.
  */
 export class WindowUpdates {
   /** The bytes to be granted, by stream id. */
   #grants = new Map<number, number>()
   #bytes = 0
 
-  /** Whether the updates should be sent even if there is no other frame. */
+  /** Whether the updates should be sent now. */
   get areDue(): boolean {
-    return this.#bytes >= HELD_WINDOW_BYTES_MAX
+    return this.#bytes >= HELD_WINDOW_BYTES_MAX || this.#grants.size >= HELD_STREAMS_MAX
   }
 
   /** @returns false if the stream's updates now exceed a window, which shows that the peer does not wait for them */
@@ -31,7 +34,6 @@ export class WindowUpdates {
   /** Removes all updates, and returns one frame for each stream. */
   take(): Uint8Array[] {
     const frames: Uint8Array[] = []
-    if (this.#grants.size === 0) return frames
     for (const [streamId, length] of this.#grants)
       frames.push(encodeHeader({ type: TYPE.windowUpdate, flags: FLAG.none, streamId, length }))
     this.#grants = new Map() // `clear` would allocate its new table in the old generation

@@ -2,6 +2,7 @@ import { StreamMessageEvent } from '@libp2p/interface'
 import type { AbortOptions, MessageStream } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import { toError } from './errors.js'
+import { setStackTraces } from './stack-traces.js'
 
 /** The unread bytes that a connection may hold between two steps of its handshake, when it has no reader. */
 const UNREAD_BYTES_MAX = 1024 * 1024
@@ -17,18 +18,23 @@ export abstract class WrappedConnection extends AbstractMessageStream {
     super({ log: inner.log, direction: inner.direction, maxReadBufferLength: UNREAD_BYTES_MAX })
     this.inner = inner
     inner.addEventListener('message', ({ data }) => {
+      const hadTraces = setStackTraces(true)
       try {
         if (data instanceof Uint8Array) this.read(data)
         else for (const chunk of data) this.read(chunk)
       } catch (error) {
         this.abort(toError(error))
+      } finally {
+        setStackTraces(hadTraces)
       }
     })
     inner.addEventListener('remoteCloseWrite', () => {
       this.onRemoteCloseWrite()
     })
     inner.addEventListener('close', ({ error }) => {
+      const hadTraces = setStackTraces(true) // noise closes from within its reader if a message is forged
       this.onTransportClosed(error)
+      setStackTraces(hadTraces)
     })
   }
 

@@ -47,7 +47,8 @@ function uint32At(bytes: Uint8Array, at: number): number {
 /** For each frame, `begin` is called, then `data` for each piece of its content, and then `end`. */
 export interface FrameListener {
   begin(header: Header): void
-  data(bytes: Uint8Array, header: Header): void
+  /** @param frame the header and all content, if they have arrived in one chunk */
+  data(bytes: Uint8Array, header: Header, frame: Uint8Array | undefined): void
   end(header: Header): void
 }
 
@@ -70,6 +71,7 @@ export class FrameParser {
   /** @throws {Error} if a header is invalid, or the listener throws. The parser can then no longer be used */
   push(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length;) {
+      const start = at
       if (this.#header === undefined) {
         while (this.#headerBytes < HEADER_BYTES && at < chunk.length)
           this.#headerBuffer[this.#headerBytes++] = chunk[at++] as number
@@ -78,7 +80,11 @@ export class FrameParser {
         this.#listener.begin(this.#header)
       }
       const size = Math.min(this.#missingBytes, chunk.length - at)
-      if (size > 0) this.#listener.data(chunk.subarray(at, at + size), this.#header)
+      if (size > 0) {
+        const isWhole = at - start === HEADER_BYTES && size === this.#missingBytes
+        const frame = isWhole ? chunk.subarray(start, at + size) : undefined
+        this.#listener.data(chunk.subarray(at, at + size), this.#header, frame)
+      }
       at += size
       this.#missingBytes -= size
       if (this.#missingBytes > 0) return

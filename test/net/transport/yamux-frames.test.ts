@@ -95,14 +95,15 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     expect.is(connection.sent.length, 1)
   })
 
-  test('window updates wait for another frame, and add up for each stream', async () => {
+  test('window updates wait until they grant enough, and add up for each stream', async () => {
     const { connection, one } = await opened()
     connection.onData(Buffer.concat([data(1, 'ab'), data(3, 'c'), data(1, 'def')]))
-    await nextPass()
-    expect.equal(connection.sent, [])
     one.send(Buffer.from('x'))
     await nextPass()
-    expect.equal(connection.sent, [Buffer.concat([data(1, 'x'), update(1, 5), update(3, 1)])])
+    expect.equal(connection.sent.splice(0), [data(1, 'x')])
+    connection.onData(data(3, 'x'.repeat(HELD_WINDOW_BYTES_MAX - 6)))
+    await nextPass()
+    expect.equal(connection.sent, [Buffer.concat([update(1, 5), update(3, HELD_WINDOW_BYTES_MAX - 5)])])
   })
 
   test('window updates are sent alone before a sender would have to wait for them', async () => {
@@ -183,7 +184,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
         read.push(String(event.data.subarray()))
       })
       for (let at = 0; at < all.length; at += size) connection.onData(all.subarray(at, at + size))
-      expect.equal(read, units)
+      expect.equal(read, size === all.length ? [...units.slice(0, 3), units.slice(3).join('')] : units)
       connection.onData(Buffer.of(0, 15))
       expect.is(connection.status, 'aborted', 'a message is too short for a tag')
     }

@@ -80,6 +80,20 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     expect.ok(node.of('frame').every(({ payload }, index) => frames[index]?.equals(payload)))
   })
 
+  test('stack traces are on while a frame is delivered, and afterwards', async () => {
+    const [node, other] = await Promise.all([startTestNode(), startTestNode()])
+    const { stackTraceLimit } = Error
+    const limits = new Set<number>()
+    node.onInput = () => limits.add(Error.stackTraceLimit)
+    other.transport.dial(addressOf(node))
+    await until('it is connected', () => other.transport.isConnected(node.peer))
+    for (const count of [1, 2]) {
+      other.transport.send(node.peer, 'kv', Buffer.alloc(1))
+      await until('the frame has arrived', () => node.of('frame').length === count)
+    }
+    expect.equal([...limits.add(Error.stackTraceLimit)], [stackTraceLimit])
+  })
+
   test('a peer that proposes TLS first is told no, and may then choose noise', async () => {
     const socket = connect(Number(/tcp\/(\d+)/.exec(addressOf(await startTestNode()))?.[1]), '127.0.0.1')
     let answers = ''
