@@ -31,6 +31,7 @@ const AREAS = [
   'durability',
   'storage',
   'sessions',
+  'zones',
   'snapshots',
   'membership',
   'routing',

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { toRevision } from '../../../../src/base/index.js'
 import { ClusterClient } from '../../../../src/cli/asking/ask-cluster.js'
 import { NodeClient } from '../../../../src/cli/asking/ask-node.js'
 import { membersText } from '../../../../src/cli/commands/members.js'
@@ -122,6 +123,10 @@ suite('the command line', ({ test }) => {
 
   test('works through https:// once the certificate is trusted', () =>
     withTls({ gate: ELSEWHERE }, async ({ port, paths, node }) => {
+      node.scripted.onCall = (call) => {
+        if (call.call === 'transact')
+          call.answer({ kind: 'committed', revision: toRevision(1), results: [{ kind: 'missing' }], ageMsMax: 0 })
+      }
       const runs = [
         ['get', 'a', '--url'],
         ['members', '--json']
