@@ -27,9 +27,10 @@ const ANSWERS = 100
 const PROBE_EVERY_MS = 20
 /**
  * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, a byte count is
- * the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.1 s.
+ * the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.25 s.
+ * The window for bulk data lets 0.15 s queue up.
  */
-const BYTES_BEFORE_ANSWER = LINK_RATE / 10
+const BYTES_BEFORE_ANSWER = LINK_RATE / 4
 /**
  * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is
  * what the slow link transfers in 0.5 s, the default probe timeout. A probe that is answered within that time does not
