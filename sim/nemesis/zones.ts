@@ -49,12 +49,13 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
     restartUs,
     effects: 0
   })
-  const lose = (node: string): Action => ({
-    do: 'lose',
-    node,
-    replacedUs: random.chance(1, 4) ? time() : undefined,
-    declaredUs: random.chance(1, 2) ? time() : undefined
-  })
+  const lose = (node: string): Action => {
+    const replacedUs = random.chance(1, 4) ? time() : undefined
+    const declaredUs = random.chance(1, 2) ? time() : undefined
+    // A joiner may be lost before it is a member. Its name would then mean the machine that replaces it.
+    const isAmbiguous = joiners.includes(node) && replacedUs !== undefined
+    return { do: 'lose', node, replacedUs, declaredUs: isAmbiguous ? undefined : declaredUs }
+  }
   for (const node of joiners) at(random.below(durationUs), { do: 'start', node })
   for (let left = random.between(2, 4); left > 0; left--) {
     const [atUs, forUs, zone] = [random.below(durationUs), time(), pick(random, zoneNames)]
