@@ -1,5 +1,5 @@
 import { expect } from '../../harness.js'
-import { NodeProcess } from '../../process/processes.js'
+import { eventually, NodeProcess } from '../../process/processes.js'
 import type { Check } from '../checks.js'
 import { addressOf, oneCluster, Site } from './site.js'
 import type { SiteNode } from './site.js'
@@ -47,7 +47,8 @@ export const LAN_CHECKS: Readonly<Record<string, Check>> = {
       expect.match(await doctor(), 'mdns_unusable')
       await first.ready()
       const node = site.start(machine, 'b', ['--mdns', '--expect', '1'], OURS)
-      await node.says(/mDNS has no route/)
+      // Not among its reasons to be unready: it may overhear the other's answers, and then joins even so.
+      await eventually('b says that it has no route', () => node.err.includes('mDNS has no route'), 60_000)
       machine.ip('route', 'add', '224.0.0.251', 'dev', 'wire')
       const id = await oneCluster([first, node])
       await hidden.says(/mDNS finds no other node/)
