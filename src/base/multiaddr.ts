@@ -18,7 +18,7 @@ const isDialableElsewhere = (multiaddr: string): boolean =>
 
 /**
  * Those of a node's own addresses that it tells other nodes, without `/p2p/…`. They are passed on to other machines,
- * where a loopback address leads to somebody else. So loopback is only told by a node that has nothing better.
+ * where a loopback address reaches another process. So a node announces loopback addresses only if it has no others.
  */
 export function addressesToTell(own: readonly Multiaddr[]): Multiaddr[] {
   return (own.some(isDialableElsewhere) ? own.filter((each) => !isLoopbackMultiaddr(each)) : own).map(withoutPeer)

@@ -54,7 +54,7 @@ export const foundingMutants: readonly Mutant[] = [
     ...common,
     id: 'untried-address-ignored',
     about: 'Nodes found a cluster while the dial to a discovered address is still under way.',
-    breaks: 'nobody founds while an address may lead to a member',
+    breaks: 'no cluster is founded until every discovered address has been dialled',
     file: 'src/node/cluster/fellows.ts',
     find: 'if (unsearched !== undefined) return unsearched',
     replace: "if (unsearched?.includes('no answer yet') === true) return unsearched",

@@ -14,7 +14,7 @@ export const otherClusterMutants: readonly Mutant[] = [
   {
     ...COMMON,
     id: 'stranger-at-an-address-not-examined',
-    about: "Nobody asks who the other node at a member's address is.",
+    about: "The cluster id of an unexpected peer at a member's address is not checked.",
     find: 'if (!this.#node.transport.isConnected(peer)) this.#examine(peer)',
     replace: 'if (this.#node.transport.isConnected(peer)) this.#examine(peer)'
   },
@@ -28,7 +28,7 @@ export const otherClusterMutants: readonly Mutant[] = [
   {
     ...COMMON,
     id: 'other-cluster-not-dialled-again',
-    about: 'A second cluster is forgotten once nobody dials its address for another reason.',
+    about: 'A second cluster is not dialled again, so its warning expires while it still runs.',
     find: 'const DIAL_AFTER_MS = 25_000',
     replace: 'const DIAL_AFTER_MS = 250_000'
   },

@@ -93,7 +93,7 @@ export class HttpBackend implements Backend {
         `a browser has connections for only ${BROWSER_WATCH_COUNT_MAX} watches; give one watch several keys or prefixes`
       )
     if (isCounted) browserWatches.add(request)
-    // A watch that nobody reads never gets to `finally`.
+    // `finally` does not run if the caller never resumes this generator.
     const stop = onAbort(signal, () => browserWatches.delete(request))
     try {
       yield* this.#events(request, signal)

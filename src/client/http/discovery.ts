@@ -1,7 +1,7 @@
 /** Which of the members' addresses a client may use. */
 import type { JsonObject } from './failures.js'
 
-/** Whether an address means the machine of whoever uses it. */
+/** Whether the host of a URL is a loopback or wildcard address. */
 const isLocal = (url: string): boolean =>
   /^(127\.[\d.]+|0\.0\.0\.0|\[::1?]|\[::ffff:7f\w\w:\w+]|(.*\.)?localhost\.?)$/.test(new URL(url).hostname)
 

@@ -425,7 +425,7 @@ export class PeerLink implements ChannelHost {
     )
   }
 
-  /** False for a loopback address of a peer that was last seen on another machine: here it leads to somebody else. */
+  /** False for a loopback address of a peer that was last seen on another machine: here it reaches another process. */
   mayDial(address: Libp2pMultiaddr): boolean {
     const seenAt = this.#lastSeenAt
     return seenAt === undefined || !isLoopbackMultiaddr(address.toString()) || !isOnAnotherMachine(seenAt)
