@@ -1,6 +1,7 @@
 import { describeKey } from '../../src/core/disk-format/index.js'
-import { DiskError } from '../../src/ports/index.js'
+import { DamageError, DiskError } from '../../src/ports/index.js'
 import type {
+  Damage,
   DiskDone,
   DiskEntry,
   DiskOperation,
@@ -89,6 +90,14 @@ export class CheckedLog implements OpenDisk {
     return this.#pending[0]
   }
 
+  get hasUnreportedDamage(): boolean {
+    return this.#log.hasUnreportedDamage
+  }
+
+  reportDamageTo(listener: (found: readonly Damage[]) => void): void {
+    this.#log.reportDamageTo(listener)
+  }
+
   entries(range: KeyRange): DiskEntry[] {
     const found = this.#read(() => this.#host.scan(range))
     this.#compare('a start', found, this.#host.model.entries(range))
@@ -145,7 +154,8 @@ export class CheckedLog implements OpenDisk {
           this.#read(() => real.get(key)),
           model
         ),
-      range: (range, chunkBytes) => this.#chunks(real.range(range, chunkBytes), model.entries(range)),
+      range: (range, chunkBytes, givesDamage) =>
+        this.#chunks(real.range(range, chunkBytes, givesDamage), model.entries(range)),
       // The network closes a stream after its process has ended. That must not remove files of the next process.
       close: () => {
         if (this.#ended === undefined) real.close()
@@ -157,9 +167,9 @@ export class CheckedLog implements OpenDisk {
   }
 
   async *#chunks(
-    chunks: AsyncIterator<readonly DiskEntry[], void>,
+    chunks: AsyncIterator<readonly RangeEntry[], void>,
     expected: DiskEntry[]
-  ): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  ): AsyncGenerator<readonly RangeEntry[], void, undefined> {
     for (let next = await this.#next(chunks); next.done !== true; next = await this.#next(chunks)) {
       this.#compare('a read view', next.value, expected.splice(0, next.value.length))
       yield next.value
@@ -250,8 +260,14 @@ export class CheckedLog implements OpenDisk {
     return found
   }
 
-  #compare(what: string, found: readonly DiskEntry[], expected: readonly DiskEntry[]): void {
-    const wrong = difference(found, expected)
+  /** A damaged entry has no value to compare. The host decides whether there may be damage. */
+  #compare(what: string, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
+    const known = found.map((entry, at) => {
+      if (entry.damage === undefined) return entry
+      this.#host.failed(new DamageError(entry.damage))
+      return { key: entry.key, value: expected[at]?.value ?? entry.value }
+    })
+    const wrong = difference(known, expected)
     if (wrong !== undefined) this.#host.broken(`${what} gives ${wrong}`)
   }
 }

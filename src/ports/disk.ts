@@ -57,6 +57,17 @@ export interface ValueHead {
   readonly restBytes: number
 }
 
+/** A record that cannot be read, on a disk that works otherwise. */
+export interface Damage {
+  /** The storage key. */
+  readonly key: Uint8Array
+  readonly reason: string
+  /** Present if only the rest of the value is damaged. */
+  readonly head?: ValueHead
+  /** Without a head: the bytes that were found in place of the record, if any. They cannot be trusted. */
+  readonly bytes?: Uint8Array
+}
+
 /** Keys `from` (included) to `to` (excluded), in byte order. */
 export interface KeyRange {
   readonly from: Uint8Array
@@ -72,11 +83,18 @@ export interface RangeRead extends KeyRange {
   readonly bytesMax: number
   /** Whether the disk may give, and count, only the heads of values, as `Disk.peek` does. */
   readonly headsSuffice?: boolean
+  /** Whether a value that cannot be read gives an entry with `damage`. Otherwise the whole call fails. */
+  readonly givesDamage?: boolean
 }
 
 export interface RangeEntry extends DiskEntry {
   /** Present if `value` is only a `ValueHead.head`. */
   readonly isHead?: true
+  /**
+   * Only with `givesDamage`; `value` is empty then. The disk checks only the values that it keeps apart from their
+   * keys. The reader still has to verify the checksums of records.
+   */
+  readonly damage?: Damage
 }
 
 export interface RangeResult {
@@ -130,12 +148,26 @@ export class DiskError extends Error {
   }
 }
 
+/** A read has failed because of one record. Any other `DiskError` may concern any number of them. */
+export class DamageError extends DiskError {
+  readonly damage: Damage
+
+  constructor(damage: Damage) {
+    super('corrupt', damage.reason)
+    this.damage = damage
+  }
+}
+
 /** The contents of the store at one moment, unaffected by later writes. A read view has to be closed. */
 export interface ReadView {
   /** @throws {DiskError} */
   get(key: Uint8Array): Uint8Array | undefined
-  /** Entries of a range in chunks of about `chunkBytes`. @throws {DiskError} while iterating */
-  range(range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]>
+  /**
+   * Entries of a range in chunks of about `chunkBytes`.
+   * @param givesDamage as in `RangeRead`
+   * @throws {DiskError} while iterating
+   */
+  range(range: KeyRange, chunkBytes: number, givesDamage?: boolean): AsyncIterable<readonly RangeEntry[]>
   close(): void
 }
 
@@ -153,7 +185,20 @@ export interface Disk {
   readonly batchBytesMax: number
   /** Present if the data are only in memory: how many bytes they may take. */
   readonly memoryBytesMax?: number
-  /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
+  /**
+   * True from the start until the listener has been told about every key of the files that were missing or too short
+   * then. False if no key needs such a file.
+   */
+  readonly hasUnreportedDamage?: boolean
+  /**
+   * Sets the one listener for damage that the disk finds by itself, in the background. It gets a limited number of
+   * records at a time, never before this call returns. A record may be reported again until it is overwritten.
+   */
+  reportDamageTo?(listener: (found: readonly Damage[]) => void): void
+  /**
+   * The value, or undefined if the key is missing.
+   * @throws {DiskError} if the read fails; a `DamageError` if only this value is affected
+   */
   get(key: Uint8Array): Uint8Array | undefined
   /** Like `get`, but leaves nothing in a cache: for work in the background. Absent if that makes no difference. */
   getUncached?(key: Uint8Array): Uint8Array | undefined

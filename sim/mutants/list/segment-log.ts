@@ -84,8 +84,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A large value is not checked when it is read.',
     HONEST,
     'loader',
-    'crc32(into) !== crc',
-    'crc32(into) === -crc'
+    'crc32(into) === crc',
+    'crc32(into) !== -crc - 1'
   ),
   mutant(
     'cached-record-trusted',

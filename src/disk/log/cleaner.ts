@@ -1,6 +1,6 @@
 import { keyText } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
-import { DiskError } from '../../ports/index.js'
+import { DamageError, DiskError } from '../../ports/index.js'
 import type { Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../../ports/index.js'
 import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
@@ -58,8 +58,7 @@ const BUSY_TICK_SHARE = 1 / 32
 const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
 
-interface Reference {
-  readonly key: Uint8Array
+interface Reference extends DiskEntry {
   readonly pieces: readonly Piece[]
 }
 
@@ -287,8 +286,9 @@ export class Cleaner {
   /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
   #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
     const value = storedValue(this.#writer.overlay, this.#lookups, key)
-    const pieces = value === undefined ? [] : piecesOf({ key, value })
-    return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
+    if (value === undefined) return undefined
+    const pieces = piecesOf({ key, value })
+    return pieces.some((piece) => isIn(segment, piece)) ? { key, value, pieces } : undefined
   }
 
   /**
@@ -314,7 +314,7 @@ export class Cleaner {
       moving.add(keyText(live.key))
       moves.push({
         ...live,
-        pieces: live.pieces.map((piece) => (isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece))
+        pieces: live.pieces.map((piece) => (isIn(segment, piece) ? loader.joined(live, [piece]) : piece))
       })
       leftBytes -= sizeOf(live.pieces)
     }
@@ -328,7 +328,9 @@ export class Cleaner {
       })
     }
     loader.later((error) => {
+      const [damage] = loader.damaged.values()
       if (error !== undefined || moves.length === 0) done(error)
+      else if (damage !== undefined) done(new DamageError(damage))
       else
         this.#append(
           segment,

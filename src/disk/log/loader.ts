@@ -1,13 +1,26 @@
 import { crc32, describeKey } from '../../core/disk-format/index.js'
-import { DiskError } from '../../ports/index.js'
-import type { RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.js'
-import { isExtent, isReference, piecesOf, sizeOf } from './reference.js'
+import { DamageError, DiskError } from '../../ports/index.js'
+import type { Damage, DiskDone, DiskEntry, RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.js'
+import { attempt } from './errors.js'
+import { damageOf, isExtent, isReference, piecesOf, sizeOf } from './reference.js'
 import type { Piece } from './reference.js'
 
-/** Reads values from segments. The buffers that it hands out are valid once `now` or `later` has succeeded. */
+const EMPTY = new Uint8Array(0)
+
+interface ExtentRead extends SegmentRead {
+  /** The key and its reference. */
+  readonly stored: DiskEntry
+  readonly crc: number
+}
+
+const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
+
+/** Reads values from segments. The buffers that it hands out are valid after `now` or `later`, unless `damaged`. */
 export class Loader {
+  /** By the identity of the keys that were given. */
+  readonly damaged = new Map<Uint8Array, Damage>()
   readonly #files: SegmentFiles
-  readonly #reads: Array<SegmentRead & { readonly key: Uint8Array; readonly crc: number }> = []
+  readonly #reads: ExtentRead[] = []
 
   constructor(files: SegmentFiles) {
     this.#files = files
@@ -17,20 +30,23 @@ export class Loader {
     return this.#reads.length === 0
   }
 
-  /** The entry with its value in place of a reference. @throws {DiskError} */
+  /** The entry with its value in place of a reference. */
   entry(stored: RangeEntry): RangeEntry {
-    return stored.isHead !== true && isReference(stored.value)
-      ? { key: stored.key, value: this.joined(stored.key, piecesOf(stored)) }
-      : stored
+    if (stored.isHead === true || !isReference(stored.value)) return stored
+    const pieces = attempt(() => piecesOf(stored))
+    if (!(pieces instanceof DiskError)) return { key: stored.key, value: this.joined(stored, pieces) }
+    this.damaged.set(stored.key, damageOf(stored, pieces.message))
+    return stored
   }
 
-  joined(key: Uint8Array, pieces: readonly Piece[]): Uint8Array {
+  /** @param pieces some of those of `stored` */
+  joined(stored: DiskEntry, pieces: readonly Piece[]): Uint8Array {
     const value = Buffer.allocUnsafe(sizeOf(pieces))
     let at = 0
     for (const piece of pieces) {
       if (isExtent(piece))
         this.#reads.push({
-          key,
+          stored,
           segment: piece.segment,
           offset: piece.offset,
           crc: piece.crc,
@@ -42,27 +58,57 @@ export class Loader {
     return value
   }
 
-  /** @throws {DiskError} */
+  /** @throws {DiskError} a `DamageError` if the files work, but a value cannot be read */
   now(): void {
-    for (const read of this.#reads) this.#files.read(read)
-    const damage = this.#damage()
-    if (damage !== undefined) throw damage
+    for (const read of this.#reads) {
+      const error = attempt(() => {
+        this.#files.read(read)
+      })
+      if (error instanceof DiskError && error.code !== 'corrupt') throw error
+      this.#check(read, error instanceof DiskError ? error : undefined)
+    }
+    for (const damage of this.damaged.values()) throw new DamageError(damage)
   }
 
-  later(done: (error: DiskError | undefined) => void): void {
+  /** Damage is no error here. */
+  later(done: DiskDone): void {
     this.#files.readLater(this.#reads, (error) => {
-      done(error ?? this.#damage())
+      if (error?.code === 'corrupt') {
+        this.#readEach(this.#reads.filter((read) => !isLoaded(read)).values(), done)
+        return
+      }
+      if (error === undefined) for (const read of this.#reads) this.#check(read, undefined)
+      done(error)
     })
   }
 
-  #damage(): DiskError | undefined {
-    const read = this.#reads.find(({ into, crc }) => crc32(into) !== crc)
-    return (
-      read &&
-      new DiskError(
-        'corrupt',
-        `${this.#files.nameOf(read.segment)} is damaged in the ${read.into.length} bytes from ${read.offset} on, which belong to ${describeKey(read.key)}`
-      )
-    )
+  /** Finds out which reads have made a call fail. */
+  #readEach(reads: Iterator<ExtentRead, undefined>, done: DiskDone): void {
+    const read = reads.next().value
+    if (read === undefined) return done(undefined)
+    this.#files.readLater([read], (error) => {
+      if (error !== undefined && error.code !== 'corrupt') return done(error)
+      this.#check(read, error)
+      this.#readEach(reads, done)
+    })
+  }
+
+  #check(read: ExtentRead, error: DiskError | undefined): void {
+    if (error === undefined && isLoaded(read)) return
+    const { stored, segment, offset, into } = read
+    const reason =
+      error?.message ??
+      `${this.#files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
+    this.damaged.set(stored.key, damageOf(stored, reason))
+  }
+
+  /** After `later`: the results of `entry`, with the damaged ones marked. @throws {DamageError} unless `givesDamage` */
+  checked(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {
+    if (this.damaged.size === 0) return entries
+    return entries.map((entry) => {
+      const damage = this.damaged.get(entry.key)
+      if (damage !== undefined && !givesDamage) throw new DamageError(damage)
+      return damage === undefined ? entry : { key: entry.key, value: EMPTY, damage }
+    })
   }
 }

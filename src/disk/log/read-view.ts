@@ -1,5 +1,14 @@
 import { DiskError } from '../../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, ReadView, KeyRange, RangeRead, SegmentFiles } from '../../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  ReadView,
+  KeyRange,
+  RangeEntry,
+  RangeRead,
+  SegmentFiles
+} from '../../ports/index.js'
 import { attempt } from './errors.js'
 import { Loader } from './loader.js'
 import type { FrozenOverlay } from './overlay.js'
@@ -58,7 +67,11 @@ export class LogReadView implements ReadView {
     return loadedValue(this.#files, key, storedValue(this.#overlay, this.#readView, key))
   }
 
-  async *range(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  async *range(
+    range: KeyRange,
+    chunkBytes: number,
+    givesDamage = false
+  ): AsyncGenerator<readonly RangeEntry[], void, undefined> {
     for await (const stored of this.storedRange(range, chunkBytes)) {
       for (let at = 0; at < stored.length;) {
         const loader = new Loader(this.#files)
@@ -71,7 +84,7 @@ export class LogReadView implements ReadView {
           this.#load(loader, resolve)
         })
         if (error !== undefined) throw error
-        yield chunk
+        yield loader.checked(chunk, givesDamage)
       }
     }
   }
@@ -97,21 +110,20 @@ export class LogReadView implements ReadView {
         this.#database.readRanges(next, answer, this.#readView)
       },
       (stored) => {
+        if (stored instanceof DiskError) return done(stored)
         const loader = new Loader(this.#files)
-        const results =
-          stored instanceof DiskError
-            ? stored
-            : attempt(() =>
-                stored.map(({ entries, isExhausted }) => ({
-                  entries: entries.map((entry) => loader.entry(entry)),
+        const loaded = stored.map(({ entries }) => entries.map((entry) => loader.entry(entry)))
+        this.#load(loader, (error) => {
+          done(
+            error ??
+              attempt(() =>
+                stored.map(({ isExhausted }, at) => ({
+                  entries: loader.checked(loaded[at] as RangeEntry[], reads[at]?.givesDamage),
                   isExhausted
                 }))
               )
-        if (results instanceof DiskError) done(results)
-        else
-          this.#load(loader, (error) => {
-            done(error ?? results)
-          })
+          )
+        })
       }
     )
   }

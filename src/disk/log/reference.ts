@@ -1,7 +1,7 @@
 /** What the database has in place of a value whose bytes are in segments. */
 import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
-import type { DiskEntry, ValueHead } from '../../ports/index.js'
-import { decodeOrCorrupt } from './errors.js'
+import type { Damage, DiskEntry, ValueHead } from '../../ports/index.js'
+import { attempt, decodeOrCorrupt } from './errors.js'
 
 /** A place in the log. Segments are numbered from 1, and no number is used twice. */
 export interface Position {
@@ -62,13 +62,25 @@ export function piecesOf({ key, value }: DiskEntry): Piece[] {
   )
 }
 
-/** Undefined unless the database has the value's first part, and the rest is in a segment. @throws {DiskError} */
+/** The same, but a damaged reference counts as plain bytes. `Loader` reports it. */
+function piecesOrBytes(stored: DiskEntry): Piece[] {
+  const pieces = attempt(() => piecesOf(stored))
+  return Array.isArray(pieces) ? pieces : [stored.value]
+}
+
+/** Undefined unless the database has the value's first part, and the rest is in a segment. */
 export function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
-  const [head, ...rest] = piecesOf(stored)
+  const [head, ...rest] = piecesOrBytes(stored)
   return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
 }
 
-/** The bytes of an entry's key and value, once the value is loaded. @throws {DiskError} */
+/** Describes a reference whose value cannot be loaded. */
+export function damageOf(stored: DiskEntry, reason: string): Damage {
+  const head = headOf(stored)
+  return { key: stored.key, reason, ...(head === undefined ? { bytes: stored.value } : { head }) }
+}
+
+/** The bytes of an entry's key and value, once the value is loaded. */
 export const loadedSizeOf = (entry: DiskEntry): number =>
-  entry.key.length + (isReference(entry.value) ? sizeOf(piecesOf(entry)) : entry.value.length)
+  entry.key.length + (isReference(entry.value) ? sizeOf(piecesOrBytes(entry)) : entry.value.length)

@@ -2,6 +2,7 @@ import type { Logger } from '../../base/index.js'
 import { describeKey } from '../../core/disk-format/index.js'
 import { DiskError } from '../../ports/index.js'
 import type {
+  Damage,
   Disk,
   DiskDone,
   DiskEntry,
@@ -45,6 +46,7 @@ export class SegmentLog implements Disk {
   readonly #parts: SegmentLogParts
   readonly #writer: LogWriter
   readonly #cleaner: Cleaner
+  hasUnreportedDamage = false
   #tickCount = 0
 
   /**
@@ -61,6 +63,8 @@ export class SegmentLog implements Disk {
     })
     this.#cleaner = new Cleaner(this.#writer, database, files, options, log)
   }
+
+  reportDamageTo(_listener: (found: readonly Damage[]) => void): void {}
 
   get(key: Uint8Array): Uint8Array | undefined {
     return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))

@@ -1,13 +1,16 @@
 import { assert, DecodeError, Semaphore } from '../../base/index.js'
-import type { Bucket, BucketRange } from '../../base/index.js'
+import type { Bucket, BucketRange, Revision } from '../../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../core/disk-format/index.js'
+import { STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
 import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
 import type {
   Completion,
+  Damage,
   DiskReader,
   ReadView,
   Effects,
   KeyRange,
+  RangeEntry,
   RangeRead,
   RangeResult,
   Turn
@@ -32,6 +35,8 @@ export interface BucketRecord {
   readonly key: Uint8Array
   /** With `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
+  /** Only with `givesDamage`. `stored` is then the head with an empty value, or meaningless if there is no head. */
+  readonly damage?: Damage
 }
 
 export interface BucketResult {
@@ -127,14 +132,17 @@ export class RangeReader {
       () => {
         reads = plan()
         unflushed = unflushedOf(overlay, reads)
-        return reads.map(({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false }) => ({
-          from: sides.dataKey(bucket, from),
-          to: sides.dataKey(bucket, to),
-          reverse,
-          countMax,
-          bytesMax,
-          headsSuffice
-        }))
+        return reads.map(
+          ({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false, givesDamage = false }) => ({
+            from: sides.dataKey(bucket, from),
+            to: sides.dataKey(bucket, to),
+            reverse,
+            countMax,
+            bytesMax,
+            headsSuffice,
+            givesDamage
+          })
+        )
       },
       (outcome) => {
         done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome)
@@ -246,8 +254,7 @@ function merged(
       const key = entry.key.subarray(DATA_KEY_OVERHEAD_BYTES)
       const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
       if (order <= 0) entryAt++
-      if (order < 0)
-        next = { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
+      if (order < 0) next = recordOf(key, entry, read)
     }
     if (next === undefined) return { records, rest: undefined, last }
     if (next === write) writeAt++
@@ -260,6 +267,21 @@ function merged(
     records,
     rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse),
     last
+  }
+}
+
+const NO_HEAD: StoredValue = storedValue(new Uint8Array(0), 0 as Revision, undefined, STRING_TAG)
+
+/** @throws {DecodeError} unless the read `givesDamage` */
+function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRead): BucketRecord {
+  const { damage } = entry
+  try {
+    if (damage === undefined)
+      return { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
+    return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHead(entry.key, damage.head.head), damage }
+  } catch (error) {
+    if (givesDamage !== true || !(error instanceof DecodeError)) throw error
+    return { key, stored: NO_HEAD, damage: { key: entry.key, reason: error.message, bytes: entry.value } }
   }
 }
 
