@@ -50,6 +50,8 @@ export type KvErrorDetail =
   | { readonly code: 'change_unknown'; readonly reason: string }
   | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
   | { readonly code: 'storage_failed'; readonly reason: string }
+  /** No copy of this key's value can be read. `key` is in readable form. */
+  | { readonly code: 'value_lost'; readonly key: string }
   /** `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_refused'; readonly origin: string | undefined }
   | { readonly code: 'host_unknown'; readonly host: string }
@@ -94,6 +96,7 @@ export const outcomeByCode = {
   change_unknown: 'unknown',
   revocation_unconfirmed: 'unknown',
   storage_failed: 'unchanged',
+  value_lost: 'unchanged',
   origin_refused: 'unchanged',
   host_unknown: 'unchanged',
   unauthorized: 'unchanged',
@@ -186,6 +189,8 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `nodes that are cut off may not know of the revocation yet: ${detail.reason}; ask again until every partition has confirmed it`
     case 'storage_failed':
       return `this node's storage failed: ${detail.reason}; ask another node`
+    case 'value_lost':
+      return `the value of ${detail.key} is damaged on every node that has a copy; set or delete the key, or restore it from a backup`
     case 'origin_refused':
       return detail.origin === undefined
         ? 'web pages that hide their origin (local files, sandboxed pages, Referrer-Policy: no-referrer) may not use this node; only "*" in network.origins in the node\'s configuration allows them'

@@ -35,6 +35,7 @@ import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
 import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
+import { Repairs } from './repair/repairs.js'
 import type { ResultListener } from './replicas/kv-machine.js'
 import type { MapListener } from './replicas/map-machine.js'
 import type { QueueServices } from './replicas/pending-request.js'
@@ -81,6 +82,7 @@ export class NodeParts implements StoreContext {
   readonly routes: Routes
   readonly otherClusters: OtherClusters
   readonly calls: Calls
+  readonly repairs: Repairs
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
   readonly activity: ActivitySurvey
@@ -159,6 +161,7 @@ export class NodeParts implements StoreContext {
     this.calls.on('sightings', FROM_MEMBERS, ({ sightings }, _from, nowMs) =>
       this.otherClusters.heard(sightings, nowMs)
     )
+    this.repairs = new Repairs(this)
     this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)

@@ -255,6 +255,7 @@ export const NODE_MODULES: readonly string[] = [
   'cluster',
   'peers',
   'calls',
+  'repair',
   'requests',
   'operations',
   'watches',

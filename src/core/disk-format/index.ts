@@ -85,9 +85,13 @@ export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type Draf
 export { verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
 export {
+  decodeRecordHead,
   decodeValueHead,
   decodeValueRecord,
   dividedValueRecord,
+  encodeHole,
   encodeValueRecord,
-  valueRecordParts
+  isHole,
+  valueRecordParts,
+  type RecordHead
 } from './value-record.js'

@@ -11,7 +11,18 @@ const TYPE_SHIFT = 4
 const LAYOUT_MASK = 0x0f
 const LAYOUT_PLAIN = 0
 const LAYOUT_EXPIRING = 1
+/** Added to either layout: the record is a hole (`encodeHole`). */
+const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
+const HOLE_BYTES = 8
+
+/** All that a record says, except for the bytes of its value. */
+export interface RecordHead extends Omit<StoredValue, 'value'> {
+  /** The checksum of the whole record, with the value. */
+  readonly checksum: number
+  /** Of the value. */
+  readonly sizeBytes: number
+}
 
 /**
  * Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ expiry(6, if any) ‖ value, with one allocation. `key` is the
@@ -50,7 +61,10 @@ export function dividedValueRecord(key: Uint8Array, record: Uint8Array, bytesMin
   return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]
 }
 
-/** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
+/**
+ * Decodes a record. The returned value is a view of `record`.
+ * @throws {DecodeError} with the key in its message, also for a hole
+ */
 export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredValue {
   verifyChecksum(key, record)
   return decodeValueHead(key, record)
@@ -61,10 +75,49 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredVa
  * @throws {DecodeError}
  */
 export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValue {
+  if (isHole(record)) throw new DecodeError(`${describeKey(key)}: this copy has no bytes of the value`)
+  return decodeFields(key, record)
+}
+
+/**
+ * Encodes a hole: a record that stands for a value whose bytes are not here. It has the fields of that record, and in
+ * place of the value its size(4) ‖ checksum(4).
+ */
+export function encodeHole(
+  key: Uint8Array,
+  { revision, expiresAtMs, typeTag, sizeBytes, checksum }: RecordHead
+): Buffer {
+  const rest = Buffer.allocUnsafe(HOLE_BYTES)
+  rest.writeUInt32BE(sizeBytes, 0)
+  rest.writeUInt32BE(checksum, 4)
+  const record = encodeValueRecord(key, storedValue(rest, revision, expiresAtMs, typeTag))
+  record[CHECKSUM_BYTES] = (record[CHECKSUM_BYTES] as number) | LAYOUT_HOLE
+  return fillInChecksum(key, record)
+}
+
+/** Whether a record says that it is a hole. Does not verify the checksum. */
+export const isHole = (record: Uint8Array): boolean => ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_HOLE) !== 0
+
+/**
+ * The head of a whole record or a hole, after verifying its checksum. For a hole, that of the record it stands for.
+ * @param restBytes only if `record` is the first of `valueRecordParts`, checked by the disk: the size of the second
+ * @throws {DecodeError}
+ */
+export function decodeRecordHead(key: Uint8Array, record: Uint8Array, restBytes?: number): RecordHead {
+  if (restBytes === undefined) verifyChecksum(key, record)
+  const { value, ...fields } = decodeFields(key, record)
+  if (!isHole(record)) return { ...fields, checksum: uint32At(record, 0), sizeBytes: restBytes ?? value.length }
+  if (value.length !== HOLE_BYTES) throw new DecodeError(`${describeKey(key)}: a hole of ${value.length} bytes`)
+  return { ...fields, checksum: uint32At(value, 4), sizeBytes: uint32At(value, 0) }
+}
+
+const uint32At = (bytes: Uint8Array, at: number): number => new DataView(bytes.buffer, bytes.byteOffset).getUint32(at)
+
+function decodeFields(key: Uint8Array, record: Uint8Array): StoredValue {
   const format = record[CHECKSUM_BYTES]
-  if (format === undefined || (format & LAYOUT_MASK) > LAYOUT_EXPIRING)
+  if (format === undefined || (format & LAYOUT_MASK) > (LAYOUT_EXPIRING | LAYOUT_HOLE))
     throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
-  const layout = format & LAYOUT_MASK
+  const layout = format & LAYOUT_EXPIRING
   const typeTag = format >> TYPE_SHIFT
   if (typeTag >= VALUE_TYPES.length)
     throw new DecodeError(`${describeKey(key)}: unknown value type ${typeTag}, which needs a newer version`)

@@ -19,6 +19,7 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { RangeReader } from '../persistence/range-reader.js'
 import type { ClusterView } from './cluster-view.js'
 import type { NodeEvents } from './node-events.js'
+import type { RecordRepairs } from './record-repairs.js'
 
 /** The interfaces through which a node uses its disk, network, timers, clock, log and keys, and ends its process. */
 export interface NodePorts {
@@ -62,4 +63,5 @@ export interface NodeContext extends Pick<
   readonly ranges: RangeReader
   readonly outbox: Outbox
   readonly cluster: ClusterView
+  readonly repairs: RecordRepairs
 }

@@ -74,6 +74,7 @@ const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
   read_timeout: 'unavailable',
   disk_full: 'unavailable',
   storage_failed: 'unavailable',
+  value_lost: 'unavailable',
   write_unknown: 'unknown',
   internal: 'unknown'
 }

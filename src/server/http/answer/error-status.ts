@@ -27,6 +27,7 @@ export const statusByCode = {
   origin_refused: 403,
   host_unknown: 421,
   internal: 500,
+  value_lost: 500,
   not_implemented: 501,
   no_quorum: 503,
   not_ready: 503,

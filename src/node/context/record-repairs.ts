@@ -1,0 +1,57 @@
+import type { Bucket, BucketRange } from '../../base/index.js'
+import type { Damage } from '../../ports/index.js'
+
+/** The work that met a damaged record. */
+export type Finder = 'read' | 'write' | 'snapshot' | 'backup' | 'scrub' | 'disk'
+
+/** A record of a bucket. `key` is its record key (`src/core/kv/record-keys.ts`), without the bucket's prefix. */
+export interface RecordName {
+  readonly bucket: Bucket
+  readonly key: Uint8Array
+}
+
+/** What belongs in the place of a damaged record. `record` and `hole` are encoded as on the disk, for either side. */
+export type Fetched =
+  | { readonly kind: 'record'; readonly record: Uint8Array }
+  /** Every member has answered that it has no good copy. */
+  | { readonly kind: 'lost'; readonly hole: Uint8Array }
+  /** The record has been replaced since. The reader has to begin again with a newer state. */
+  | { readonly kind: 'overwritten' }
+  /** Not known yet, for example because a member is silent. The repair goes on, and the reader may try again later. */
+  | { readonly kind: 'unknown'; readonly reason: string }
+
+/** Since the process started. */
+export interface RepairCounts {
+  /** Damaged records that were found. */
+  readonly found: number
+  /** Those that were replaced by a good copy. */
+  readonly repaired: number
+  /** Bytes of records that other nodes have sent for that. */
+  readonly fetchedBytes: number
+  /** Records that turned out to have no good copy. */
+  readonly lost: number
+}
+
+/** Where everything reports a damaged record of a bucket (`../repair/DESIGN.md`). `Repairs` implements it. */
+export interface RecordRepairs {
+  readonly counts: RepairCounts
+  /** Has the present record checked and repaired. Reporting a record twice, or one that is intact, does no harm. */
+  found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void
+  /**
+   * Does the same, and gets the record for a reader of a frozen state. Calls `done` once, within a few seconds and
+   * never before this call returns. May be called between turns. Calls that are made together share their messages.
+   * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
+   */
+  fetch(damage: Damage, finder: Finder, done: (fetched: Fetched) => void): void
+  /** The buckets in the range with damage that is neither repaired nor known to be lost, in ascending order. */
+  openIn(buckets: BucketRange): Bucket[]
+  /** The records in the range that this process has found to be lost, and that have not been replaced since. */
+  lostIn(buckets: BucketRange): RecordName[]
+  /**
+   * The buckets in which more records were reported than memory holds. A scrub of them finds those again. Each counts
+   * as open until `rescanned` is called for it.
+   */
+  readonly overflowed: ReadonlySet<Bucket>
+  /** To be called when a scrub begins to read a bucket. */
+  rescanned(bucket: Bucket): void
+}
