@@ -44,6 +44,7 @@ import { DeferredAnswers } from './requests/deferred-answers.js'
 import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
 import { RequestMeter } from './requests/request-meter.js'
+import { Scrubber } from './scrub/scrubber.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { WatchService } from './watches/watch-service.js'
@@ -83,6 +84,7 @@ export class NodeParts implements StoreContext {
   readonly otherClusters: OtherClusters
   readonly calls: Calls
   readonly repairs: Repairs
+  readonly scrubber: Scrubber
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
   readonly activity: ActivitySurvey
@@ -162,6 +164,7 @@ export class NodeParts implements StoreContext {
       this.otherClusters.heard(sightings, nowMs)
     )
     this.repairs = new Repairs(this)
+    this.scrubber = new Scrubber(this)
     this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)

@@ -256,6 +256,7 @@ export const NODE_MODULES: readonly string[] = [
   'peers',
   'calls',
   'repair',
+  'scrub',
   'requests',
   'operations',
   'watches',

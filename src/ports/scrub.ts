@@ -1,0 +1,33 @@
+/** How whole the copies on one node are, as far as its scrubber knows (`src/node/scrub/DESIGN.md`). */
+export interface ScrubHealth {
+  /** The period of the background scrub in ms, or 0 if it is turned off. */
+  readonly intervalMs: number
+  /**
+   * For how many ms the bucket that has waited longest has not been read here. A copy that has just arrived counts as
+   * read then, so a young cluster has a small age. It is normally a little above `intervalMs` just before a round.
+   */
+  readonly ageMs: number
+  /** The buckets with a copy on this node, and how many of them wait to be read now. */
+  readonly bucketCount: number
+  readonly dueCount: number
+  /** Buckets with damage that is not known to be repaired, also from before a restart. */
+  readonly damagedBuckets: readonly number[]
+  /**
+   * Buckets in which this copy is well-formed, but was outvoted or differs from another one without a majority, or
+   * whose records contradict their count.
+   */
+  readonly differingBuckets: readonly number[]
+  /** Since the process started. */
+  readonly counts: ScrubCounts
+}
+
+export interface ScrubCounts {
+  /** Bytes of keys and values that were read. */
+  readonly readBytes: number
+  /** How often a bucket of this node was found to differ. */
+  readonly differences: number
+  /** How often a replica of this node was given up for a new copy, because it was outvoted. */
+  readonly refills: number
+  /** Damaged records outside the buckets, such as votes and logs, that were written again or dropped. */
+  readonly rewritten: number
+}
