@@ -32,6 +32,7 @@ const SLOW: readonly string[] = [
   'node/firewalls.',
   'node/refilled-slave.',
   'node/spare-copies.',
+  'overview/moves.',
   'overview/process/',
   'overview/routes.',
   'process/building-page.',

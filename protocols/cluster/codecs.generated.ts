@@ -52,6 +52,7 @@ import type {
   ConfiguredPlacement,
   CopiesReply,
   CopiesRequest,
+  Copying,
   Doubled,
   EncodedChangeReply,
   EncodedClusterMap,
@@ -1046,6 +1047,14 @@ export const reportedMasterCodec = message<ReportedMaster>('reported master', {
   ]
 })
 
+export const copyingCodec = message<Copying>('copying', {
+  fields: [
+    { number: 1, name: 'done', codec: uint() },
+    { number: 2, name: 'total', codec: uint() },
+    { number: 3, name: 'idleMs', codec: uint() }
+  ]
+})
+
 export const surveyReplyCodec = message<SurveyReply>('survey reply', {
   kind: 'survey-reply',
   groups: [{ name: 'condition' }],
@@ -1072,7 +1081,9 @@ export const surveyReplyCodec = message<SurveyReply>('survey reply', {
       list: 'packed',
       countMax: MAP_MEMBER_COUNT_MAX,
       absent: 'zero'
-    }
+    },
+    { number: 10, group: 'condition', name: 'isNew', codec: bool, absent: 'omitted', zeroIsNone: true },
+    { number: 11, group: 'condition', name: 'copying', codec: copyingCodec, absent: 'omitted' }
   ]
 })
 

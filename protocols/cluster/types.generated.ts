@@ -1022,6 +1022,16 @@ export interface ReportedMaster {
   readonly arriving?: readonly MemberId[]
 }
 
+/** The progress of a node that is new, is leaving, or lacks copies that belong on it. */
+export interface Copying {
+  /** Partitions of which it has a complete copy that is to stay. */
+  readonly done: number
+  /** Partitions of which it will probably have one in the end. */
+  readonly total: number
+  /** For how long there has been no progress, in ms. */
+  readonly idleMs: number
+}
+
 /**
  * The answer to the survey request with this `id`. When an operator asks a node for a report, that node collects these
  * answers from the other members. No decision of the cluster depends on them.
@@ -1047,6 +1057,9 @@ export interface NodeCondition {
   readonly freeBytes: number
   /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. */
   readonly unreached: readonly MemberId[]
+  /** The node serves requests, and its `/readyz` fails only because it is new and copies are still missing. */
+  readonly isNew?: true
+  readonly copying?: Copying
 }
 
 /** A setting that was edited in a node's file. */

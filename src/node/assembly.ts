@@ -13,6 +13,7 @@ import { Outbox } from './connections/outbox.js'
 import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
 import { ActivitySurvey } from './status/activity-survey.js'
+import { CopyProgress } from './status/copy-progress.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
 import type { SurveySource } from './status/survey.js'
@@ -98,6 +99,7 @@ export class NodeParts implements StoreContext {
   readonly store: StoreCalls
   readonly snapshots: SnapshotReceiver
   readonly snapshotSender: SnapshotSender
+  readonly copyProgress: CopyProgress
   readonly housekeeping: Housekeeping
   readonly early = new EarlyFrames()
   /** Frames whose senders know of a revocation that this node's map lacks. */
@@ -180,6 +182,7 @@ export class NodeParts implements StoreContext {
     this.store = new StoreCalls(this)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this)
+    this.copyProgress = new CopyProgress(this, this.snapshots, this.rebalancer)
     this.housekeeping = new Housekeeping([
       this.cluster,
       this.time,
@@ -189,6 +192,7 @@ export class NodeParts implements StoreContext {
       this.rebalancer,
       this.calls,
       this.activity,
+      this.copyProgress,
       this.mapWatches,
       this.places.asked,
       held,

@@ -284,6 +284,7 @@ export class NodeDriver extends LocalApi implements Turn {
       routes: this.parts.routes,
       otherClusters: this.parts.otherClusters,
       rebalancer: this.parts.rebalancer,
+      copyProgress: this.parts.copyProgress,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,
       multiaddrs: () => this.#ports.transport.multiaddrs(),

@@ -3,6 +3,7 @@ import type { ClusterState } from '../ports/index.js'
 import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
+import { Moves } from './moves.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
 import { availabilityFindings, safetyFindings } from './partition-findings.js'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
@@ -46,13 +47,15 @@ export function overviewOf(gathered: Facts): Overview {
   })
   const failureTolerance = toleranceOf(facts, state, votes)
   const zones = new Zones(facts, state, votes)
+  const moves = new Moves(facts, state)
   const findings = [
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
     ...ownFindings(facts),
     ...presenceFindings(state, votes),
     ...conditionFindings(facts, state),
-    ...safetyFindings(state, votes),
+    ...safetyFindings(state, votes, moves),
+    ...moves.findings(),
     ...relayFindings(state),
     ...zones.findings(),
     ...planFindings(facts, state),
@@ -65,8 +68,8 @@ export function overviewOf(gathered: Facts): Overview {
     failureTolerance,
     ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
-    health,
-    members: membersOf(state, partitions),
+    health: { ...health, summary: health.summary + moves.summary },
+    members: membersOf(state, partitions, moves),
     ...(state.withoutCopies && { withoutCopies: state.withoutCopies }),
     partitions,
     plan: state.plan
@@ -88,7 +91,11 @@ function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): numb
     : status.failureTolerance && Math.min(lowest, status.failureTolerance)
 }
 
-function membersOf({ members, relayed }: ClusterState, partitions: readonly OverviewPartition[]): OverviewMember[] {
+function membersOf(
+  { members, relayed }: ClusterState,
+  partitions: readonly OverviewPartition[],
+  moves: Moves
+): OverviewMember[] {
   const masters = new Map<string | undefined, number>()
   const slaves = new Map<string | undefined, number>()
   for (const partition of partitions) {
@@ -97,6 +104,7 @@ function membersOf({ members, relayed }: ClusterState, partitions: readonly Over
   }
   return members.map((member) => {
     const { name, http, self, leaving, revoked, zone } = member
+    const copying = moves.copying.get(name)
     return {
       name,
       health: healthOf(member),
@@ -106,6 +114,7 @@ function membersOf({ members, relayed }: ClusterState, partitions: readonly Over
       revoked,
       relayed: relayedOf(relayed, name),
       ...(zone === undefined ? {} : { zone }),
+      ...(copying === undefined ? {} : { copying }),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
       masters: masters.get(name) ?? 0
     }
@@ -114,9 +123,10 @@ function membersOf({ members, relayed }: ClusterState, partitions: readonly Over
 
 /** Findings about the node that answers. */
 function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
-  if (!status.ready || state === undefined) {
-    // A new node serves requests while it waits for its copies, but asks load balancers and rolling restarts to wait.
-    const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
+  // A new node serves requests while it waits for its copies, but asks load balancers and rolling restarts to wait.
+  const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
+  const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('copies: this node is new'))
+  if (state === undefined || !(status.ready || isCopying)) {
     yield {
       code: 'not_ready',
       severity: isNew ? 'warning' : 'critical',

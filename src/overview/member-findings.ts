@@ -15,7 +15,7 @@ const have = (members: ReadonlyArray<{ readonly name: string }>): string =>
 const them = (members: readonly unknown[]): string => agreeing(members, 'it', 'them')
 const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
 
-/** Findings about members that do not run, or are on their way out. */
+/** Findings about members that do not run, or were revoked. */
 export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<Finding> {
   const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
   const joined = staying.filter(({ hasJoined }) => hasJoined)
@@ -47,7 +47,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
       'A member that stays silent for some more seconds is declared dead.'
     )
   }
-  const leaving = state.members.filter((member) => member.leaving || member.revoked)
+  const leaving = state.members.filter((member) => (member.leaving && !member.running) || member.revoked)
   if (leaving.length > 0) {
     yield warning(
       'member_leaving',
@@ -109,7 +109,7 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       `${are(short)} down to the reserve of disk space.`,
       'No new values are stored there. Free disk space, delete keys, or add nodes.'
     )
-  const unready = told.filter(({ name, ready }) => ready === false && others.has(name))
+  const unready = told.filter(({ name, ready, isNew }) => ready === false && isNew !== true && others.has(name))
   if (unready.length > 0) {
     yield warning(
       'member_not_ready',

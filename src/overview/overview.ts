@@ -41,6 +41,8 @@ export interface OverviewMember extends Pick<
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number
   readonly masters: number
+  /** While it gets copies: of how many partitions it has one, and of how many it will probably have one. */
+  readonly copying?: { readonly done: number; readonly total: number }
 }
 
 export interface OverviewPartition {

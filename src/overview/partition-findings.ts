@@ -1,5 +1,6 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
+import type { Moves } from './moves.js'
 import type { Finding } from './overview.js'
 import { outOfReach } from './separations.js'
 import { type Votes, isWorking } from './votes.js'
@@ -105,7 +106,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
 }
 
 /** Findings about partitions that work, but are less safe than they should be. */
-export function* safetyFindings(state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves): Iterable<Finding> {
   const { system } = state
   if (votes.spare(system) < 0) {
     yield {
@@ -127,7 +128,9 @@ export function* safetyFindings(state: ClusterState, votes: Votes): Iterable<Fin
       next: 'Do not stop or restart another node until this is over.'
     }
   }
-  const working = new Set(state.members.filter(isWorking).map(({ name }) => name))
+  const working = new Set(
+    state.members.filter((member) => isWorking(member) && !moves.isAdvancing(member.name)).map(({ name }) => name)
+  )
   const behind = affected(state, ({ unavailable }) => unavailable.some((name) => working.has(name)))
   if (behind !== undefined) {
     const names = namesIn(behind.partitions, ({ unavailable }) => unavailable.filter((name) => working.has(name)))

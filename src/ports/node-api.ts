@@ -2,6 +2,7 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type {
   AdmissionCommand,
   ClusterMap,
+  Copying,
   MapToken,
   PlanStage,
   PlanState,
@@ -103,6 +104,8 @@ export interface StatusReport extends Counters {
    * the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
+  /** Absent unless this node is new, is leaving, or lacks copies that belong on it. */
+  readonly copying?: Copying
   /** The zones of the members, by name. Absent if no member has one. */
   readonly zones?: readonly ZoneReport[]
 }
@@ -232,6 +235,10 @@ export interface SurveyedMember extends MemberReport {
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined
   readonly ready: boolean | undefined
+  /** Set if it serves requests, and is not ready only because it is new and copies are still missing. */
+  readonly isNew?: true
+  /** As in `StatusReport`. */
+  readonly copying?: Copying
   readonly freeSpace: FreeSpace | undefined
   readonly freeBytes: number | undefined
   /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. */

@@ -24,6 +24,8 @@ const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Fact
   cannotReach: [],
   ...said
 })
+const copying = (name: string, isIdle: boolean): Facts['surveyed'][number] =>
+  told(name, { ready: false, isNew: true, copying: { done: 1, total: 2, isIdle } })
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
 const relayedBy = (...possibleRelays: string[]): Facts =>
   factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })
@@ -99,7 +101,21 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)),
     'critical cut_off no_quorum member_dead no_coordinator'
   ],
-  ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'warning member_leaving'],
+  ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'ok'],
+  [
+    'a leaving member gives nothing away',
+    factsOf(withMembers(seven, 'n1', { leaving: true }), { surveyed: [copying('n1', true)] }),
+    'warning copying_stalled'
+  ],
+  ['a leaving member is dead', factsOf(withMembers(seven, 'n6', { ...DEAD, leaving: true })), 'warning member_leaving'],
+  ['a new member copies', surveyed(copying('n6', false)), 'ok'],
+  ['a new member waits while another one copies', surveyed(copying('n5', true), copying('n6', false)), 'ok'],
+  ['a new member copies nothing', surveyed(copying('n6', true)), 'warning copying_stalled'],
+  [
+    "the cluster does not follow a new node's file",
+    factsOf(seven, { status: { ...status, ready: false, reasons: ["copies: this node's configuration file"] } }),
+    'warning not_ready'
+  ],
   [
     'this node has no cluster',
     factsOf(undefined, { status: { ...status, ready: false, reasons: ['cluster: waiting'] } }),
@@ -108,7 +124,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   [
     'this node is new',
     factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }),
-    'warning not_ready'
+    'ok'
   ],
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
   [

@@ -2,7 +2,7 @@ import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/
 import { escapedText, oneLine } from '../output/escapes.js'
 import { progressOf, waitOf } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
-import { alignedText, COLUMNS_MAX, countText, wrappedLines } from '../output/text.js'
+import { alignedText, barText, COLUMNS_MAX, countText, wrappedLines } from '../output/text.js'
 
 /** What `gokeydb top` knows. */
 export interface Picture {
@@ -29,6 +29,7 @@ export interface Size {
 type Section = readonly Line[]
 
 const HOT_ROWS_MAX = 10
+const BARS_MAX = 3
 
 /** The lines of one frame, at most `rows` of at most `columns` characters. No line has a control character. */
 export function frameOf(picture: Picture, { columns, rows }: Size): Line[] {
@@ -95,6 +96,15 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
       ? { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status }
       : { text: `Last known: ${health.summary}` },
     { text: rates },
+    ...members
+      .flatMap(({ name, copying }) =>
+        !copying
+          ? []
+          : {
+              text: `${barText(copying.done / copying.total)} ${name} is copying, ${copying.done} of ${countText(copying.total, 'partition')}`
+            }
+      )
+      .slice(0, BARS_MAX),
     ...(plan === undefined
       ? []
       : [
@@ -148,11 +158,11 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
       Number(a.health === 'alive') - Number(b.health === 'alive') ||
       a.name.localeCompare(b.name, 'en', { numeric: true })
   )
-  const rows = sorted.map(({ name, self, health, leaving, revoked, masters, replicas }) => {
+  const rows = sorted.map(({ name, self, health, leaving, revoked, copying, masters, replicas }) => {
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
     return [
       `${name}${self ? ' *' : ''}`,
-      revoked ? 'revoked' : leaving && health === 'alive' ? 'leaving' : health,
+      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : copying ? 'copying' : health,
       String(masters),
       String(replicas),
       rateText(rates?.readsPerSecond),

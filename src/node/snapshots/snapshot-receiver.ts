@@ -91,6 +91,10 @@ export class SnapshotReceiver {
    * began.
    */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
+  /** For each replica that waits for a snapshot, the most bytes that an attempt has brought. */
+  readonly #furthestBytes = new WeakMap<Replica, number>()
+  /** Bytes of records that have arrived. An attempt counts only once it has got further than the failed ones. */
+  advancedBytes = 0
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
 
@@ -393,6 +397,10 @@ export class SnapshotReceiver {
     }
     install.recordCount += frame.records.length
     install.arrivedBytes += bytes
+    if (install.replica !== undefined && install.arrivedBytes > (this.#furthestBytes.get(install.replica) ?? 0)) {
+      this.#furthestBytes.set(install.replica, install.arrivedBytes)
+      this.advancedBytes += bytes
+    }
     install.unstoredBytes += bytes
     install.gatheredBytes += bytes
     if (install.gatheredBytes >= BATCH_BYTES) this.#store(install)
@@ -445,6 +453,7 @@ export class SnapshotReceiver {
     replica.snapshotInstalled(header, nowMs)
     replica.isReceiving = false
     this.#tooFewBytes.delete(replica)
+    this.#furthestBytes.delete(replica)
     commit.delete(installingKey(header.partition))
     commit.afterUrgentFlush(() => {
       this.#end(install)

@@ -24,6 +24,7 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Rebalancer } from '../coordinator/rebalancer.js'
 import { masterlessCount } from '../coordinator/tolerance.js'
 import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
+import type { CopyProgress } from './copy-progress.js'
 
 /** Everything that a report may use. */
 export interface NodeView {
@@ -39,6 +40,7 @@ export interface NodeView {
   readonly routes: Routes
   readonly otherClusters: OtherClusters
   readonly rebalancer: Rebalancer
+  readonly copyProgress: CopyProgress
   readonly unstoredBytes: number
   readonly logBytes: number
   /** libp2p takes longer for this than most reports take altogether. */

@@ -11,7 +11,7 @@ import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports
 import { betterClaim } from './survey.js'
 import type { Findings, MasterClaim, SurveyAnswer } from './survey.js'
 import { isFilledLearner } from './cluster-state.js'
-import { readinessReport } from './readiness.js'
+import { newcomerText, readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
@@ -52,9 +52,15 @@ export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnsw
 
 function ownCondition(view: NodeView): NodeCondition {
   const { options, cluster, commit, peerManager, nowMs } = view
+  const { ready, checks } = readinessReport(view)
+  const copying = view.copyProgress.report(nowMs)
   return {
     version: options.version,
-    isReady: readinessReport(view).ready,
+    isReady: ready,
+    ...(!ready && checks.every(({ ok, detail }) => ok || detail === newcomerText(view.rebalancer.missingCopies))
+      ? { isNew: true }
+      : {}),
+    ...(copying === undefined ? {} : { copying }),
     localHealth: peerManager.localHealth,
     freeSpace: commit.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
@@ -85,6 +91,8 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
       answer: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_asked',
       version: condition?.version,
       ready: condition?.isReady,
+      ...(condition?.isNew === true ? { isNew: true } : {}),
+      ...(condition?.copying === undefined ? {} : { copying: condition.copying }),
       localHealth: condition?.localHealth,
       freeSpace: condition?.freeSpace,
       freeBytes: condition?.freeBytes,

@@ -98,12 +98,12 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
   )
 }
 
-function stateOf({ health, revoked, leaving, relayed }: Member): JSX.Element {
+function stateOf({ health, revoked, leaving, copying, relayed }: Member): JSX.Element {
   const relays = [...new Set(relayed.flatMap(({ through }) => through ?? []))]
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (
     <>
-      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}{' '}
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {copying && <Badge>copying</Badge>}{' '}
       {relays.length > 0 && (
         <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
           <Badge>relayed by {relays.join(', ')}</Badge>

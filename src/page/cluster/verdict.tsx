@@ -1,12 +1,14 @@
 import type { JSX } from 'preact'
-import type { Health } from '../../overview/index.js'
-import { StatusIcon } from '../parts/index.js'
+import type { Health, Json, Overview } from '../../overview/index.js'
+import { counted, StatusIcon } from '../parts/index.js'
 
 const HEADLINES = {
   ok: 'All is well',
   warning: 'Serving, but something needs attention',
   critical: 'Some requests may fail'
 } as const
+
+const BAR_COUNT_MAX = 5
 
 /** The node puts commands between quotes. */
 const withCommands = (text: string): Array<string | JSX.Element> =>
@@ -18,9 +20,12 @@ const withCommands = (text: string): Array<string | JSX.Element> =>
  */
 export function Verdict({
   health: { status, summary, findings },
+  members = [],
   isStale
 }: {
   readonly health: Health
+  /** Those that are copying get a bar. */
+  readonly members?: Json<Overview>['members']
   readonly isStale: boolean
 }): JSX.Element {
   const tone = isStale ? 'info' : status
@@ -40,6 +45,21 @@ export function Verdict({
             ))}
           </ul>
         )}
+        {!isStale &&
+          members
+            .flatMap(({ name, copying }) =>
+              !copying ? (
+                []
+              ) : (
+                <label key={name} class="cluster-copying">
+                  <progress value={copying.done} max={copying.total} />
+                  <small class="muted">
+                    {name}: {copying.done} of {counted(copying.total, 'partition')}
+                  </small>
+                </label>
+              )
+            )
+            .slice(0, BAR_COUNT_MAX)}
       </div>
     </section>
   )

@@ -22,7 +22,7 @@ export function ClusterView(): JSX.Element | null {
   const chosenNode = names.find((name) => name === wantedNode)
   return (
     <>
-      <Verdict health={overview.health} isStale={isStale} />
+      <Verdict health={overview.health} members={overview.members} isStale={isStale} />
       {overview.partitions.length > 0 && (
         <div class={isStale ? 'stack cluster-stale' : 'stack'}>
           <CurrentTraffic />

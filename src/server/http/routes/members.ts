@@ -3,7 +3,7 @@ import { memoized } from '../../../base/index.js'
 import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
 import { mentions } from '../request/form.js'
 import { jsonBytes } from '../answer/to-json.js'
-import { freeSpace } from './status.js'
+import { copying, freeSpace } from './status.js'
 
 export const relayedSchema = s.list(
   s.object({ to: s.text(), through: s.nullable(s.text()) }),
@@ -36,6 +36,8 @@ const memberSchema = s.namedObject(
     answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
     version: s.optional(s.nullable(s.text())),
     ready: s.optional(s.nullable(s.flag())),
+    isNew: s.optional(s.flag('It is not ready only because it is new, and copies are still missing.')),
+    copying,
     freeSpace: s.optional(s.nullable(freeSpace)),
     freeBytes: s.optional(s.nullable(s.number())),
     cannotReach: s.optional(s.nullable(s.list(s.text())))

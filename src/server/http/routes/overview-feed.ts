@@ -6,7 +6,8 @@ import {
   type Overview,
   informants,
   isPlanActive,
-  overviewOf
+  overviewOf,
+  surveyedFacts
 } from '../../../overview/index.js'
 import type { ClusterState, NodeApi } from '../../../ports/index.js'
 import { toJson } from '../answer/to-json.js'
@@ -187,14 +188,7 @@ class Observer {
       ),
       (done) => {
         this.#api.surveyMembers((members) => {
-          this.#surveyed = members.map(({ name, answer, version, ready, freeSpace, cannotReach }) => ({
-            name,
-            answer,
-            version,
-            ready,
-            freeSpace,
-            cannotReach
-          }))
+          this.#surveyed = members.map(surveyedFacts)
           this.#answered(done)
         })
       }

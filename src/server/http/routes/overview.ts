@@ -60,6 +60,7 @@ const overviewSchema = s.namedObject('Overview', {
       revoked: s.flag(),
       relayed: relayedSchema,
       zone: s.optional(s.text()),
+      copying: s.optional(s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets copies.')),
       replicas: s.whole(),
       masters: s.whole()
     })

@@ -25,6 +25,17 @@ export const zones = s.optional(
   )
 )
 
+export const copying = s.optional(
+  s.object(
+    {
+      done: s.whole('Partitions of which it has a complete copy that is to stay.'),
+      total: s.whole('Partitions of which it will probably have one.'),
+      idleMs: s.whole('For how long there has been no progress.')
+    },
+    'Absent unless the node is new, is leaving, or lacks copies that belong on it.'
+  )
+)
+
 /** `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
   name: s.text(),
@@ -51,6 +62,7 @@ const statusSchema = s.namedObject('Status', {
     memoryBytes: s.nullable(s.whole())
   }),
   failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
+  copying,
   zones,
   clusterVersion: s.object({
     current: s.whole('Which commands the cluster accepts.'),

@@ -1,0 +1,66 @@
+import { stayingMembers } from '../../core/cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, Copying } from '../../../protocols/cluster/index.js'
+import type { Rebalancer } from '../coordinator/rebalancer.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { SnapshotReceiver } from '../snapshots/snapshot-receiver.js'
+
+/** The progress is sampled at most this often, in ms. */
+const SAMPLE_EVERY_MS = 1000
+
+/** How far this node is with getting its copies or giving them away, and for how long that has not advanced. */
+export class CopyProgress {
+  /** It needs no turn of its own: a node has one at least once a second. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #snapshots: SnapshotReceiver
+  readonly #rebalancer: Rebalancer
+  #sampleAtMs = -Infinity
+  /** The figures that change with any progress, at the last sample. Empty if there was nothing to copy. */
+  #mark = ''
+  #advancedMs = 0
+
+  constructor(node: ClusterContext, snapshots: SnapshotReceiver, rebalancer: Rebalancer) {
+    this.#node = node
+    this.#snapshots = snapshots
+    this.#rebalancer = rebalancer
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#sampleAtMs) return
+    this.#sampleAtMs = nowMs + SAMPLE_EVERY_MS
+    this.report(nowMs)
+  }
+
+  /** Undefined unless this node is new, is leaving, or lacks a copy that the map places on it. */
+  report(nowMs: number): Copying | undefined {
+    const { cluster, replicas } = this.#node
+    const { map, selfMember: self, isNewcomer } = cluster
+    if (map === undefined || self === undefined) return undefined
+    let placed = 0
+    let done = 0
+    for (const { range, replicas: desired } of map.partitions) {
+      if (!desired.includes(self)) continue
+      placed++
+      // By bucket, because a split that is still to come copies nothing.
+      const replica = replicas.queueAt(range.first)?.replica
+      if (replica?.serves === true && replica.group.isMember && !replica.isReceiving) done++
+    }
+    const isLeaving = map.members.some(({ id, leaving }) => id === self && leaving)
+    if (done === placed && !isNewcomer && !isLeaving) {
+      this.#mark = ''
+      return undefined
+    }
+    const mark = [done, this.#snapshots.advancedBytes, this.#rebalancer.missingCopies].join()
+    if (mark !== this.#mark) this.#advancedMs = nowMs
+    this.#mark = mark
+    const total = isLeaving ? placed : Math.max(placed, evenShare(map))
+    return { done, total, idleMs: Math.round(nowMs - this.#advancedMs) }
+  }
+}
+
+/** The coordinator assigns only a few copies at a time, so the map does not tell how many a member will get. */
+function evenShare(map: ClusterMap): number {
+  if (map.replicaCount === PLACED_BY_FILE) return 0
+  return Math.floor(map.partitions.length * Math.min(1, map.replicaCount / stayingMembers(map).length))
+}
