@@ -34,8 +34,9 @@ export const ANSWER_LOST = new ErrorReply(
   'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => new ErrorReply(`TRYAGAIN ${reason}; nothing was changed`)
-export const OVER_REPLY_BUDGET = tryAgain(
-  'the reply does not fit into the memory that this node has for replies; ask for fewer keys at once'
+export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
+export const REPLY_TOO_LARGE = new ErrorReply(
+  'ERR the reply does not fit into the memory that this node has for replies; ask for fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
 )
 
 /** Whether an error leaves open that a command has changed something. */

@@ -2,7 +2,7 @@ import { ANONYMOUS } from '../access/index.js'
 import { assert } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
-import { ANSWER_LOST, OVER_REPLY_BUDGET } from './errors.js'
+import { ANSWER_LOST, NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
 import type { PatientStore } from './execution/patient-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
@@ -56,17 +56,19 @@ export class PendingCommand implements WholeJob {
     this.#queue.count(0, bytes)
   }
 
-  /** Counts bytes of the reply. @returns false if there is no capacity for them */
-  reserve(bytes: number): boolean {
-    if (!this.#queue.budget.canKeep(bytes)) return false
-    this.#queue.budget.hold(bytes)
+  /** Counts bytes of the reply. @returns the error, if there is no capacity for them */
+  reserve(bytes: number): ErrorReply | undefined {
+    const { budget } = this.#queue
+    if (!budget.canKeep(bytes)) return budget.isTooLarge(this.heldBytes) ? REPLY_TOO_LARGE : NO_CAPACITY_FOR_REPLY
+    budget.hold(bytes)
     this.heldBytes += bytes
-    return true
+    return undefined
   }
 
   keep(part: Reply): Reply {
-    if (this.reserve(replyBytes(part)) || part instanceof ErrorReply) return part
-    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : OVER_REPLY_BUDGET
+    const refusal = this.reserve(replyBytes(part))
+    if (refusal === undefined || part instanceof ErrorReply) return part
+    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : refusal
   }
 
   done(given: Reply): void {

@@ -252,9 +252,20 @@ suite('pipelines and their memory', ({ test }) => {
       const keys = times(8, (at) => `k${at}`)
       await converse(connect(), [
         [['MSET', ...keys.flatMap((key) => [key, 'v'.repeat(100 * KIB)])], '+OK'],
-        [['MGET', ...keys], /^-(?:TRYAGAIN|ERR) the reply does not fit/],
+        [['MGET', ...keys], /^-ERR the reply does not fit/],
         ['STRLEN k0', '102400']
       ])
+    }))
+
+  test('KEYS may fill the budget with its encoded reply, and beyond that gets a final error', () =>
+    withRedis({ repliesBytesMax: 32 * KIB, database: 1 }, async ({ connect }) => {
+      const client = connect()
+      const fill = (prefix: string): Promise<unknown> =>
+        client.pipeline(times(16, (at) => ['MSET', ...times(125, (key) => [`${prefix}${at}-${key}`, 1]).flat()]))
+      await fill('a')
+      expect.is((await client.ask('KEYS *')).match(/"a/g)?.length, 2000)
+      await fill('b')
+      expect.match(await client.ask('KEYS *'), /^-ERR the reply does not fit.*use SCAN/)
     }))
 
   test('clients that neither read nor finish a large command are disconnected, and idle ones are not', () =>

@@ -1,7 +1,7 @@
 /** How a command is declared. `table.ts` has them all. */
 import type { Action } from '../execution/action.js'
 import type { PatientStore } from '../execution/patient-store.js'
-import type { Reply } from '../resp/reply.js'
+import type { ErrorReply, Reply } from '../resp/reply.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
 import type { Need } from './needs.js'
@@ -21,8 +21,8 @@ export interface Context {
 /** A command that is carried out alone: after all earlier ones of its connection, and before all later ones. */
 export interface Exclusive extends Context {
   readonly store: PatientStore
-  /** Counts bytes of a reply that is being gathered. @returns false if there is no capacity for them */
-  reserve(bytes: number): boolean
+  /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
+  reserve(bytes: number): ErrorReply | undefined
   done(reply: Reply): void
 }
 

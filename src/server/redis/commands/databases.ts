@@ -1,8 +1,9 @@
 /** The commands on whole databases: they list, count and clear keys. */
 import { randomInt } from 'node:crypto'
 import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
-import { CommandError, failureReply, OVER_REPLY_BUDGET, SYNTAX } from '../errors.js'
+import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import { ErrorReply, OK } from '../resp/reply.js'
+import { EncodedList } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
@@ -13,8 +14,6 @@ import { anyToken, wholeDatabase } from './needs.js'
 const PAGE_KEY_COUNT_MAX = 1000
 /** `RANDOMKEY` picks from a page of this many keys. */
 const SAMPLE_KEY_COUNT = 100
-/** What a listed key takes in memory besides its bytes. */
-const LISTED_KEY_BYTES = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
 
 /**
@@ -127,15 +126,14 @@ function scan(args: Args, command: Exclusive): void {
 
 function allKeys(args: Args, command: Exclusive): void {
   const glob = new Glob(required(args[0]))
-  const found: Buffer[] = []
+  const found = new EncodedList()
   const ask = (cursor: string | undefined): void => {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
       match(command, keys, glob, (more) => {
-        if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0)))
-          return command.done(OVER_REPLY_BUDGET)
-        found.push(...more)
+        const refusal = command.reserve(found.add(more))
+        if (refusal !== undefined) return command.done(refusal)
         // A client that has gone needs no more.
-        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found)
+        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found.reply())
         else ask(next)
       })
     })

@@ -92,6 +92,14 @@ export class ReplyBudget {
     )
   }
 
+  /**
+   * Whether a reply that `canKeep` has refused at this size is itself the cause, so that a retry would fail too. Other
+   * connections nearly always hold something, so the threshold is below the limit.
+   */
+  isTooLarge(heldBytes: number): boolean {
+    return heldBytes >= OLDEST_SHARE * this.#shared.max
+  }
+
   /** Counts bytes, or stops counting them if the number is negative. */
   hold(bytes: number): void {
     this.#heldBytes += bytes

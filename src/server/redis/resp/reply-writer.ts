@@ -62,6 +62,31 @@ export class ReplyWriter {
   }
 }
 
+/** What a buffer takes in memory besides its bytes. */
+const BUFFER_BYTES = 200
+
+/**
+ * Gathers a long array of bulk strings in encoded form, which is the same in both protocols. As a buffer of its own, a
+ * short string would take six times as much memory.
+ */
+export class EncodedList {
+  readonly #parts: Buffer[] = []
+  #count = 0
+
+  /** @returns the bytes of memory that the strings take */
+  add(strings: readonly Uint8Array[]): number {
+    if (strings.length === 0) return 0
+    const text = strings.map((bytes) => `$${bytes.length}\r\n${latin1(bytes)}\r\n`).join('')
+    this.#parts.push(Buffer.alloc(text.length, text, 'latin1')) // `Buffer.from` would keep a whole pool alive
+    this.#count += strings.length
+    return BUFFER_BYTES + text.length
+  }
+
+  reply(): EncodedReply {
+    return new EncodedReply(Buffer.concat([Buffer.from(`*${this.#count}\r\n`), ...this.#parts]))
+  }
+}
+
 /** One character for each byte. */
 export const latin1 = (bytes: Uint8Array): string =>
   (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString('latin1')
