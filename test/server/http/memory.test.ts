@@ -74,6 +74,13 @@ suite('the memory of request bodies', ({ test }) => {
       expect.is(await trySet(fixture, 10_000), 200)
     }))
 
+  test('is not asked for a body that could never fit, which gets 413', () =>
+    withFixture({ bodiesBytesMax: 300_000 }, async (fixture) => {
+      const client = new RawClient(fixture.port).send(setOf(300_001).subarray(0, 1000))
+      expect.is((await client.answer()).status, 413)
+      client.close()
+    }))
+
   test('counts until the request is answered, even if the client disconnects earlier', () =>
     withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
       const { node, port } = fixture

@@ -36,13 +36,15 @@ interface BodyOwner {
 }
 
 /**
- * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the
+ * Reads the whole body and calls `done` with it, once. If the body exceeds `routeBytesMax` or the server's limit on the
  * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before
  * anything is read; otherwise the received bytes are counted. If the client closes the connection, the request is
  * abandoned.
  */
-export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
+export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
+  // A body above the limit for all bodies could never be taken, so it gets 413 rather than 429.
+  const sizeBytesMax = Math.min(routeBytesMax, exchange.shared.bodies.max)
   // Without a length this is NaN, which is not greater than anything.
   if (Number(request.headers['content-length']) > sizeBytesMax) {
     exchange.refuseBody(sizeBytesMax)
