@@ -90,6 +90,23 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
       }
     ))
 
+  test('without flags, examines the node that runs at the port, but reports another program there', async () => {
+    const answers: Readonly<Record<string, unknown>> = {
+      'GET /status': { name: 'a', peer: 'p', version: real.version, multiaddrs: [] },
+      'GET /v1/health': { status: 'ok', summary: 'All is well.', findings: [] },
+      'GET /v1/members?verbose': { members: [] }
+    }
+    for (const isNode of [true, false])
+      await answering(
+        (request) => [200, isNode ? answers[request] : {}],
+        async (url) => {
+          const found = await problemsOf([], withDisk({}), { GOKEYDB_NETWORK_PORT: new URL(url).port })
+          if (isNode) expect.is(found, '')
+          else expect.match(found, 'critical port_in_use')
+        }
+      )
+  })
+
   test('names what keeps mDNS from working', async () => {
     const problemsWith = (
       ip: string,

@@ -27,15 +27,20 @@ import type { StartSettings } from '../start/resolve-start.js'
 /** As `engines` in package.json. */
 const NODE_JS_MIN = [20, 19] as const
 
-/** A running node, perhaps with its data directory, or the options with which a node is started. */
+/**
+ * A running node, perhaps with its data directory, or the options with which a node is started. `isUnnamed`: no flag or
+ * file describes a node, so any node that runs at the default port is meant.
+ */
 type Patient =
   | { readonly urls: readonly string[]; readonly directory: string | undefined }
-  | { readonly options: Options }
+  | { readonly options: Options; readonly isUnnamed: boolean }
 
 export const doctorCommand = defineCommand({
   usage: 'doctor [HOST:PORT | flags]',
   summary: 'examines a node and its machine, and says what to do',
-  details: `  gokeydb doctor -config=config.yaml -node=node1
+  details: `  gokeydb doctor
+      the node that runs on this machine at the default port, or else the one that would start there
+  gokeydb doctor -config=config.yaml -node=node1
       with the flags that start a node: before it starts, or while it runs
   gokeydb doctor 10.0.0.1:8080
       a running node; on its machine, add --data to have its disk examined
@@ -57,7 +62,10 @@ Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`,
 function readPatient(args: Arguments): Patient {
   const startFlags = args.flagNames.filter((name) => name in START_FLAGS && name !== 'data')
   const isNamed = args.words.length > 0 || args.has('url')
-  if (!isNamed && (startFlags.length > 0 || urlsOf(args).length === 0)) return { options: readOptions(args) }
+  if (!isNamed && (startFlags.length > 0 || urlsOf(args).length === 0)) {
+    const options = readOptions(args)
+    return { options, isUnnamed: startFlags.length === 0 && !args.has('data') && options.config === undefined }
+  }
   for (const name of startFlags)
     args.refuse(`--${name}`, 'describes a node that is to start; give either such flags or an address')
   return { urls: readNodes(args), directory: args.texts('data')[0] ?? args.variable('GOKEYDB_DATA') }
@@ -70,7 +78,7 @@ export async function runDoctor(
 ): Promise<Outcome> {
   const found =
     'options' in patient
-      ? await byOptions(patient.options, machine)
+      ? await byOptions(patient.options, patient.isUnnamed, machine)
       : await byAddress(await firstAnswering(patient.urls), patient.directory, machine)
   // The node and the doctor may both have noticed a certificate's end.
   return reportOf(
@@ -129,7 +137,7 @@ const notAsked = (error: unknown, next: string): Diagnosis =>
       )
     : diagnosesOf('ports').critical('no_answer', messageOf(error), next)
 
-async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[]> {
+async function byOptions(options: Options, isUnnamed: boolean, machine: Machine): Promise<Diagnosis[]> {
   const resolved = resolveStart(options, machine.readFile)
   if (!resolved.ok) return resolved.problems.map(invalid)
   const { settings, secretFiles } = resolved
@@ -144,11 +152,14 @@ async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[
   // A node in a container has written a process id that means nothing here, so any node that has been started is looked
   // for at its port.
   const reached =
-    facts !== undefined && 'exists' in facts && facts.exists
+    isUnnamed || (facts !== undefined && 'exists' in facts && facts.exists)
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
     return [...own, ...(await runningDiagnoses(reached, machine))]
+  // It has another directory, such as one of those of `gokeydb local`.
+  if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDenied))
+    return byAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
     portDiagnoses(settings),
     reachDiagnoses(settings, machine),
@@ -175,20 +186,20 @@ async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[
   return [...own, inUse, ...ports, ...reach, clock]
 }
 
-/** The node's key is used only if the node asks for a token. */
-async function contactOwn(
-  { httpHost, httpPort, tls, dataDirectory }: StartSettings,
-  machine: Machine
-): Promise<Contact> {
-  const url = plainIfLocal(
+const ownUrl = ({ httpHost, httpPort, tls }: StartSettings): string =>
+  plainIfLocal(
     `${tls === undefined ? 'http' : 'https'}://${endpointText({ host: dialableIp(httpHost), port: httpPort })}`
   )
+
+/** The node's key is used only if the node asks for a token. */
+async function contactOwn(settings: StartSettings, machine: Machine): Promise<Contact> {
+  const url = ownUrl(settings)
   const presented = await machine.present(false)
   try {
     return await contact(new NodeClient(url, 'doctor', [], presented), machine)
   } catch (error) {
     const token =
-      error instanceof AccessDenied ? await machine.keyProofs(dataDirectory).catch(() => undefined) : undefined
+      error instanceof AccessDenied ? await machine.keyProofs(settings.dataDirectory).catch(() => undefined) : undefined
     if (token === undefined) throw error
     return await contact(new NodeClient(url, 'doctor', [], { ...presented, token }), machine)
   }
