@@ -53,8 +53,9 @@ export async function run(main: string): Promise<void> {
     containerBytes: containerMemoryBytes(),
     nowMs,
     runNode,
-    // These two load libp2p, which takes long, so they are imported only by the commands that need them.
+    // These load libp2p or LevelDB, which takes long, so they are imported only by the commands that need them.
     keyProofs: async (directory) => (await import('./key-proof.js')).keyProofs(directory),
+    holderOf: async (directory) => (await import('../disk/level/index.js')).livingHolder(directory),
     machine: async (present) => (await import('./examined-machine.js')).thisMachine(present)
   })
 }

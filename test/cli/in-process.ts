@@ -28,6 +28,7 @@ export const hostOf = (stdio: Host['stdio'], env: Environment = {}): Host => ({
   containerBytes: Infinity,
   nowMs: () => performance.now(),
   keyProofs: unavailable,
+  holderOf: unavailable,
   runNode: unavailable,
   machine: unavailable
 })

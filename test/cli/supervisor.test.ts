@@ -28,6 +28,7 @@ class Stage {
           send: () => {}
         }
       },
+      holderOf: () => Promise.resolve(undefined),
       openLog: ({ name }) => {
         const lines: string[] = []
         this.logs.set(name, lines)

@@ -86,7 +86,7 @@ them.`,
 export async function runLocal(
   options: Options,
   main: string,
-  { containerBytes, nowMs, keyProofs }: LocalHost
+  { containerBytes, nowMs, keyProofs, holderOf }: LocalHost
 ): Promise<number> {
   const say = (line: string): void => {
     process.stdout.write(`${line}\n`)
@@ -103,6 +103,7 @@ export async function runLocal(
   const supervisor: Supervisor = new Supervisor(resolved.nodes, {
     nowMs,
     after,
+    holderOf,
     spawn: (node, events) => spawnNode(main, node, events, lab),
     openLog: ({ name, dataDirectory }) =>
       new RotatingLogFile(dataDirectory, (reason) => {

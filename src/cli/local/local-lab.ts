@@ -19,6 +19,8 @@ export interface LocalHost {
    */
   readonly nowMs: () => number
   readonly keyProofs: KeyProofs
+  /** The id of the living process that uses a data directory, if there is one. */
+  readonly holderOf: (directory: string) => Promise<number | undefined>
 }
 
 /** A node accepts a proof for a minute. */

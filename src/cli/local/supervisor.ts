@@ -1,7 +1,7 @@
 import { plainIfLocal } from '../asking/ask-node.js'
 import { relative } from 'node:path'
 import { assert } from '../../base/index.js'
-import type { Clock, Processes, Timer, ToNode } from '../../client/lab/index.js'
+import type { Clock, Processes, ProcessState, Timer, ToNode } from '../../client/lab/index.js'
 import type { LocalNode } from './resolve-local.js'
 import type { LogFile } from './log-file.js'
 import { readLogLine, RepetitionFilter } from './log-line.js'
@@ -25,6 +25,8 @@ export interface ChildEvents {
 export interface SupervisorIo extends Clock {
   readonly spawn: (node: LocalNode, events: ChildEvents) => Child
   readonly openLog: (node: LocalNode) => LogFile
+  /** The id of the living process that uses a data directory, if there is one. */
+  readonly holderOf: (directory: string) => Promise<number | undefined>
   /** Prints one line to the terminal. */
   readonly say: (line: string) => void
   readonly warn: (line: string) => void
@@ -37,6 +39,8 @@ export interface SupervisorIo extends Clock {
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_PATIENCE_MS = 15_000
+/** How often the supervisor looks whether another process runs a node that it does not run itself, in ms. */
+export const HOLDER_EVERY_MS = 500
 
 interface Run {
   readonly node: LocalNode
@@ -50,6 +54,10 @@ interface Run {
    * old one is gone.
    */
   lab: 'killed' | 'restarting' | undefined
+  /** While it is stopped: why its process ended by itself, and the process that a user has started in its place. */
+  failure: string | undefined
+  holder: number | undefined
+  holderTimer: Timer | undefined
 }
 
 /**
@@ -78,7 +86,10 @@ export class Supervisor implements Processes {
       state: 'starting',
       http: undefined,
       lastError: undefined,
-      lab: undefined
+      lab: undefined,
+      failure: undefined,
+      holder: undefined,
+      holderTimer: undefined
     }))
   }
 
@@ -127,10 +138,18 @@ export class Supervisor implements Processes {
     return this.#named(name).http
   }
 
-  stateOf(name: string): 'starting' | 'running' | 'stopped' {
-    const { state, lab } = this.#named(name)
+  stateOf(name: string): ProcessState {
+    const { state, lab, holder } = this.#named(name)
+    if (holder !== undefined) return 'by_hand'
     if (lab !== undefined) return lab === 'killed' ? 'stopped' : 'starting'
     return state === 'listening' || state === 'ready' ? 'running' : state
+  }
+
+  noteOf(name: string): string | undefined {
+    const { holder, failure } = this.#named(name)
+    return holder === undefined
+      ? failure
+      : `${name} was started by hand, so the lab cannot kill, freeze or cut it off, and its check sends it no requests. To give it back to the lab, stop it ("kill ${holder}"), and restart it here.`
   }
 
   /** Kills a node on purpose: that is not reported, and the supervisor goes on even if no node is left. */
@@ -142,6 +161,7 @@ export class Supervisor implements Processes {
 
   restart(name: string): void {
     const run = this.#named(name)
+    if (run.holder !== undefined) return
     if (run.state === 'stopped') this.#respawn(run)
     else if (run.lab === 'killed') run.lab = 'restarting'
   }
@@ -180,8 +200,9 @@ export class Supervisor implements Processes {
     const port = /:(\d+)$/.exec(http)?.[1]
     run.log = this.#io.openLog(node)
     run.state = 'starting'
-    run.lastError = undefined
-    run.lab = undefined
+    run.lastError = run.failure = run.lab = undefined
+    run.holderTimer?.cancel()
+    run.holderTimer = undefined
     this.#spawn(run, port === undefined ? node : { ...node, args: [...node.args, `--port=${port}`] })
   }
 
@@ -220,24 +241,42 @@ export class Supervisor implements Processes {
     run.state = 'stopped'
     run.child = undefined
     run.log.close()
+    if (!this.#stopping) this.#watchHolder(run)
     if (!this.#stopping && run.lab !== undefined) {
       if (run.lab === 'restarting') this.#respawn(run)
       return
     }
     if (!this.#stopping) {
       const why = run.lastError === undefined ? `see ${logPath(run)}` : run.lastError
-      this.#io.warn(
+      run.failure =
         reason === 'SIGKILL'
           ? `${run.node.name} was killed (SIGKILL), for example by "kill -9" or for lack of memory`
           : `${run.node.name} stopped by itself (${reason}): ${why}`
-      )
+      this.#io.warn(run.failure)
     }
     if (this.#running().length > 0) this.#printSummary()
     else if (this.#stopping || this.#runs.every(({ lab }) => lab === undefined)) this.#finish()
   }
 
+  /** Follows which process has the directory of a stopped node, until the supervisor starts that node again. */
+  #watchHolder(run: Run): void {
+    const timer = this.#io.after(HOLDER_EVERY_MS, () => {
+      void this.#io.holderOf(run.node.dataDirectory).then((holder) => {
+        if (run.holderTimer !== timer) return
+        if (holder !== undefined) run.failure = run.lab = undefined
+        run.holder = holder
+        this.#watchHolder(run)
+      })
+    })
+    run.holderTimer = timer
+  }
+
   #finish(): void {
     for (const timer of this.#timers) timer.cancel()
+    for (const run of this.#runs) {
+      run.holderTimer?.cancel()
+      run.holderTimer = undefined
+    }
     if (!this.#stopping) this.#io.warn('all nodes have stopped')
     this.#end(this.#stopping ? 0 : 1)
   }

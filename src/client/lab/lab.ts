@@ -28,10 +28,14 @@ const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
 const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is cut off' } as const
 const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnected' } as const
 
+/** `running`: its ports listen. */
+export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopped' | 'by_hand'>
+
 /** The nodes' processes, by name. */
 export interface Processes {
-  /** `running`: its ports listen. */
-  stateOf(name: string): 'starting' | 'running' | 'stopped'
+  stateOf(name: string): ProcessState
+  /** Why a node has stopped by itself, or what the lab can do with one that was started by hand. */
+  noteOf(name: string): string | undefined
   kill(name: string): void
   /** Starts a node that has stopped or was killed, as soon as its old process is gone. */
   restart(name: string): void
@@ -119,6 +123,8 @@ export class Lab {
     this.#unwatched = this.#world.after(UNWATCHED_MS_MAX, () => {
       this.#check?.finish()
     })
+    for (const [name, lasting] of this.#lasting)
+      if (this.#world.processes.stateOf(name) === 'by_hand') this.#forget(lasting)
     if (call.do === 'scenario') return this.#scenario(call.partitions)
     const detail = this.#carryOut(from, id, call)
     return detail === undefined ? { kind: 'report', report: this.#report(from) } : { kind: 'failed', detail }
@@ -133,6 +139,8 @@ export class Lab {
         reason: `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}`
       }
     }
+    if ('node' in call && call.node !== undefined && this.#stateOf(call.node) === 'by_hand')
+      return refused(this.#world.processes.noteOf(call.node) ?? '')
     switch (call.do) {
       case 'fault':
         return this.#cause(call, call.node === from ? id : undefined)
@@ -228,7 +236,7 @@ export class Lab {
     const { processes, say } = this.#world
     const { kind, node } = lasting.fault
     this.#forget(lasting)
-    if (lasting.awaitedId !== undefined) return
+    if (lasting.awaitedId !== undefined || processes.stateOf(node) === 'by_hand') return
     say(`lab: ${node} ${ENDED[kind]}`)
     if (kind === 'kill') processes.restart(node)
     else if (kind === 'freeze') processes.freeze(node, false)
@@ -302,7 +310,8 @@ export class Lab {
   }
 
   #nodes(): LabReport['nodes'] {
-    return this.#world.layout.names.map((name) => ({ name, state: this.#stateOf(name) }))
+    const { layout, processes } = this.#world
+    return layout.names.map((name) => ({ name, state: this.#stateOf(name), note: processes.noteOf(name) ?? null }))
   }
 
   #stateOf(name: string): LabNodeState {

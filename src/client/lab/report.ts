@@ -19,8 +19,8 @@ export interface Fault {
   readonly pauseMs: number | null
 }
 
-/** `stopped`: the process has ended, but not by the lab. */
-export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped'
+/** `stopped`: the process has ended, but not by the lab. `by_hand`: it runs in a process that a user started. */
+export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped' | 'by_hand'
 
 /**
  * `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was refused
@@ -59,7 +59,8 @@ export interface LabReport {
   readonly nowMs: number
   /** How long a kill or a freeze of `node` lasts if no duration is given. */
   readonly ownFaultSeconds: number
-  readonly nodes: ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
+  /** `note` says why a node has stopped by itself, or what the lab can do with one that was started by hand. */
+  readonly nodes: ReadonlyArray<{ readonly name: string; readonly state: LabNodeState; readonly note: string | null }>
   /** The oldest first. */
   readonly faults: readonly Fault[]
   /** The running check or the last one. */

@@ -1,4 +1,5 @@
 export { BatchMeter } from './batch-meter.js'
+export { livingHolder } from './claim.js'
 export { damaged } from './disk-errors.js'
 export { writeFileDurably } from './durable-file.js'
 export { examineDirectory } from './examination.js'

@@ -67,13 +67,16 @@ function Node({
   send,
   name,
   state,
+  note,
   seconds
 }: LabProps & LabReport['nodes'][number] & { readonly seconds: number | undefined }): JSX.Element {
   const masters = useStore(live).overview?.members.find((member) => member.name === name)?.masters ?? 0
   const dueAtMs = report.faults.find(({ node, endedAtMs }) => node === name && endedAtMs === null)?.dueAtMs ?? null
   const notes = [
     ...(dueAtMs === null || isAway ? [] : [`${Math.max(1, Math.ceil((dueAtMs - report.nowMs) / 1000))} s more`]),
-    ...(state === 'running' && masters > 0 ? [`master of ${counted(masters, 'partition')}`] : []),
+    ...((state === 'running' || state === 'by_hand') && masters > 0
+      ? [`master of ${counted(masters, 'partition')}`]
+      : []),
     ...(name === report.node ? ['serves this page'] : [])
   ]
   const buttonFor = (kind: FaultKind): JSX.Element => {
@@ -105,6 +108,9 @@ function Node({
         <strong>{name}</strong>
         <Badge tone={STATES[state].tone}>{STATES[state].word}</Badge>
         <small class="muted">{notes.join(' · ')}</small>
+        <small class="lab-note" role="status">
+          {note}
+        </small>
       </div>
       <div class="lab-buttons">{KINDS.map(buttonFor)}</div>
     </li>

@@ -89,7 +89,8 @@ function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       ) : (
         <p>
           It exists only on a cluster that runs on one machine, for trying things out:{' '}
-          <Command text="npx gokeydb local" />
+          <Command text="npx gokeydb local" /> If you have started this node of such a cluster by hand, open the page of
+          another one.
         </p>
       )}
     </Card>

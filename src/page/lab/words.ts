@@ -10,6 +10,7 @@ export const FAULTS = {
 
 export const STATES: Readonly<Record<LabNodeState, { readonly word: string; readonly tone: Tone }>> = {
   running: { word: 'running', tone: 'ok' },
+  by_hand: { word: 'running', tone: 'ok' },
   starting: { word: 'starting', tone: 'info' },
   killed: { word: 'killed', tone: 'critical' },
   frozen: { word: 'frozen', tone: 'warning' },

@@ -27,7 +27,7 @@ setInterval(() => {}, 1000)
 const PARENT = `
 import { parseCommandLine, runLocal } from ${JSON.stringify(CLI)}
 const command = parseCommandLine(['local', '-config=c.yaml'], process.env)
-process.exitCode = await runLocal(command.options, process.argv[2], { containerBytes: Infinity, nowMs: () => performance.now() })
+process.exitCode = await runLocal(command.options, process.argv[2], { containerBytes: Infinity, nowMs: () => performance.now(), holderOf: async () => undefined })
 `
 
 interface Local {

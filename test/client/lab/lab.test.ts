@@ -1,4 +1,4 @@
-import { Supervisor } from '../../../src/cli/local/supervisor.js'
+import { HOLDER_EVERY_MS, Supervisor } from '../../../src/cli/local/supervisor.js'
 import type { ChildEvents } from '../../../src/cli/local/supervisor.js'
 import type { FaultKind, LabAnswer, LabCall, LabReport, ToNode } from '../../../src/client/lab/index.js'
 import { DELIVERY_MS_MAX, FAULTS_MAX, Lab, OWN_FAULT_MS, UNWATCHED_MS_MAX } from '../../../src/client/lab/lab.js'
@@ -11,6 +11,7 @@ import { FakeClock, FakeCluster } from './fakes.js'
 class Stage {
   readonly clock = new FakeClock()
   readonly cluster = new FakeCluster()
+  readonly holders = new Map<string, number>()
   readonly warned: string[] = []
   readonly supervisor: Supervisor
   readonly lab: Lab
@@ -44,6 +45,7 @@ class Stage {
             }
           }
         },
+        holderOf: (directory) => Promise.resolve(this.holders.get(directory)),
         openLog: () => ({ append: () => {}, close: () => {} }),
         say: () => {},
         warn: (line) => {
@@ -76,8 +78,9 @@ class Stage {
     this.#children.get(name)?.onOutput(`ready ${name} http://127.0.0.1:4711`)
   }
 
-  exit(name: string): void {
-    this.#children.get(name)?.onExit('SIGKILL')
+  exit(name: string, error?: string): void {
+    if (error !== undefined) this.#children.get(name)?.onLog(JSON.stringify({ level: 'error', msg: error }))
+    this.#children.get(name)?.onExit(error === undefined ? 'SIGKILL' : 'exit code 1')
     this.lab.exited(name)
   }
 
@@ -128,6 +131,31 @@ suite('the lab', ({ test }) => {
     expect.equal(stage.warned, [])
     stage.exit('b')
     expect.match(stage.warned.join(), 'b was killed')
+  })
+
+  test('knows a node that was started by hand, leaves it alone, and takes it back when it has stopped', async () => {
+    const stage = new Stage('a', 'b')
+    stage.fault('kill', 'b')
+    stage.exit('b')
+    stage.done()
+    stage.holders.set('b', 77)
+    await stage.clock.advance(HOLDER_EVERY_MS)
+    expect.equal([stage.states(), stage.report().faults[0]?.endedAtMs], ['running by_hand', HOLDER_EVERY_MS])
+    for (const answer of [stage.fault('cut', 'b'), stage.call({ do: 'repair', node: 'b' })])
+      expect.match(reasonOf(answer), /started by hand.*kill 77/)
+    stage.holders.clear()
+    await stage.clock.advance(HOLDER_EVERY_MS)
+    expect.equal([stage.states(), stage.done()], ['running stopped', []])
+    stage.call({ do: 'repair', node: 'b' })
+    expect.equal(stage.done(), ['b started --port=4711'])
+  })
+
+  test('says why a node has stopped, until it is started again', () => {
+    const stage = new Stage('a', 'b')
+    stage.exit('b', 'the port is in use')
+    expect.is(stage.report().nodes[1]?.note, 'b stopped by itself (exit code 1): the port is in use')
+    stage.call({ do: 'repair', node: 'b' })
+    expect.is(stage.report().nodes[1]?.note, null)
   })
 
   test('ends a fault after its duration, but not a later fault of the same node', async () => {

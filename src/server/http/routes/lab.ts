@@ -24,7 +24,13 @@ const labSchema = s.namedObject('Lab', {
   nowMs: s.whole('Like all times here, since "gokeydb local" started.'),
   ownFaultSeconds: s.number('How long a kill or a freeze of this node lasts by default.'),
   nodes: s.list(
-    s.object({ name: s.text(), state: s.oneOfWords('running', 'starting', 'killed', 'frozen', 'cut', 'stopped') })
+    s.object({
+      name: s.text(),
+      state: s.oneOfWords('running', 'starting', 'killed', 'frozen', 'cut', 'stopped', 'by_hand'),
+      note: s.nullable(
+        s.text('Why it has stopped by itself, or what the lab can do with a node that was started by hand.')
+      )
+    })
   ),
   faults: s.list(
     s.object({
