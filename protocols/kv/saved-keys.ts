@@ -16,7 +16,7 @@ export interface SavedKey {
   readonly bucket: number
   readonly database: number
   readonly key: Uint8Array
-  /** Undefined for a key that was deleted, which only an incremental backup has. */
+  /** Undefined for a deleted key in an incremental backup, and for a lost value in a page of an export. */
   readonly value: Uint8Array | undefined
   /** In ms since 1970. Undefined if the key does not end. */
   readonly expiresAtMs: number | undefined

@@ -1,6 +1,8 @@
 import { backUp, BackupError } from '../../client/backup/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
 import { BackupRun, CLUSTER_FLAGS, readCluster, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { lostFacts, lostLines } from '../data/lost-keys.js'
+import { jsonLine } from '../output/escapes.js'
 import { countText, sizeText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
@@ -21,6 +23,8 @@ See docs/how-to/backup.md.`,
       help: 'saves only the changes since this backup; repeatable, if its own bases are not beside it'
     },
     resume: { help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
+    'skip-lost': { help: 'goes on without the keys of which no replica has a good copy, and names them' },
+    json: { help: 'prints the result as a line of JSON' },
     ...CLUSTER_FLAGS
   },
   parse(args) {
@@ -35,19 +39,25 @@ See docs/how-to/backup.md.`,
       )
     if (path === '-' && args.has('resume'))
       args.refuse('--resume', 'needs a file: what went to stdout cannot be continued')
-    return { path, bases: args.texts('base'), resume: args.has('resume'), ...readCluster(args) }
+    const flags = { resume: args.has('resume'), skipLost: args.has('skip-lost'), json: args.has('json') }
+    return { path, bases: args.texts('base'), ...flags, ...readCluster(args) }
   },
-  run: ({ path, bases, resume, ...cluster }, context) =>
+  run: ({ path, bases, resume, skipLost, json, ...cluster }, context) =>
     new BackupRun(context).perform(async (run) => {
       refuseTerminal([path], context.stdio.stdout)
       const print = async (bytes: Buffer): Promise<void> => {
         if (!(await run.streams.print(bytes))) throw new BackupError('the reader of stdout has ended')
       }
-      const request = { to: path === '-' ? print : path, bases, resume }
+      const request = { to: path === '-' ? print : path, bases, resume, skipLost }
       const saved = await backUp(await run.connect(cluster), run.files, request, run.progress)
       const changes = bases.length === 0 ? '' : `${countText(saved.recordCount, 'change')} among `
       const what = `${changes}${countText(saved.keyCount, 'key')} of ${countText(saved.partitionCount, 'partition')}`
       const where = `${path === '-' ? 'stdout' : path}, ${sizeText(saved.sizeBytes)}`
-      run.say(`saved ${what} ${run.took}: ${where}`, path === '-' ? 'stderr' : 'stdout')
+      const { keyCount, recordCount, partitionCount, sizeBytes, lost } = saved
+      const changeCount = bases.length === 0 ? null : recordCount
+      const lines = json
+        ? [jsonLine({ file: path, keyCount, changeCount, partitionCount, sizeBytes, ...lostFacts(lost) }).trimEnd()]
+        : [`saved ${what} ${run.took}: ${where}`, ...lostLines(lost, bases.length > 0)]
+      for (const line of lines) run.say(line, path === '-' ? 'stderr' : 'stdout')
     })
 })

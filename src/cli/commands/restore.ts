@@ -1,5 +1,7 @@
 import { restore } from '../../client/backup/index.js'
+import type { Backup } from '../../client/backup/index.js'
 import { BackupRun, CLUSTER_FLAGS, readCluster, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { lostLines } from '../data/lost-keys.js'
 import { countText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
@@ -27,5 +29,6 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
       const names = chain.map(({ name }) => name).join(' + ')
       const expired = endedCount === 0 ? '' : `; ${endedCount} more had expired`
       run.say(`restored ${countText(keyCount, 'key')} from ${names} ${run.took}${expired}`)
+      for (const line of lostLines((chain.at(-1) as Backup).lost, chain.length > 1)) run.say(line)
     })
 })

@@ -1,6 +1,7 @@
 import { timeText, verify } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
 import { BackupRun, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
 import { countText, sizeText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
@@ -17,11 +18,12 @@ export const verifyCommand = defineCommand({
       refuseTerminal(paths, context.stdio.stdin)
       await verify(run.files, paths, run.progress, (backup) => {
         run.say(json ? jsonLine(factsOf(backup)).trimEnd() : describe(backup))
+        if (!json) for (const line of lostLines(backup.lost, backup.header.base !== undefined)) run.say(line)
       })
     })
 })
 
-const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount }: Backup): object => ({
+const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount, lost }: Backup): object => ({
   file: name,
   base: header.base?.file ?? null,
   keyCount,
@@ -29,7 +31,8 @@ const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount }: B
   partitionCount: sections.length,
   sizeBytes,
   clusterId: header.clusterId,
-  timeMs: header.timeMs
+  timeMs: header.timeMs,
+  ...lostFacts(lost)
 })
 
 function describe({

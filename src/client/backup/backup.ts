@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { BUCKET_COUNT } from '../../base/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
 import { checkFile, keysOf, openChain } from './chain.js'
 import type { Chain } from './chain.js'
 import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf, walk } from './cluster.js'
@@ -11,12 +12,15 @@ import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
 import type { Files } from './files.js'
 import type { Header, SectionClose } from './format.js'
 import { changesBetween, Tally, tapped } from './key-streams.js'
+import type { Keys } from './key-streams.js'
+import { isLost, LostKeys } from './lost-keys.js'
 import { timeText } from './progress.js'
 import type { Observer } from './progress.js'
 import { BackupReader } from './reader.js'
 import type { Mark } from './reader.js'
 import { BackupWriter } from './writer.js'
 import type { Sink } from './writer.js'
+import { keyName } from './writes.js'
 
 export interface BackupRequest {
   /** A path, or where the bytes go. */
@@ -25,6 +29,8 @@ export interface BackupRequest {
   readonly bases: readonly string[]
   /** Whether the whole partitions of an interrupted backup to the same path are kept. */
   readonly resume: boolean
+  /** Whether the backup goes on without the keys whose values the cluster has lost. By default it fails. */
+  readonly skipLost?: boolean
 }
 
 export interface BackupResult {
@@ -33,6 +39,7 @@ export interface BackupResult {
   readonly recordCount: number
   readonly partitionCount: number
   readonly sizeBytes: number
+  readonly lost: LostKeys
 }
 
 interface Job {
@@ -42,15 +49,22 @@ interface Job {
   readonly header: Header
   /** About how many keys the cluster has. */
   readonly keyCount: number
+  readonly skipLost: boolean
 }
 
 /** The sections that are written, and the first bucket that is not. */
 interface Written {
   readonly sections: readonly SectionClose[]
   readonly first: number
+  readonly lost?: LostKeys
 }
 
 const NOTHING: Written = { sections: [], first: 0 }
+
+const valueLost = (saved: SavedKey): BackupError =>
+  new BackupError(
+    `no replica has a good copy of the key ${keyName(saved)}; set or delete it ("gokeydb scrub" lists all such keys), or add --skip-lost to save all other keys`
+  )
 
 const halfRestored = (): BackupError =>
   new BackupError(
@@ -64,7 +78,7 @@ const halfRestored = (): BackupError =>
 export async function backUp(
   cluster: Cluster,
   files: Files,
-  { to, bases, resume }: BackupRequest,
+  { to, bases, resume, skipLost = false }: BackupRequest,
   observer: Observer
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
@@ -82,7 +96,7 @@ export async function backUp(
     timeMs,
     ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
   }
-  const job = { cluster, observer, chain, header, keyCount }
+  const job = { cluster, observer, chain, header, keyCount, skipLost }
   if (typeof to === 'string') return await toFile(job, files, to, resume)
   try {
     return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
@@ -149,7 +163,8 @@ async function findKept(
   } catch (error) {
     if (!(error instanceof BackupError)) throw error // otherwise this is where the backup was interrupted
   }
-  const { header: old, sections, lastSectionEnd } = reader
+  const { header: old, sections, lastSectionEnd, lost } = reader
+  lost.truncate(reader.sectionsLostCount)
   const last = sections.at(-1)
   if (old === undefined || last === undefined) return undefined
   if (old.clusterId !== header.clusterId || old.base?.checksum !== header.base?.checksum) {
@@ -160,16 +175,29 @@ async function findKept(
   observer.note(
     `${name} has ${last.last + 1} of the ${BUCKET_COUNT} buckets, from ${timeText(old.timeMs)} on; the backup continues there`
   )
-  return { sections, first: last.last + 1, mark: lastSectionEnd }
+  return { sections, first: last.last + 1, mark: lastSectionEnd, lost }
 }
 
 async function write(
-  { cluster, observer, chain, header, keyCount }: Job,
+  { cluster, observer, chain, header, keyCount, skipLost }: Job,
   writer: BackupWriter,
   before: Written
 ): Promise<BackupResult> {
   const sections = [...before.sections]
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
+  const { lost = new LostKeys() } = before
+  let committedLostCount = lost.count
+  /** Writes the names of the lost keys. Only an incremental backup passes them on, to keep their older values. */
+  async function* withLostNoted(live: Keys): Keys {
+    for await (const batch of live) {
+      if (batch.some(isMark)) throw halfRestored()
+      const found = batch.filter(isLost)
+      if (found[0] !== undefined && !skipLost) throw valueLost(found[0])
+      lost.add(found)
+      await writer.keys(found, 'lost')
+      yield chain.length === 0 ? batch.filter((saved) => !isLost(saved)) : batch
+    }
+  }
   if (sections.length === 0) await writer.header(header)
   await walk(
     cluster,
@@ -182,14 +210,14 @@ async function write(
         // resume would keep it.
         if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
         const [tally, doneCount] = [new Tally(), sum('keys')]
-        const counted = tapped(live, (batch) => {
-          if (batch.some(isMark)) throw halfRestored()
+        const count = (batch: readonly SavedKey[]): void => {
           tally.add(batch)
           observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
-        })
+        }
         await writer.begin({ partition, first, last, index, revision, timeMs })
         let records = 0
-        for await (const batch of chain.length === 0 ? counted : changesBetween(saved, counted)) {
+        const found = withLostNoted(live)
+        for await (const batch of chain.length === 0 ? tapped(found, count) : changesBetween(saved, found, count)) {
           await writer.keys(batch)
           records += batch.length
         }
@@ -197,7 +225,11 @@ async function write(
         await writer.close(close)
         sections.push(close)
       },
-      leave: (outcome) => (outcome === 'read' ? writer.commit() : writer.rollBack())
+      leave: async (outcome) => {
+        if (outcome === 'read') committedLostCount = lost.count
+        else lost.truncate(committedLostCount)
+        await (outcome === 'read' ? writer.commit() : writer.rollBack())
+      }
     },
     observer
   )
@@ -206,6 +238,7 @@ async function write(
     keyCount: sum('keys'),
     recordCount: sum('records'),
     partitionCount: sections.length,
-    sizeBytes: writer.sizeBytes
+    sizeBytes: writer.sizeBytes,
+    lost
   }
 }

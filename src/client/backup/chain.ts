@@ -7,6 +7,7 @@ import { sectionName } from './format.js'
 import type { Header, Section } from './format.js'
 import { KeyCursor, noKeys, Tally, withChanges } from './key-streams.js'
 import type { Keys } from './key-streams.js'
+import type { LostKeys } from './lost-keys.js'
 import type { Observer } from './progress.js'
 import { BackupReader } from './reader.js'
 
@@ -20,6 +21,7 @@ export interface Backup extends OpenFile {
   /** All keys of the cluster, and those in this file. They differ in an incremental backup. */
   readonly keyCount: number
   readonly recordCount: number
+  readonly lost: LostKeys
 }
 
 export type Chain = readonly Backup[]
@@ -42,7 +44,8 @@ export async function checkFile(input: OpenFile, observer: Observer): Promise<Ba
     sizeBytes,
     checksum: checksum.toString('hex'),
     keyCount: sum('keys'),
-    recordCount: sum('records')
+    recordCount: sum('records'),
+    lost: reader.lost
   }
 }
 

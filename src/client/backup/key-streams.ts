@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { compareSavedKeys, encodeSavedKeys, savedKeyBytes } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
+import { isLost } from './lost-keys.js'
 
 export type Keys = AsyncIterable<readonly SavedKey[]>
 
@@ -77,15 +78,29 @@ export const hasSameValue = ({ value: one }: SavedKey, { value: other }: SavedKe
 
 /**
  * What turns `before` into `now`. It compares contents, because revisions do not show a changed expiry, and are used
- * again after a recovery.
+ * again after a recovery. A key whose value is lost now stays as it was, because that may be the last copy.
+ * @param tap gets, in batches, all keys that `before` and the changes add up to
  */
-export const changesBetween = (before: Keys, now: Keys): Keys =>
-  join(before, now, (old, present) => {
+export async function* changesBetween(
+  before: Keys,
+  now: Keys,
+  tap: (batch: readonly SavedKey[]) => void = () => {}
+): Keys {
+  const changes: SavedKey[] = []
+  const all = join(before, now, (old, present) => {
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }
-    return old !== undefined && old.expiresAtMs === present.expiresAtMs && hasSameValue(old, present)
-      ? undefined
-      : present
+    if (isLost(present)) return old
+    if (old === undefined || old.expiresAtMs !== present.expiresAtMs || !hasSameValue(old, present))
+      changes.push(present)
+    return present
   })
+  for await (const batch of all) {
+    const changed = new Set(changes.splice(0))
+    tap(batch.filter(({ value }) => value !== undefined))
+    const picked = batch.filter((saved) => saved.value === undefined || changed.has(saved))
+    if (picked.length > 0) yield picked
+  }
+}
 
 /** The keys of a full backup after the changes of incremental ones, oldest first. */
 export function withChanges(full: Keys, changes: readonly Keys[]): Keys {

@@ -21,6 +21,7 @@ import {
   sectionName
 } from './format.js'
 import type { Header, Section, SectionBegin } from './format.js'
+import { LostKeys } from './lost-keys.js'
 
 /**
  * An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one
@@ -48,6 +49,10 @@ export class BackupReader {
   header: Header | undefined
   /** The sections that were read to their ends. */
   readonly sections: Section[] = []
+  /** The lost keys that were read so far. `keys` does not return them. */
+  readonly lost = new LostKeys()
+  /** How many of them are in `sections`. */
+  sectionsLostCount = 0
   lastSectionEnd = START
   readonly #input: Input
   #mark = START
@@ -78,6 +83,7 @@ export class BackupReader {
       if (begin.first !== first) throw this.#damaged(`bucket ${first} is due, but ${sectionName(begin)} follows`)
       yield* this.#section(begin, this.header.base !== undefined)
       this.lastSectionEnd = this.#mark
+      this.sectionsLostCount = this.lost.count
     }
     await this.#expect(BLOCK_TYPE.end, 'the end', (content) => content)
     this.#blockAt = this.#mark.sizeBytes
@@ -90,8 +96,12 @@ export class BackupReader {
     let count = 0
     let last: SavedKey | undefined
     let block = await this.#block()
-    for (; block.type === BLOCK_TYPE.keys; block = await this.#block()) {
+    for (; block.type === BLOCK_TYPE.keys || block.type === BLOCK_TYPE.lost; block = await this.#block()) {
       const keys = this.#decode(block.content)
+      if (block.type === BLOCK_TYPE.lost) {
+        this.lost.add(keys)
+        continue
+      }
       for (const saved of keys) {
         const isInPlace =
           saved.bucket >= begin.first &&

@@ -67,9 +67,9 @@ export class BackupWriter {
   }
 
   /** Keeps none of the keys for a later block, because they are views of much larger pages. */
-  async keys(keys: readonly SavedKey[]): Promise<void> {
+  async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
     for (const block of inGroups(keys, { sizeBytesTarget: BLOCK_BYTES_TARGET }))
-      await this.#block(BLOCK_TYPE.keys, encodeSavedKeys(block))
+      await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
   }
 
   close(close: SectionClose): Promise<void> {

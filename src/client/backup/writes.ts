@@ -1,5 +1,6 @@
 /** The transactions of a restore. Each has checks that make a late copy of it fail (`DESIGN.md`, "Restore"). */
 import { isUtf8 } from 'node:buffer'
+import { GoKeyDbError } from '../database/index.js'
 import { parseObject } from '../http/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
@@ -8,6 +9,7 @@ import { BackupError, messageOf } from './errors.js'
 import { shaped } from './format.js'
 import { inGroups } from './key-streams.js'
 import type { GroupLimits } from './key-streams.js'
+import type { KeyName } from './lost-keys.js'
 
 /** The keys of one transaction must share a bucket and a database. With its last value, one has at most 1.25 MiB. */
 const TRANSACTION: GroupLimits = {
@@ -28,7 +30,7 @@ const RUNNING_BYTES_MAX = 2 * 1024 * 1024
 const ATTEMPTS_MAX = 32
 
 /** For messages. */
-export const keyName = ({ key, database }: SavedKey): string =>
+export const keyName = ({ key, database }: KeyName): string =>
   `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
 /** The index of the check that has failed, and the revision of its key, which is 0 if the key is absent. */
@@ -65,6 +67,10 @@ const operationJson = (saved: SavedKey): string =>
     ? `{"op":"delete",${keyJson(saved)}}`
     : `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
 
+function ignoreLostValue(error: unknown): void {
+  if (!(error instanceof GoKeyDbError && error.code === 'value_lost')) throw error
+}
+
 /**
  * Commits operations on `keys`, under the check that one of them has its present revision, or else that all are absent.
  */
@@ -87,8 +93,16 @@ async function commit(
       conflict.revision === 0 ? undefined : { saved: checked[conflict.check] ?? first, revision: conflict.revision }
     return false
   }
-  if (mayExist) await attempt(`{"op":"get",${keyJson(first)}}`) // finds the guard without sending the values, and is not logged
-  for (let count = 0; count < ATTEMPTS_MAX; count++) if (await attempt(operationsJson)) return
+  // Finds the guard without sending the values, and is not logged.
+  if (mayExist) await attempt(`{"op":"get",${keyJson(first)}}`).catch(ignoreLostValue)
+  try {
+    for (let count = 0; count < ATTEMPTS_MAX; count++) if (await attempt(operationsJson)) return
+  } catch (error) {
+    ignoreLostValue(error)
+    // A key that has lost its revision too allows no check, and can only be overwritten.
+    await post(cluster, `{"db":${first.database},"operations":[${operationsJson}]}`)
+    return
+  }
   throw new BackupError(`the key ${keyName(guard?.saved ?? first)} keeps changing; stop the clients that write`)
 }
 

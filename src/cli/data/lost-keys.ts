@@ -1,0 +1,28 @@
+/** How `backup`, `verify` and `restore` name the keys whose values were lost when a backup was taken. */
+import { isUtf8 } from 'node:buffer'
+import { keyName } from '../../client/backup/index.js'
+import type { LostKeys } from '../../client/backup/index.js'
+import { countText } from '../output/text.js'
+
+/** Empty if no value was lost. */
+export function lostLines({ count, named }: LostKeys, isIncremental: boolean): readonly string[] {
+  if (count === 0) return []
+  const outcome = isIncremental
+    ? 'A restore gives each the older value from the bases, or leaves it out if they have none'
+    : 'The backup lacks them, so keep any older backup that has them'
+  return [
+    `the cluster had lost the values of ${countText(count, 'key')}. ${outcome}:`,
+    ...named.map((name) => `  ${keyName(name)}`),
+    ...(count > named.length ? [`  and ${count - named.length} more`] : [])
+  ]
+}
+
+/** The same as fields for `--json`. */
+export const lostFacts = ({ count, named }: LostKeys): object => ({
+  lostCount: count,
+  lost: named.map(({ database, key }) =>
+    isUtf8(key)
+      ? { db: database, key: Buffer.from(key).toString() }
+      : { db: database, key: Buffer.from(key).toString('base64'), keyEncoding: 'base64' }
+  )
+})

@@ -1,0 +1,29 @@
+import type { SavedKey } from '../../../protocols/kv/index.js'
+
+/** At most this many keys are kept in memory to be named. The file has all of them. */
+export const LOST_NAMED_MAX = 10_000
+
+export type KeyName = Pick<SavedKey, 'database' | 'key'>
+
+/** In a page of an export, a key has no value if no replica has a good copy of it. */
+export const isLost = ({ value }: SavedKey): boolean => value === undefined
+
+/** The keys whose values the cluster had lost when a backup was taken. */
+export class LostKeys {
+  count = 0
+  /** The first `LOST_NAMED_MAX` of them. */
+  readonly named: KeyName[] = []
+
+  add(keys: readonly SavedKey[]): void {
+    this.count += keys.length
+    // Copied, because the keys are views of much larger blocks.
+    for (const { database, key } of keys.slice(0, LOST_NAMED_MAX - this.named.length))
+      this.named.push({ database, key: Buffer.from(key) })
+  }
+
+  /** Forgets all keys but the first `count`, because their partition is read again. */
+  truncate(count: number): void {
+    this.count = count
+    this.named.splice(count)
+  }
+}
