@@ -2,8 +2,8 @@
 import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from '../replication/limits.js'
 import type { EncodedSnapshotHeader, SnapshotSlice } from './types.generated.js'
 import { FORMATS } from '../formats.js'
+import { bool, checked, converted, message, text, uint } from '../table-codec.js'
 import { catalogCodec, headerConversion, headerProblem } from './rules.js'
-import { checked, converted, message, text, uint } from '../table-codec.js'
 
 export const snapshotSliceCodec = message<SnapshotSlice>('snapshot slice', {
   groups: [{ ...FORMATS.BucketRange, name: 'range' }],
@@ -44,7 +44,8 @@ export const snapshotHeaderCodec = checked(
         },
         { number: 10, name: 'configurationIndex', codec: uint() },
         { number: 11, name: 'slice', codec: snapshotSliceCodec, absent: 'undefined' },
-        { number: 12, name: 'catalog', codec: catalogCodec, absent: 'omitted' }
+        { number: 12, name: 'catalog', codec: catalogCodec, absent: 'omitted' },
+        { number: 13, name: 'isVerified', codec: bool, absent: 'omitted' }
       ]
     }),
     headerConversion

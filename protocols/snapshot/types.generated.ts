@@ -42,6 +42,8 @@ export interface SnapshotHeader {
   readonly configuration: LoggedConfiguration
   /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
   readonly slice: (SnapshotSlice & { readonly catalog?: Catalog }) | undefined
+  /** Present if the sender has just verified its copy, so that the receiver may delete its own one first. */
+  readonly isVerified?: boolean
 }
 
 /** `SnapshotHeader` as it is sent. */
@@ -58,4 +60,5 @@ export interface EncodedSnapshotHeader {
   readonly configurationIndex: LogIndex
   readonly slice: SnapshotSlice | undefined
   readonly catalog?: Catalog
+  readonly isVerified?: boolean
 }

@@ -1,6 +1,7 @@
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../protocols/snapshot/index.js'
 import { snapshotLimits } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
+import type { SnapshotFrames } from '../../src/ports/index.js'
 import type { End, EndStream } from './connection.js'
 
 /** How long a stream can go without progress before it is aborted, in µs. */
@@ -22,7 +23,7 @@ export class SnapshotStream implements EndStream {
   readonly sender: End
   readonly receiver: End
   readonly #host: SnapshotHost
-  readonly #frames: AsyncIterator<Uint8Array>
+  readonly #frames: ReturnType<SnapshotFrames[typeof Symbol.asyncIterator]>
   readonly #done: (error: string | undefined) => void
   #isSenderOver = false
   #isReceiverOver = false
@@ -32,7 +33,7 @@ export class SnapshotStream implements EndStream {
     host: SnapshotHost,
     number: number,
     sender: End,
-    frames: AsyncIterable<Uint8Array>,
+    frames: SnapshotFrames,
     done: (error: string | undefined) => void
   ) {
     this.#host = host
@@ -65,7 +66,9 @@ export class SnapshotStream implements EndStream {
           this.sender.link.carry(this.sender, SIGNAL_BYTES, () => {
             this.#tellReceiver(undefined)
           })
-        else {
+        else if (typeof result.value === 'function') {
+          if (this.sender.owner.isAlive) result.value(() => this.next())
+        } else {
           const payload = result.value
           if (payload.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
             this.#fail(

@@ -1,6 +1,6 @@
 import type { Multiaddr, PeerId, Prng } from '../../src/base/index.js'
 import { channelLimits, snapshotLimits } from '../../src/ports/index.js'
-import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
+import type { ChannelLimits, ChannelName, SnapshotFrames } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { Circuit } from './circuit.js'
 import { answers, joinEnds } from './connection.js'
@@ -341,7 +341,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     })
   }
 
-  openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  openSnapshot(sender: End, frames: SnapshotFrames, done: (error: string | undefined) => void): void {
     const { other: receiver, link } = sender
     const refuse = (reason: string): void => {
       this.events.after(2 * link.controlDelayUs(), () => {

@@ -1,7 +1,14 @@
 import { assert, joinBytes } from '../../src/base/index.js'
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
 import { DIALLED_SELF, OTHER_NODE_ANSWERS, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
-import type { AddressSource, ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
+import type {
+  AddressSource,
+  ChannelLimits,
+  ChannelName,
+  Transport,
+  TransportInput,
+  SnapshotFrames
+} from '../../src/ports/index.js'
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
@@ -62,7 +69,7 @@ export interface TransportNetwork {
    * @param legs given if the connection is relayed
    */
   connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean, legs?: Legs): void
-  openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
+  openSnapshot(sender: End, frames: SnapshotFrames, done: (error: string | undefined) => void): void
   /** Looks up one of the incoming snapshot streams of `receiver` by its number. */
   snapshot(receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
 }
@@ -428,7 +435,7 @@ export class VirtualTransport implements Transport, EndOwner {
 
   discover(): void {} // simulated nodes join by address
 
-  sendSnapshot(peerId: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  sendSnapshot(peerId: PeerId, frames: SnapshotFrames, done: (error: string | undefined) => void): void {
     const [end] = this.peer(peerId).ends
     if (end === undefined)
       this.events.after(0, () => {

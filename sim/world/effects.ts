@@ -11,7 +11,8 @@ import type {
   RangeRead,
   RangeResult,
   Transport,
-  ValueHead
+  ValueHead,
+  SnapshotFrames
 } from '../../src/ports/index.js'
 
 /**
@@ -172,7 +173,7 @@ export class ProcessTransport implements Transport {
     this.#transport.discover(rendezvous)
   }
 
-  sendSnapshot(peer: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  sendSnapshot(peer: PeerId, frames: SnapshotFrames, done: (error: string | undefined) => void): void {
     if (this.#budget.take()) this.#transport.sendSnapshot(peer, frames, done)
   }
 

@@ -48,6 +48,7 @@ import { RequestMeter } from './requests/request-meter.js'
 import { Scrubber } from './scrub/scrubber.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
+import { VerifiedCopies } from './snapshots/verified-copies.js'
 import { WatchService } from './watches/watch-service.js'
 
 /** All that the replicas and the cluster ask of the parts that are created after them. */
@@ -167,7 +168,8 @@ export class NodeParts implements StoreContext {
     )
     this.repairs = new Repairs(this)
     this.scrubber = new Scrubber(this)
-    this.rebalancer = new Rebalancer(this, this.calls, rebalancerRandom)
+    const verified = new VerifiedCopies(this, this.scrubber)
+    this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
@@ -181,7 +183,7 @@ export class NodeParts implements StoreContext {
     this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
     this.store = new StoreCalls(this)
     this.snapshots = new SnapshotReceiver(this)
-    this.snapshotSender = new SnapshotSender(this)
+    this.snapshotSender = new SnapshotSender(this, verified)
     this.copyProgress = new CopyProgress(this, this.snapshots, this.rebalancer)
     this.housekeeping = new Housekeeping([
       this.cluster,

@@ -3,7 +3,7 @@ import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
 import type { Disk, DiskOperation, ReadView, KeyRange, RangeRead } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
-import type { AddressSource, ChannelName, Transport } from './transport.js'
+import type { AddressSource, ChannelName, SnapshotFrames, Transport } from './transport.js'
 
 /**
  * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or
@@ -46,7 +46,7 @@ export type NodeEffect =
       readonly kind: 'send-snapshot'
       readonly peer: PeerId
       readonly transfer: number
-      readonly frames: AsyncIterable<Uint8Array>
+      readonly frames: SnapshotFrames
       readonly isUrgent: () => boolean
     }
   | { readonly kind: 'snapshot-next'; readonly stream: number }

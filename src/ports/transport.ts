@@ -85,6 +85,13 @@ export type TransportInput =
   | { readonly kind: 'snapshot-closed'; readonly stream: number; readonly error: string | undefined }
 
 /**
+ * The frames of a snapshot. A function among them is a pause, in which the node waits for other nodes: the transport
+ * calls it, and takes the next frame once it has called `resume`. A promise would not do, because the simulator stops
+ * its clock while one is pending.
+ */
+export type SnapshotFrames = AsyncIterable<Uint8Array | ((resume: () => void) => void)>
+
+/**
  * The network, as a node uses it. The real transport and the simulated one pass the same tests
  * (`test/net/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after
  * the method has returned.
@@ -158,7 +165,7 @@ export interface Transport {
    */
   sendSnapshot(
     peer: PeerId,
-    frames: AsyncIterable<Uint8Array>,
+    frames: SnapshotFrames,
     done: (error: string | undefined) => void,
     isUrgent?: () => boolean
   ): void

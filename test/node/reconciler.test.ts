@@ -71,7 +71,8 @@ function reconcilerWith(
       health: { isPresent: () => true, isSuspect: () => false, isConnected: () => true },
       options: { tuning: { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS } }
     }),
-    fake({ send })
+    fake({ send }),
+    fake({ follow() {}, allows: () => true })
   )
 }
 

@@ -13,7 +13,7 @@ import type { BucketSides } from '../../src/node/persistence/bucket-sides.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.js'
-import { encodeSnapshotFrame } from '../../protocols/snapshot/index.js'
+import { encodeSnapshotFrame, SNAPSHOT_NOT_VERIFIED } from '../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../protocols/snapshot/index.js'
 import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -214,7 +214,9 @@ suite('the receiver of a snapshot', ({ test }) => {
         partition: toPartitionId(0),
         slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined }
       } as const
-      const receiving = new Receiving(undefined, header, { freeSpace: 'short', freeBytes })
+      const disk = { freeSpace: 'short', freeBytes } as const
+      expect.equal(new Receiving(undefined, header, disk).closed, place === 'beside' ? [] : [SNAPSHOT_NOT_VERIFIED])
+      const receiving = new Receiving(undefined, { ...header, isVerified: true }, disk)
       expect.equal(receiving.closed, [])
       expect.is(receiving.wanted, 1)
       expect.equal(

@@ -8,7 +8,8 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/core/disk-format/index.js'
-import type { DiskEntry, ReadView } from '../../src/ports/index.js'
+import type { DiskEntry, ReadView, SnapshotFrames } from '../../src/ports/index.js'
+import type { Fetched, RecordRepairs } from '../../src/node/context/record-repairs.js'
 import { snapshotFrames } from '../../src/node/snapshots/snapshot-sender.js'
 import { clusterIdOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -50,20 +51,25 @@ class Disk implements ReadView {
 }
 
 /** Reads all frames. Returns the error that interrupted them, or an empty string if the snapshot was complete. */
-async function endOf(frames: AsyncIterable<Uint8Array>): Promise<string> {
+async function endOf(frames: SnapshotFrames): Promise<string> {
   try {
-    for await (const frame of frames) expect.ok(frame.length > 0)
+    for await (const frame of frames) if (typeof frame === 'function') await new Promise<void>(frame)
     return ''
   } catch (error) {
     return String(error)
   }
 }
 
+const repairsThatFind = (fetched: Fetched): Pick<RecordRepairs, 'fetch'> => ({
+  fetch: (_damage, _finder, done) => queueMicrotask(() => done(fetched))
+})
+
 suite('sending a snapshot', ({ test }) => {
   test('stops as soon as there is a reason to, and closes the read view', async () => {
     const disk = new Disk()
     const frames = snapshotFrames(
       () => disk,
+      repairsThatFind({ kind: 'unknown', reason: 'silence' }),
       { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
       () => configuration,
       () => (disk.chunks < 4 ? undefined : 'nobody wants it')
@@ -72,20 +78,25 @@ suite('sending a snapshot', ({ test }) => {
     expect.equal([disk.chunks, disk.isClosed], [4, true])
   })
 
-  test('reports that the disk no longer has the whole state', async () => {
-    const disk = new Disk()
-    disk.damagedAt = 5
-    const problems: string[] = []
-    const frames = snapshotFrames(
-      () => disk,
-      { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
-      () => configuration,
-      undefined,
-      (problem) => {
-        problems.push(problem)
-      }
-    )
-    expect.match(await endOf(frames), /checksum/)
-    expect.is(problems.length, 1)
-  })
+  for (const [name, damagedAt, error, problemCount] of [
+    ['ends, and keeps its own state, if a damaged record cannot be fetched yet', 5, /not repaired yet: silence/, 0],
+    ['reports a state whose keys contradict its count', -1, /of the 0 keys/, 1]
+  ] as const)
+    test(name, async () => {
+      const disk = new Disk()
+      disk.damagedAt = damagedAt
+      const problems: string[] = []
+      const frames = snapshotFrames(
+        () => disk,
+        repairsThatFind({ kind: 'unknown', reason: 'silence' }),
+        { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
+        () => configuration,
+        undefined,
+        (problem) => {
+          problems.push(problem)
+        }
+      )
+      expect.match(await endOf(frames), error)
+      expect.is(problems.length, problemCount)
+    })
 })

@@ -4,7 +4,14 @@ import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import { DIALLED_SELF, LAN } from '../../ports/index.js'
-import type { AddressSource, ChannelName, QueueUse, Transport, TransportInput } from '../../ports/index.js'
+import type {
+  AddressSource,
+  ChannelName,
+  QueueUse,
+  Transport,
+  TransportInput,
+  SnapshotFrames
+} from '../../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/snapshot/index.js'
 import { bareText, parseMultiaddr, peerOfMultiaddr, toMultiaddr } from './addresses.js'
 import { echo } from './bulk-window.js'
@@ -263,7 +270,7 @@ export class NodeTransport implements Libp2pTransport {
 
   sendSnapshot(
     peer: PeerId,
-    frames: AsyncIterable<Uint8Array>,
+    frames: SnapshotFrames,
     done: (error: string | undefined) => void,
     isUrgent = (): boolean => false
   ): void {
@@ -354,7 +361,7 @@ export class NodeTransport implements Libp2pTransport {
     await Promise.all([...link.connections].map(closeConnection))
   }
 
-  async #sendSnapshot(peer: PeerId, frames: AsyncIterable<Uint8Array>, isUrgent: () => boolean): Promise<void> {
+  async #sendSnapshot(peer: PeerId, frames: SnapshotFrames, isUrgent: () => boolean): Promise<void> {
     const link = this.#links.get(peer)
     if (link?.connected !== true || this.#stopped !== undefined) throw new Error('the peer is not connected')
     await sendSnapshot(

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
+import type { SnapshotFrames } from '../../ports/index.js'
 import type { IdleTurns } from './idle-turns.js'
 
 /**
@@ -49,11 +50,12 @@ export class SnapshotPace {
   }
 
   /** Passes frames on at this pace. It does not wait while `isUrgent` returns true. */
-  async *pass(
-    frames: AsyncIterable<Uint8Array>,
-    isUrgent = (): boolean => false
-  ): AsyncGenerator<Uint8Array, void, undefined> {
+  async *pass(frames: SnapshotFrames, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const frame of frames) {
+      if (typeof frame === 'function') {
+        await new Promise<void>(frame)
+        continue
+      }
       yield frame
       if (!isUrgent()) await this.#after(frame.length)
     }

@@ -55,3 +55,28 @@ export interface RecordRepairs {
   /** To be called when a scrub begins to read a bucket. */
   rescanned(bucket: Bucket): void
 }
+
+/** A reader fetches at most this many records at once. Each may have 1 MiB. */
+export const FETCHED_TOGETHER_MAX = 16
+
+/** Fetches one record or more, and calls `done` once with the results in the same order. */
+export function fetchAll(
+  repairs: Pick<RecordRepairs, 'fetch'>,
+  damages: readonly Damage[],
+  finder: Finder,
+  done: (all: Fetched[]) => void
+): void {
+  const all: Fetched[] = []
+  let openCount = damages.length
+  for (const [at, damage] of damages.entries())
+    repairs.fetch(damage, finder, (fetched) => {
+      all[at] = fetched
+      if (--openCount === 0) done(all)
+    })
+}
+
+/** Why the reader of a frozen state has to begin again. */
+export const unfetchedReason = (fetched: Fetched & { readonly kind: 'overwritten' | 'unknown' }): string =>
+  fetched.kind === 'overwritten'
+    ? 'a damaged record has been overwritten meanwhile'
+    : `a damaged record is not repaired yet: ${fetched.reason}`

@@ -5,6 +5,7 @@ import type { Calls } from '../calls/calls.js'
 import { FROM_MEMBERS } from '../calls/calls.js'
 import { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import type { VerifiedCopies } from '../snapshots/verified-copies.js'
 import { Changes } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { FileProposal } from './file-proposal.js'
@@ -18,6 +19,7 @@ import { OwnZones } from './own-zones.js'
 import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
+import { Removals } from './removals.js'
 import { SettingsService } from './settings-service.js'
 import type { NeededZones } from './tolerance.js'
 
@@ -57,7 +59,7 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor(node: ClusterContext, calls: Calls, random: Prng) {
+  constructor(node: ClusterContext, calls: Calls, verified: VerifiedCopies, random: Prng) {
     const { cluster, replicas, health, log } = node
     const coordinator = new Coordinator(node)
     this.#node = node
@@ -72,7 +74,7 @@ export class Rebalancer {
     this.service = new CoordinatorService(node, coordinator, new Recovery(node, calls, random), this.reports)
     this.#departures = new Departures(replicas, health, coordinator, log)
     this.#clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
-    this.#reconciler = new Reconciler(node, this.reports)
+    this.#reconciler = new Reconciler(node, this.reports, new Removals(node, verified))
     this.#settingsService = new SettingsService(node, coordinator)
     this.settings = new CoordinatorQuestion(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
       from: 'trusted',

@@ -23,6 +23,7 @@ import { listenersOf } from './placement-reports.js'
 import type { PlacementReports } from './placement-reports.js'
 import type { Replica } from '../replicas/replica.js'
 import { nextSliceCommand } from './range-steps.js'
+import type { Removals } from './removals.js'
 import { spareCopiesOf, withoutSpares } from './spare-copies.js'
 import { addUseless } from './useless-copies.js'
 import type { UselessCopies } from './useless-copies.js'
@@ -99,6 +100,7 @@ interface Progress {
 export class Reconciler {
   readonly #node: ClusterContext
   readonly #reports: PlacementReports
+  readonly #removals: Removals
   /** Milliseconds of silence after which a member counts as absent. */
   readonly #silenceMsMax: number
   /** Milliseconds of silence after which a member's replica should move to another member. */
@@ -128,10 +130,11 @@ export class Reconciler {
   /** Whether a running plan or a leaving member is waiting for reports from every master. */
   #areReportsAwaited = false
 
-  constructor(node: ClusterContext, reports: PlacementReports) {
+  constructor(node: ClusterContext, reports: PlacementReports, removals: Removals) {
     const { electionTimeoutMsMin, replaceAfterMs } = node.options.tuning
     this.#node = node
     this.#reports = reports
+    this.#removals = removals
     this.#silenceMsMax = electionTimeoutMsMin
     this.#replaceAfterMs = replaceAfterMs
   }
@@ -189,6 +192,7 @@ export class Reconciler {
       }
       const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
       if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
+      this.#removals.follow(replica, desired, self)
       if (tellsSlaves && !replica.isMaster && replica.failure === undefined) replica.prefer(desired[0])
       const isDesired = desired.includes(self) || replica.isMaster
       if (!isDesired || replica.isDamaged) {
@@ -518,12 +522,22 @@ export class Reconciler {
         isCaughtUp: isCaughtUp && matchIndex >= configuration.index
       })
     )
+    const spares = spareCopiesOf(map, replica.partition)
+    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
     const step = nextStep({
       self,
       configuration,
       followers,
       desired: rolesOf(desired),
-      spares: spareCopiesOf(map, replica.partition),
+      spares,
+      // A member that stays in the cluster may only be restarting.
+      mayDelete: (member) =>
+        this.#removals.allows(
+          replica,
+          member,
+          self,
+          Math.max(silenceMs, spares.mayKeep(member) ? this.#replaceAfterMs : 0)
+        ),
       zoneOf: zonesIn(map)
     })
     if (step === undefined) return

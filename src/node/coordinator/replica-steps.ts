@@ -40,6 +40,11 @@ export interface StepView {
   /** The desired voters and learners, the preferred master first. */
   readonly desired: GroupRoles
   readonly spares: SpareCopies
+  /**
+   * Whether a member's copy may be deleted, because it is not the last good copy of any value. Only asked when nothing
+   * else delays the removal, because it may have the master's copy read. Default: always.
+   */
+  readonly mayDelete?: (member: MemberId) => boolean
   /** Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<MemberId>
 }
@@ -56,6 +61,7 @@ export type Step =
  * voter or learner) and a quorum of the remaining voters answers. Returns undefined if there is nothing to do, or if
  * the group has to wait for a member.
  *
+ * - No member is removed before `mayDelete` allows it. Until then it stays as a learner.
  * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers.
  *   It can then return as a new member.
  * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but
@@ -89,6 +95,7 @@ export function nextStep(view: StepView): Step | undefined {
     followers,
     desired,
     spares: { copyCount, mayKeep },
+    mayDelete = () => true,
     zoneOf = NO_ZONES
   } = view
   const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
@@ -100,7 +107,9 @@ export function nextStep(view: StepView): Step | undefined {
   const lost = followers.find((each) => each.hasLostLog)?.member
   if (lost !== undefined) {
     const others = voters.filter((member) => member !== lost)
-    return 2 * others.filter(hasJustAnswered).length > others.length ? { kind: 'remove', member: lost } : undefined
+    return 2 * others.filter(hasJustAnswered).length > others.length && mayDelete(lost)
+      ? { kind: 'remove', member: lost }
+      : undefined
   }
   /** Whether a member that is not desired has to keep its copy, as a learner. */
   const isSpare = (member: MemberId): boolean => {
@@ -109,7 +118,7 @@ export function nextStep(view: StepView): Step | undefined {
     const neededCount =
       mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(copyCount, desiredCount) : 0
     const others = [...voters, ...learners.filter(isReady)].filter((other) => other !== member && hasState(other))
-    return others.length < neededCount && hasState(member)
+    return (others.length < neededCount && hasState(member)) || !mayDelete(member)
   }
   const removeVote = (member: MemberId): Step => ({
     kind: desired.learners.includes(member) || isSpare(member) ? 'demote' : 'remove',
@@ -122,7 +131,9 @@ export function nextStep(view: StepView): Step | undefined {
     (member) => !voters.includes(member) && !learners.includes(member)
   )
   const needsSlot = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
-  const removable = undesired.find((member) => needsSlot || (!isReady(member) && !isSpare(member)))
+  const removable = undesired.find(
+    (member) => (needsSlot && mayDelete(member)) || (!isReady(member) && !isSpare(member))
+  )
   if (removable !== undefined) return { kind: 'remove', member: removable }
   const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
   const votersBeside = (member: MemberId): number => othersInZone(voters, member, zoneOf)

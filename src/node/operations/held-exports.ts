@@ -4,10 +4,13 @@
  */
 import { toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
-import { crc32 } from '../../core/disk-format/index.js'
+import { crc32, decodeRecordHead, decodeValueRecord } from '../../core/disk-format/index.js'
 import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END } from '../../core/kv/index.js'
 import { encodeSavedKeys } from '../../../protocols/kv/index.js'
-import type { HeldQuery, HoldResult, SavedKey } from '../../../protocols/kv/index.js'
+import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../protocols/kv/index.js'
+import type { Damage } from '../../ports/index.js'
+import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
+import type { Fetched } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { watchFilling } from '../persistence/filling-disk.js'
 import type { BucketRead, BucketResult, FrozenState } from '../persistence/range-reader.js'
@@ -24,7 +27,7 @@ const HELD_COUNT_MAX = 16
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
 /**
- * A page ends with the bucket's read that reaches one of these. Larger pages would block the event loop for more than a
+ * A page ends once it has about one of these. Larger pages would block the event loop for more than a
  * few ms.
  */
 const PAGE_COUNT_MAX = 2000
@@ -42,8 +45,8 @@ interface Held {
   readonly counts: Counts
   readonly isDiskFilling: () => boolean
   /**
-   * Has the replica get a new state, if it still has the damaged one. The next export then comes from another
-   * replica.
+   * For damage beyond single records. Has the replica get a new state, if it still has the damaged one. The next export
+   * then comes from another replica.
    */
   readonly onDamage: (reason: string) => void
   releaseAtMs: number
@@ -131,7 +134,7 @@ export class HeldExports {
    * more.
    */
   answer({ exportNumber, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
-    const { ranges, turn } = this.#node
+    const { ranges, repairs, turn } = this.#node
     const held = this.#held.get(exportNumber)
     const end = (result: RequestResult): void => {
       this.#release(exportNumber)
@@ -150,9 +153,16 @@ export class HeldExports {
       () => (this.#held.has(exportNumber) ? reads : []),
       (outcome) => {
         if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
-        if (outcome.kind === 'read') return settle(collect(held, place, reads, outcome.results))
-        if (outcome.isDamage) held.onDamage(outcome.reason)
-        end(gone(outcome.reason))
+        if (outcome.kind === 'failed') {
+          if (outcome.isDamage) held.onDamage(outcome.reason)
+          return end(gone(outcome.reason))
+        }
+        const damages = outcome.results
+          .flatMap(({ records }) => records.flatMap(({ damage }) => damage ?? []))
+          .slice(0, FETCHED_TOGETHER_MAX)
+        const answer = (fetched: Fetched[]): void => settle(collect(held, place, reads, outcome.results, fetched))
+        if (damages.length === 0) answer([])
+        else fetchAll(repairs, damages, 'backup', answer)
       },
       held.state
     )
@@ -214,7 +224,8 @@ function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
       to: VALUE_RECORDS_END,
       reverse: false,
       countMax: PAGE_COUNT_MAX,
-      bytesMax: PAGE_BYTES_MAX
+      bytesMax: PAGE_BYTES_MAX,
+      givesDamage: true
     })
     remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
@@ -224,19 +235,27 @@ function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
 /**
  * Makes a page of the keys that were visible at the export's moment. Each bucket must have as many records as were
  * counted, or some are lost.
+ * @param fetched for the first damaged records, in their order. The page ends before the next one
  */
 function collect(
-  { counts, buckets }: Held,
+  { counts, buckets, onDamage }: Held,
   place: Place,
   reads: readonly BucketRead[],
-  results: readonly BucketResult[]
+  results: readonly BucketResult[],
+  fetched: Fetched[]
 ): RequestResult {
   const keys: SavedKey[] = []
   let sizeBytes = 0
   let next: Place | undefined
   for (const [at, { records, rest }] of results.entries()) {
     const { bucket } = reads[at] as BucketRead
-    for (const { key: record, stored } of records) {
+    let passedCount = bucket === place.bucket ? place.passedCount : 0
+    for (const { key: record, stored: read, damage } of records) {
+      if (sizeBytes >= PAGE_BYTES_MAX || (damage !== undefined && fetched.length === 0))
+        return pageOf(keys, { bucket, passedCount, from: record })
+      passedCount++
+      const stored = damage === undefined ? read : replaced(damage, fetched.shift() as Fetched)
+      if (typeof stored === 'string') return gone(stored)
       const parsed = parseRecordKey(record)
       if (
         parsed.kind !== 'value' ||
@@ -249,18 +268,27 @@ function collect(
         database: parsed.database,
         key: parsed.key,
         value: stored.value,
-        expiresAtMs: stored.expiresAtMs
+        expiresAtMs: stored.value === undefined ? undefined : stored.expiresAtMs
       })
-      sizeBytes += record.length + stored.value.length
+      sizeBytes += record.length + (stored.value?.length ?? 0)
     }
-    const passedCount = records.length + (bucket === place.bucket ? place.passedCount : 0)
     if (rest !== undefined) return pageOf(keys, { bucket, passedCount, from: rest.from })
-    if (passedCount !== counts.keyCountIn(bucket))
-      return gone(
-        `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
-      )
+    if (passedCount !== counts.keyCountIn(bucket)) {
+      const reason = `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
+      onDamage(reason)
+      return gone(reason)
+    }
     next = bucket < buckets.last ? { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING } : undefined
     if (sizeBytes >= PAGE_BYTES_MAX) break
   }
   return pageOf(keys, next)
+}
+
+/** What takes the place of a damaged record: no value if that is lost. A string says why the export has to end. */
+function replaced(
+  { key }: Damage,
+  fetched: Fetched
+): (Omit<StoredValue, 'value'> & { readonly value?: Uint8Array }) | string {
+  if (fetched.kind === 'record') return decodeValueRecord(key, fetched.record)
+  return fetched.kind === 'lost' ? decodeRecordHead(key, fetched.hole) : unfetchedReason(fetched)
 }

@@ -34,8 +34,8 @@ import type {
   UnflushedWrite
 } from '../../core/kv/index.js'
 import {
+  decodeRecordHead,
   decodeReplicaState,
-  decodeValueRecord,
   encodeReplicaState,
   encodeValueRecord,
   isDataKey,
@@ -627,7 +627,7 @@ export class KvMachine implements Machine {
       const at = bucket - this.counts.first
       const count = arriving.keyCounts[at]
       if (count === undefined) throw this.#foreign()
-      decodeValueRecord(key, value)
+      decodeRecordHead(key, value) // verifies the checksum, and accepts a hole
       if (isValueRecord(record)) arriving.keyCounts[at] = count + 1
       arriving.bytes += key.length + value.length
       return

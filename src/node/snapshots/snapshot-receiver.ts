@@ -1,15 +1,22 @@
 import { assert, DecodeError, lastingBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
 import type { BucketRange, PeerId } from '../../base/index.js'
 import {
+  decodeRecordHead,
+  decodeValueRecord,
   encodeInstalling,
+  encodeValueRecord,
   installingKey,
   dividedValueRecord,
   isDataKey,
-  LARGE_VALUE_BYTES
+  isHole,
+  LARGE_VALUE_BYTES,
+  parseDataKey
 } from '../../core/disk-format/index.js'
-import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
+import { decodeSnapshotFrame, SNAPSHOT_NOT_VERIFIED } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
+import { DiskError } from '../../ports/index.js'
 import type { InstallCompletion } from '../../ports/index.js'
+import type { RecordName } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import { stateRanges } from '../persistence/state-ranges.js'
@@ -43,6 +50,8 @@ const BATCH_BYTES = 1024 * 1024
  * the disk writes the other.
  */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
+/** At most this many holes of a snapshot are reported to `Repairs`. The next scrub finds the others. */
+const HOLES_MAX = 10_000
 
 interface Install {
   readonly stream: number
@@ -62,6 +71,8 @@ interface Install {
   /** Free bytes when the snapshot began. */
   freeBytes: number
   recordCount: number
+  /** The records that have come without their values. */
+  readonly holes: RecordName[]
   arrivedBytes: number
   /** Bytes of records that are not durable yet. */
   unstoredBytes: number
@@ -133,6 +144,7 @@ export class SnapshotReceiver {
       draft: undefined,
       freeBytes: 0,
       recordCount: 0,
+      holes: [],
       arrivedBytes: 0,
       unstoredBytes: 0,
       gatheredBytes: 0,
@@ -237,8 +249,11 @@ export class SnapshotReceiver {
       throw new DecodeError(
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
-    if (!replica.offerSnapshot(member, header, keepsState, nowMs))
+    // The old copy may have the last good copy of a value that the sender has not tried to read yet.
+    const mustStay = header.isVerified !== true && hasOldState
+    if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
       throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
+    if (mustStay && !keepsState) throw new DecodeError(SNAPSHOT_NOT_VERIFIED)
     install.header = header
     install.replica = replica
     replica.isReceiving = true
@@ -387,12 +402,13 @@ export class SnapshotReceiver {
       install.replica?.machine.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored
       // once the state is complete.
-      if (isDataKey(key))
+      if (isDataKey(key)) {
+        const record = isHole(value) ? this.#filled(install, key, value) : value
         commit.putParts(
           sides.keyOf(key, install.draft !== undefined),
-          dividedValueRecord(key, value, LARGE_VALUE_BYTES)
+          isHole(record) ? [record] : dividedValueRecord(key, record, LARGE_VALUE_BYTES)
         )
-      else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
+      } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }
     install.recordCount += frame.records.length
@@ -406,6 +422,27 @@ export class SnapshotReceiver {
     if (install.gatheredBytes >= BATCH_BYTES) this.#store(install)
     install.isPaused = install.unstoredBytes >= UNSTORED_BYTES_MAX
     if (!install.isPaused) this.#next(install)
+  }
+
+  /**
+   * The record that a hole stands for, if the old state has its value. Otherwise the hole. The old state can have it if
+   * this node was away when the sender asked for it.
+   */
+  #filled(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
+    const { disk, sides } = this.#node
+    const head = decodeRecordHead(key, hole)
+    try {
+      const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
+      const stored = old && decodeValueRecord(key, old)
+      // The expiry may have changed since the old state, without a new revision.
+      const record =
+        stored?.revision === head.revision ? encodeValueRecord(key, { ...head, value: stored.value }) : undefined
+      if (record !== undefined && decodeRecordHead(key, record).checksum === head.checksum) return record
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+    }
+    if (install.holes.length < HOLES_MAX) install.holes.push(parseDataKey(Buffer.from(key)))
+    return hole
   }
 
   /**
@@ -458,6 +495,8 @@ export class SnapshotReceiver {
     commit.afterUrgentFlush(() => {
       this.#end(install)
       effects.ask({ kind: 'snapshot-close', stream: install.stream, error: undefined })
+      for (const { bucket, key } of install.holes)
+        this.#node.repairs.found(bucket, key, 'a snapshot came without this value', 'snapshot')
       this.#node.log.info('installed a snapshot', {
         partition: header.partition,
         lastIndex: header.lastIndex,

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../base/index.js'
-import type { ClusterId, LogIndex, MemberId, PartitionId, PeerId, Term } from '../../base/index.js'
+import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import {
   ALL_FRONT,
   dataKeyOn,
@@ -7,21 +7,26 @@ import {
   decodeSides,
   decodeValueRecord,
   isDataKey,
+  parseDataKey,
   replicaStateKey,
   sidesKey,
   verifiedPayload
 } from '../../core/disk-format/index.js'
+import { isValueRecord } from '../../core/kv/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
-import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
+import { encodeSnapshotFrame, SNAPSHOT_NOT_VERIFIED } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
 import { DiskError, snapshotLimits } from '../../ports/index.js'
-import type { ReadView } from '../../ports/index.js'
+import type { Damage, DiskEntry, RangeEntry, ReadView, SnapshotFrames } from '../../ports/index.js'
 import { isMember } from '../../core/replication/index.js'
+import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
+import type { Fetched, RecordRepairs } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { watchFilling } from '../persistence/filling-disk.js'
 import type { Replica } from '../replicas/replica.js'
 import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
+import type { VerifiedCopies } from './verified-copies.js'
 
 /**
  * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per
@@ -40,20 +45,22 @@ const READ_BYTES_TARGET = 128 * 1024
  * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data
  * comes from one read view, so that the records match the applied position in the header. The read view
  * is opened when the first frame is requested. So if a stream never begins, no read view stays open.
+ * A damaged record is fetched from another member, and is sent as a hole only if its value is lost.
  * @param configurationAt returns the group's configuration as of a log index
  * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
- * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any
- * replica
- * @throws {DiskError | DecodeError} while iterating. If `problem` returns a reason, an `Error` with that message is
- * thrown.
+ * @param unreadable called with the reason if the state on this disk is damaged beyond single records, so that it
+ * cannot be sent to any replica
+ * @throws {DiskError | DecodeError} while iterating. An `Error` is thrown if `problem` returns a reason, or if
+ * a damaged record cannot be fetched now.
  */
 export async function* snapshotFrames(
   open: () => ReadView,
-  from: { readonly clusterId: ClusterId; readonly partition: PartitionId; readonly term: Term },
+  repairs: Pick<RecordRepairs, 'fetch'>,
+  from: Pick<SnapshotHeader, 'clusterId' | 'partition' | 'term' | 'isVerified'>,
   configurationAt: (index: LogIndex) => LoggedConfiguration,
   problem: () => string | undefined = () => undefined,
   unreadable: (reason: string) => void = () => {}
-): AsyncGenerator<Uint8Array> {
+): SnapshotFrames {
   const disk = open()
   try {
     const record = disk.get(replicaStateKey(from.partition))
@@ -81,6 +88,7 @@ export async function* snapshotFrames(
     }
     yield encodeSnapshotFrame({ kind: 'header', header })
     let recordCount = 0
+    let keyCount = 0
     let records: SnapshotRecord[] = []
     let bytes = 0
     const sides = disk.get(sidesKey())
@@ -89,12 +97,22 @@ export async function* snapshotFrames(
       slice?.range,
       sides === undefined ? ALL_FRONT : decodeSides(sides)
     )) {
-      for await (const entries of disk.range(range, READ_BYTES_TARGET)) {
+      for await (const entries of disk.range(range, READ_BYTES_TARGET, true)) {
         const reason = problem()
         if (reason !== undefined) throw new Error(reason)
-        for (const entry of entries) {
-          if (isDataKey(entry.key)) decodeValueRecord(entry.key, entry.value)
-          else verifiedPayload(entry.key, entry.value)
+        const damages = entries.map(damageOf)
+        const unfetched = damages.filter((damage) => damage !== undefined)
+        let fetched: Fetched[] = []
+        for (const [at, found] of entries.entries()) {
+          if (damages[at] !== undefined && fetched.length === 0)
+            yield (resume) => {
+              fetchAll(repairs, unfetched.splice(0, FETCHED_TOGETHER_MAX), 'snapshot', (all) => {
+                fetched = all
+                resume()
+              })
+            }
+          const entry = damages[at] === undefined ? found : replaced(found, fetched.shift() as Fetched)
+          if (isDataKey(entry.key) && isValueRecord(parseDataKey(entry.key).key)) keyCount++
           const size = entry.key.length + entry.value.length
           if (records.length === FRAME_RECORDS_MAX || (records.length > 0 && bytes + size > FRAME_BYTES_TARGET)) {
             yield encodeSnapshotFrame({ kind: 'records', records })
@@ -107,6 +125,9 @@ export async function* snapshotFrames(
         }
       }
     }
+    // The receiver would refuse it too, but only another master can send a better one.
+    if (slice !== undefined && keyCount !== state.keyCount)
+      throw new DecodeError(`the disk has ${keyCount} of the ${state.keyCount} keys of partition ${from.partition}`)
     if (records.length > 0) yield encodeSnapshotFrame({ kind: 'records', records })
     yield encodeSnapshotFrame({ kind: 'end', recordCount })
   } catch (error) {
@@ -118,13 +139,32 @@ export async function* snapshotFrames(
   }
 }
 
+/** Undefined if the record is intact. @throws {DecodeError} for damage outside the buckets, which has no repair */
+function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
+  if (!isDataKey(key)) {
+    verifiedPayload(key, value)
+    return undefined
+  }
+  try {
+    if (damage === undefined) decodeValueRecord(key, value)
+    return damage
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return { key, reason: error.message, bytes: value }
+  }
+}
+
+/** @throws {Error} if the snapshot has to begin again later */
+function replaced({ key }: DiskEntry, fetched: Fetched): DiskEntry {
+  if (fetched.kind === 'record') return { key, value: fetched.record }
+  if (fetched.kind === 'lost') return { key, value: fetched.hole }
+  throw new Error(unfetchedReason(fetched))
+}
+
 /** Passes the frames of a snapshot on, and counts their bytes in `progress`. */
-export async function* counted(
-  frames: AsyncIterable<Uint8Array>,
-  progress: SnapshotProgress
-): AsyncGenerator<Uint8Array> {
+export async function* counted(frames: SnapshotFrames, progress: SnapshotProgress): SnapshotFrames {
   for await (const frame of frames) {
-    progress.sentBytes += frame.length
+    if (typeof frame !== 'function') progress.sentBytes += frame.length
     yield frame
   }
 }
@@ -145,6 +185,7 @@ interface Transfer {
 /** Sends snapshots to slaves that need entries which are no longer in the master's log. */
 export class SnapshotSender {
   readonly #node: ClusterContext
+  readonly #verified: VerifiedCopies
   /** The members that each partition's state is being sent to. */
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
   /** For each member, the partitions whose snapshots are waiting because all slots for that member are in use. */
@@ -153,15 +194,16 @@ export class SnapshotSender {
   readonly #transfers = new Map<number, Transfer>()
   #lastTransfer = 0
 
-  constructor(node: ClusterContext) {
+  constructor(node: ClusterContext, verified: VerifiedCopies) {
     this.#node = node
+    this.#verified = verified
   }
 
   /**
    * Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member.
    */
   send(partition: PartitionId, to: MemberId): void {
-    const { cluster, replicas, commit, disk, effects, turn } = this.#node
+    const { cluster, replicas, commit, disk, effects, repairs, turn } = this.#node
     const replica = replicas.get(partition)
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
@@ -187,7 +229,8 @@ export class SnapshotSender {
     }
     const frames = snapshotFrames(
       () => disk.readView(),
-      { clusterId, partition, term: replica.group.term },
+      repairs,
+      { clusterId, partition, term: replica.group.term, ...(this.#verified.isWhole(replica) && { isVerified: true }) },
       (index) => replica.group.configurationAt(index),
       problem,
       (reason) => {
@@ -219,6 +262,10 @@ export class SnapshotSender {
     receivers?.delete(to)
     if (receivers?.size === 0) this.#receivers.delete(partition)
     replica.snapshotSent(to, error === undefined, nowMs)
+    if (error?.endsWith(SNAPSHOT_NOT_VERIFIED) === true) {
+      const retry = (): void => replica.memberConnected(to, this.#node.turn.nowMs)
+      if (this.#verified.ensure(replica, retry)) retry()
+    }
     this.#sendNext(to, nowMs)
   }
 

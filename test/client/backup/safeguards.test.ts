@@ -89,6 +89,25 @@ suite('the safeguards of backups', ({ test }) => {
     expect.equal([file, base, keyCount], [path, null, 1])
   })
 
+  test('a lost value fails a backup at once; with --skip-lost it is named, and keeps its older value', async () => {
+    const [base, full, next] = [await backupOfKey(), newPath(), newPath()]
+    let pageCount = 0
+    const withLost: MadeUp = {
+      page: () => {
+        pageCount++
+        return { keys: [{ ...KEY, value: undefined }] }
+      }
+    }
+    expect.match(await run('backup', [full], withLost), /^1 .*key "key" of database 1.*--skip-lost/)
+    expect.is(pageCount, 1)
+    const lost = '"lostCount":1,"lost":[{"db":1,"key":"key"}]'
+    expect.match(await run('backup', [full, '--skip-lost', '--json'], withLost), lost)
+    expect.match(await run('verify', [full, '--json']), lost)
+    expect.match(await run('verify', [full]), /^0 .* 0 keys[^]*lacks them[^]*"key" of database 1/)
+    expect.match(await run('backup', [next, '--skip-lost', '--base', base], withLost), /^0 saved 0 changes among 1 key/)
+    expect.match(await run('restore', [base, next]), /^0 restored 1 key[^]*older value[^]*"key" of database 1/)
+  })
+
   test('a restore exits with 5 if it reads back another value, or an expiry that it has not written', async () => {
     const path = await backupOfKey()
     expect.match(await run('restore', [path]), /^0 /)

@@ -1,0 +1,73 @@
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica.js'
+import type { Scrubber } from '../scrub/scrubber.js'
+
+/**
+ * For this many ms after its end, a verification allows deletions. That covers the steps that waited for it. A later
+ * deletion needs a new one.
+ */
+const VALID_MS = 2000
+/** A copy that was not whole is read again after this many ms, once its repairs have ended. */
+const RETRY_MS = 5000
+
+interface Verification {
+  /** Undefined while the copy is being read. */
+  endedMs: number | undefined
+  isWhole: boolean
+  onWhole: (() => void) | undefined
+}
+
+/**
+ * Lets a master make sure that its own copy is whole, before another copy is deleted (`DESIGN.md`, "The last good
+ * copy"). Reading the copy repairs it, from the other copy if need be. A lost value does not count as damage: the other
+ * copy does not have it either.
+ */
+export class VerifiedCopies {
+  readonly #node: ClusterContext
+  readonly #scrubber: Pick<Scrubber, 'verify'>
+  readonly #last = new WeakMap<Replica, Verification>()
+
+  constructor(node: ClusterContext, scrubber: Pick<Scrubber, 'verify'>) {
+    this.#node = node
+    this.#scrubber = scrubber
+  }
+
+  /** Whether the replica's copy has just been verified. */
+  isWhole(replica: Replica): boolean {
+    const last = this.#last.get(replica)
+    return last?.isWhole === true && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
+  }
+
+  /**
+   * The same, but if not, it also has the copy verified. The caller asks again until the result is true.
+   * @param onWhole called if that verification succeeds, in place of any earlier callback
+   */
+  ensure(replica: Replica, onWhole?: () => void): boolean {
+    const { repairs, turn, log } = this.#node
+    const { partition, machine } = replica
+    const range = machine.slice?.range
+    if (range === undefined || this.isWhole(replica)) return true
+    const last = this.#last.get(replica)
+    if (last !== undefined && last.endedMs === undefined) {
+      last.onWhole = onWhole ?? last.onWhole
+      return false
+    }
+    const isRepeated = last?.isWhole === false
+    if (isRepeated && (turn.nowMs < (last.endedMs ?? 0) + RETRY_MS || repairs.openIn(range).length > 0)) return false
+    const verification: Verification = { endedMs: undefined, isWhole: false, onWhole }
+    this.#last.set(replica, verification)
+    log.info('a master verifies its copy before another one is deleted', { partition })
+    this.#scrubber.verify(partition, (outcome) => {
+      verification.endedMs = turn.nowMs
+      verification.isWhole = outcome === 'whole' || outcome === 'lost'
+      if (verification.isWhole) verification.onWhole?.()
+      else if (outcome === 'interrupted') this.#last.delete(replica)
+      else {
+        log.warn('a copy is not deleted yet, because that of its master is damaged', { partition })
+        // No repair of single records will mend it, so another replica has to lead.
+        if (isRepeated && repairs.openIn(range).length === 0) replica.readFailed('its verification has failed twice')
+      }
+    })
+    return false
+  }
+}
