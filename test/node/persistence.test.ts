@@ -3,10 +3,12 @@ import {
   toBatchNumber,
   toClusterId,
   toLogIndex,
+  toMemberId,
   toNodeName,
   toPartitionId,
   toRevision,
-  toTerm
+  toTerm,
+  Writer
 } from '../../src/base/index.js'
 import { foundMap } from '../../src/core/cluster-map/index.js'
 import {
@@ -15,6 +17,8 @@ import {
   encodeLogStart,
   encodeReplicaState,
   encodeRetired,
+  hardStateKey,
+  logKey,
   logRange,
   logStartKey,
   mapKey,
@@ -30,7 +34,7 @@ import { LogRecords } from '../../src/node/persistence/log-records.js'
 import { DiskError } from '../../src/ports/index.js'
 import { ByteMap } from '../../sim/disk/byte-map.js'
 import { encodeClusterMap } from '../../protocols/cluster/index.js'
-import { decodeLogEntries } from '../../protocols/replication/index.js'
+import { decodeLogEntries, encodeHardState, writeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { NoteDisk } from './note-disk.js'
@@ -157,6 +161,52 @@ suite('a record that cannot be read', ({ test }) => {
       ])
     expect.is(boot(map.epoch).partitions.get(SYSTEM_PARTITION)?.map?.epoch, map.epoch)
     expect.throws(() => boot(map.epoch + 1), /a record of the node itself is damaged/)
+  })
+
+  test('of a log costs only the beginning of the log, if the stored state contains all its entries', () => {
+    const configuration = { index: toLogIndex(2), voters: [toMemberId(1), toMemberId(2)], learners: [toMemberId(3)] }
+    const hardState = { term: toTerm(3), vote: toMemberId(2), commitIndex: toLogIndex(6) }
+    /** The log has entries 1 to `last` in records of three. The state is that of entry 6. */
+    const boot = (last: number, damaged: number, lastWhenStored = last, value = Buffer.alloc(0)): unknown => {
+      const records = [1, 4, 7]
+        .filter((first) => first <= last)
+        .map((first) => {
+          const key = logKey(partition, toLogIndex(first))
+          const entries = [0, 1, 2].map((at): LogEntry => ({
+            index: toLogIndex(first + at),
+            term: toTerm(2),
+            kind: 'noop',
+            payload: value
+          }))
+          return {
+            key,
+            value: first === damaged ? value : withChecksum(key, writeLogEntries(new Writer(), entries).finish())
+          }
+        })
+      const state = encodeReplicaState(partition, {
+        appliedIndex: toLogIndex(6),
+        appliedTerm: toTerm(2),
+        revision: toRevision(1),
+        keyCount: 0,
+        slice: undefined,
+        log: { lastIndex: toLogIndex(lastWhenStored), configuration }
+      })
+      const { group, failure } = loadBoot([
+        { key: hardStateKey(partition), value: withChecksum(hardStateKey(partition), encodeHardState(hardState)) },
+        { key: replicaStateKey(partition), value: state },
+        ...records
+      ]).partitions.get(partition)!
+      if (failure !== undefined) return 'lost'
+      expect.equal(
+        [group.hardState, group.configuration, group.logStart],
+        [hardState, configuration, { index: 6, term: 2 }]
+      )
+      return group.entries.map(({ index }) => index)
+    }
+    expect.equal([boot(9, 1), boot(9, 4), boot(6, 4)], [[7, 8, 9], [7, 8, 9], []])
+    expect.is(boot(9, 7, 6), 'lost', 'written after the state')
+    expect.is(boot(6, 4, 7), 'lost', 'the last record may reach beyond the state')
+    expect.is(boot(9, 1, 9, Buffer.alloc(9)), 'lost', 'its key may be damaged too')
   })
 
   test('of the start of a log does not make the replica look like an earlier replica that was removed', () => {

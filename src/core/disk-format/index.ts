@@ -48,7 +48,7 @@ export {
   encodeWatched,
   type HistoryLabel
 } from './history-records.js'
-export { describeKey, parseDataKey, parseMetaKey, type DataKey, type MetaKey } from './key-parser.js'
+export { describeKey, parseDataKey, parseMetaKey, sequenceOf, type DataKey, type MetaKey } from './key-parser.js'
 export {
   CONFIGURATION_BYTES_MAX,
   KNOWN_ADDRESS_COUNT_MAX,

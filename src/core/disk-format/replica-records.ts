@@ -192,12 +192,24 @@ export interface ReplicaStateRecord {
    * and holds no buckets.
    */
   readonly slice: Slice | undefined
+  /**
+   * With this, a start can do without the log up to `appliedIndex`, if that is damaged. `lastIndex` is where the log
+   * ended when the state was stored, and `configuration` the one at `appliedIndex`. Absent in a replica's first state.
+   */
+  readonly log?:
+    | { readonly lastIndex: LogIndex; readonly configuration: NonNullable<LogStartRecord['configuration']> }
+    | undefined
 }
 
 export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRecord): Buffer {
-  const { slice } = state
+  const { slice, log } = state
   return encodeWithChecksum(replicaStateKey(partition), (writer) => {
     writer.uint(1, state.appliedIndex).uint(2, state.appliedTerm).uint(3, state.revision).uint(4, state.keyCount)
+    if (log !== undefined) {
+      writer.uint(12, log.lastIndex).uint(13, log.configuration.index)
+      for (const member of log.configuration.voters) writer.uint(14, member)
+      for (const member of log.configuration.learners) writer.uint(15, member)
+    }
     if (slice === undefined) return
     writer
       .uint(5, slice.range.first)
@@ -226,8 +238,11 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
     const numbers: Array<number | undefined> = []
     let keyCounts: number[] | undefined
     let catalog: Catalog | undefined
+    const members = { voters: [] as MemberId[], learners: [] as MemberId[] }
     for (let field = reader.field(); field !== 0; field = reader.field()) {
-      if (field <= 8 || field === 10) numbers[field] = reader.uint()
+      if (field <= 8 || field === 10 || field === 12 || field === 13) numbers[field] = reader.uint()
+      else if (field === 14) members.voters.push(readMemberId(reader))
+      else if (field === 15) members.learners.push(readMemberId(reader))
       else if (field === 9) keyCounts = readKeyCounts(reader.message())
       else if (field === 11) catalog = readCatalog(reader.message())
       else reader.skip()
@@ -236,7 +251,13 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       appliedIndex: toLogIndex(required(numbers[1], 'applied index')),
       appliedTerm: toTerm(required(numbers[2], 'applied term')),
       revision: toRevision(required(numbers[3], 'revision')),
-      keyCount: required(numbers[4], 'key count')
+      keyCount: required(numbers[4], 'key count'),
+      ...(numbers[12] !== undefined && {
+        log: {
+          lastIndex: toLogIndex(numbers[12]),
+          configuration: { index: toLogIndex(required(numbers[13], 'configuration')), ...members }
+        }
+      })
     }
     const range = rangeFrom(numbers[5], numbers[6])
     if (range === undefined) return { ...state, slice: undefined }

@@ -53,6 +53,7 @@ import type {
   LogStartRecord,
   MetaKey,
   NodeRecord,
+  ReplicaStateRecord,
   RetiredRecord,
   Sides
 } from '../../core/disk-format/index.js'
@@ -94,6 +95,8 @@ export interface PartitionBoot {
    * may run.
    */
   readonly failure: string | undefined
+  /** Present if the log's beginning was left out because it is damaged: why. The new start is not on the disk yet. */
+  readonly droppedLog?: string
 }
 
 /** The records of a partition that stores keys. Unlike the system partition, it always has buckets. */
@@ -168,7 +171,10 @@ class PartitionLoader {
     readonly first: LogIndex
     readonly entries: readonly LogEntry[]
     readonly bytes: number
+    /** Why the record cannot be read. It has no `entries` then. */
+    readonly damage?: string
   }> = []
+  state: ReplicaStateRecord | undefined
   readonly sessions: Session[] = []
   readonly #partition: PartitionId
 
@@ -197,10 +203,37 @@ class PartitionLoader {
   }
 
   /**
+   * Lets the log begin after the stored state if only records are damaged whose entries that state contains. To Raft,
+   * this is a compaction. Any other damaged record may have entries that only this replica's vote protects.
+   * @returns why the log was shortened, if it was
+   */
+  #dropDamagedBeginning(): string | undefined {
+    const at = this.logRecords.findLastIndex(({ damage }) => damage !== undefined)
+    const { first = 0, damage } = this.logRecords[at] ?? {}
+    if (damage === undefined) return undefined
+    const { state, appliedIndex } = this
+    // A record that begins with an applied entry was written no later than the state.
+    const last = Math.min((this.logRecords[at + 1]?.first ?? Infinity) - 1, state?.log?.lastIndex ?? Infinity)
+    const isContained = first <= appliedIndex && last <= appliedIndex
+    if (
+      !isContained ||
+      state?.log === undefined ||
+      this.installing !== undefined ||
+      appliedIndex < this.logStart.index
+    ) {
+      this.failure ??= damage
+      return undefined
+    }
+    this.logStart = { index: appliedIndex, term: state.appliedTerm, configuration: state.log.configuration }
+    return damage
+  }
+
+  /**
    * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first
    * index on, because the log may have been truncated at that index before the record was written (`LogRecords`).
    */
   finish(map: ClusterMap | undefined): PartitionBoot {
+    const droppedLog = this.#dropDamagedBeginning()
     const entries: LogEntry[] = []
     const records: LogRecordSpan[] = []
     for (const run of this.logRecords) {
@@ -254,7 +287,17 @@ class PartitionLoader {
       term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     if (failure !== undefined)
       return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
-    return { group, records, revision: this.revision, slice, sessions: this.sessions, map, isRetired, failure }
+    return {
+      group,
+      records,
+      revision: this.revision,
+      slice,
+      sessions: this.sessions,
+      map,
+      isRetired,
+      failure,
+      ...(droppedLog !== undefined && { droppedLog })
+    }
   }
 }
 
@@ -267,7 +310,9 @@ class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
       loadPartitionRecord(loader, meta, key, value)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      loader.failure ??= error.message
+      // The disk gives an empty value if the key is intact. Otherwise the record may belong anywhere in the log.
+      if (meta.kind !== 'log' || value.length > 0) loader.failure ??= error.message
+      else loader.logRecords.push({ first: meta.firstIndex, entries: [], bytes: value.length, damage: error.message })
     }
   }
 }
@@ -518,6 +563,7 @@ function loadPartitionRecord(
       return
     case 'replica-state': {
       const state = decodeReplicaState(meta.partition, value)
+      into.state = state
       into.appliedIndex = state.appliedIndex
       into.revision = state.revision
       into.slice = state.slice

@@ -9,6 +9,7 @@ import {
   verifiedPayload,
   withChecksum
 } from '../../core/disk-format/index.js'
+import type { LogStartRecord } from '../../core/disk-format/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { DiskReader } from '../../ports/index.js'
 import type { GroupEffects, LogReader } from '../../core/replication/index.js'
@@ -99,11 +100,14 @@ export class LogRecords {
       this.#commit.putParts(key, parts)
       this.#add({ first: first.index, last: last.index, bytes: parts.reduce((sum, { length }) => sum + length, 0) })
     }
-    if (logStart !== undefined) {
-      this.#commit.put(logStartKey(this.#partition), encodeLogStart(this.#partition, logStart))
-      this.#dropHead(logStart.index)
-    }
+    if (logStart !== undefined) this.storeStart(logStart)
     return isUrgent
+  }
+
+  /** Stores where the log begins, and deletes the records before that. */
+  storeStart(logStart: LogStartRecord): void {
+    this.#commit.put(logStartKey(this.#partition), encodeLogStart(this.#partition, logStart))
+    this.#dropHead(logStart.index)
   }
 
   /**
@@ -128,6 +132,11 @@ export class LogRecords {
         return { lastIndex: last, entries: undefined }
       }
     }
+  }
+
+  /** The last entry of the record that begins at `first`, or undefined if there is no such record any more. */
+  lastOf(first: LogIndex): LogIndex | undefined {
+    return this.#spans.find((span) => span.first === first)?.last
   }
 
   #spanOf(index: LogIndex): LogRecordSpan {

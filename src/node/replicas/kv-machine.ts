@@ -541,6 +541,7 @@ export class KvMachine implements Machine {
       encodeReplicaState(this.partition, {
         appliedIndex: applied.index,
         appliedTerm: applied.term,
+        log: applied.log,
         revision: this.#state.revision,
         keyCount: this.#state.keyCount,
         slice: this.#state.slice

@@ -1,11 +1,14 @@
 import type { LogIndex, PartitionId, Revision, Slice, Term } from '../../base/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
+import type { ReplicaStateRecord } from '../../core/disk-format/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 
 /** The log position that a replica's state has reached. */
 export interface AppliedPosition {
   readonly index: LogIndex
   readonly term: Term
+  /** Stored with the state. */
+  readonly log?: ReplicaStateRecord['log']
 }
 
 /**

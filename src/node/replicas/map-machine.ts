@@ -96,6 +96,7 @@ export class MapMachine implements Machine {
       encodeReplicaState(this.partition, {
         appliedIndex: applied.index,
         appliedTerm: applied.term,
+        log: applied.log,
         revision: this.revision,
         keyCount: 0,
         slice: undefined

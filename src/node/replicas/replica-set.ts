@@ -501,6 +501,13 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     if (boot.group.configuration === undefined && boot.failure === undefined)
       commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
     const records = new LogRecords(partition, commit, boot.records)
+    if (boot.droppedLog !== undefined) {
+      this.#node.log.warn('the beginning of a log is damaged, and is dropped because the state contains it', {
+        partition,
+        reason: boot.droppedLog
+      })
+      records.storeStart({ ...boot.group.logStart, configuration })
+    }
     const replica = new Replica(
       this.#replicaParts,
       listener,

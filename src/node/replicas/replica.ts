@@ -80,6 +80,8 @@ export class Replica {
   #recordsBatch: BatchNumber
   /** The index of the last applied entry whose changes are durable in the stored state. */
   #durableApplied: LogIndex
+  /** The last entry of the newest log record that is known to be damaged. */
+  #droppedIndex = toLogIndex(0)
   #failure: string | undefined
   /** Whether it has stopped at an entry that this version cannot decode, and so has an intact log and intact keys. */
   #hasStoppedWithKeys = false
@@ -570,7 +572,8 @@ export class Replica {
   }
 
   #storeState(applied: AppliedPosition): void {
-    this.machine.store(applied)
+    const { lastIndex } = this.#group
+    this.machine.store({ ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } })
     this.#stateBatch = this.#parts.commit.gathering
     const hasShrunk = this.#unstored.hasShrunk(this.machine.storedBytes)
     this.#parts.commit.afterNextFlush(() => {
@@ -666,7 +669,18 @@ export class Replica {
     return this.#retention.isUrgent
   }
 
+  /**
+   * A record of the log is damaged on the disk. The log up to its end is dropped as soon as the stored state contains
+   * it. Until then, its entries are in memory.
+   */
+  dropLogRecord(first: LogIndex): void {
+    this.#droppedIndex = toLogIndex(Math.max(this.#droppedIndex, this.#records.lastOf(first) ?? 0))
+    if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
+  }
+
   #compact(): void {
+    if (this.#droppedIndex >= this.#group.firstIndex && this.#droppedIndex <= this.#durableApplied)
+      this.#touch().compact(this.#droppedIndex)
     if (releasesEntries(this.partition))
       this.#group.release(this.#retention.releasable(this.#durableApplied, this.#group))
     const upTo = this.#retention.compactable(this.#durableApplied, this.#group)
