@@ -1,10 +1,11 @@
 import { assert, describeKvError } from '../base/index.js'
 import type { Bucket, Epoch, MemberId, PartitionId, PeerId } from '../base/index.js'
+import { isDataKey, KEY_PREFIX, parseDataKey, parseMetaKey, sequenceOf } from '../core/disk-format/index.js'
 import type { AppliedCommand } from '../core/kv/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
-import type { Completion, StoreCall, TimeEstimate } from '../ports/index.js'
+import type { Completion, Damage, StoreCall, TimeEstimate } from '../ports/index.js'
 import type { NodeParts, PartListener } from './assembly.js'
 import type { Admission, Joining } from './cluster/admission.js'
 import type { Hello } from './connections/link.js'
@@ -204,6 +205,20 @@ export function takeCall(parts: NodeParts, call: StoreCall): void {
   else parts.store.take(call)
 }
 
+/** Gives a damaged record to the part that can repair it or do without it. */
+function takeDamage(parts: NodeParts, { key, reason }: Damage): void {
+  if (isDataKey(key)) {
+    const record = parseDataKey(key)
+    // The bucket's other side is about to be deleted, or is checked again when it is read.
+    if (parts.sides.dataKey(record.bucket, record.key).equals(key))
+      parts.repairs.found(record.bucket, record.key, reason, 'disk')
+  } else if (key[0] === KEY_PREFIX.historyChanges) parts.watches.dropChunk(sequenceOf(key), reason)
+  else if (key[0] === KEY_PREFIX.log) {
+    const meta = parseMetaKey(key)
+    if (meta.kind === 'log') parts.replicas.get(meta.partition)?.dropLogRecord(meta.firstIndex)
+  }
+}
+
 /**
  * A step of background work has finished. Tells the part that is responsible for that work, so that it can continue.
  */
@@ -217,6 +232,9 @@ export function completed(parts: NodeParts, completion: Completion, nowMs: numbe
       return
     case 'ranges-read':
       parts.ranges.completed(completion)
+      return
+    case 'damage-found':
+      for (const damage of completion.found) takeDamage(parts, damage)
       return
     case 'large-page-due':
       parts.queries.scans.answerLargePage()

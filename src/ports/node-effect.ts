@@ -83,6 +83,9 @@ export class EffectRunner implements Effects {
     this.#disk = disk
     this.#transport = transport
     this.#deliver = deliver
+    disk.reportDamageTo?.((found) => {
+      deliver({ kind: 'work-done', completion: { kind: 'damage-found', found } })
+    })
   }
 
   ask(effect: NodeEffect): void {

@@ -2,7 +2,7 @@ import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ApiCall } from './api-calls.js'
 import type { AnswerCallback, NearbyRequest, NearbyValue } from './node-api.js'
-import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
+import type { Damage, DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
@@ -68,6 +68,8 @@ export type Completion =
       readonly job: number
       readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode; readonly reason: string }
     }
+  /** The disk has found these records by itself (`Disk.reportDamageTo`). */
+  | { readonly kind: 'damage-found'; readonly found: readonly Damage[] }
   /** The next of the large pages that scans have read may be answered. */
   | { readonly kind: 'large-page-due' }
   /** The state for an outgoing snapshot could not be read from the disk. */

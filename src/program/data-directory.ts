@@ -72,7 +72,10 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     )
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
-    disk.reportMissingFiles() // in the background, because its time grows with the data
+    // Only until the first one is found, because the time for all of them grows with the data.
+    await new Promise<void>((resolve) => {
+      disk.findLostValues(resolve)
+    })
     return { disk, identity, name, boot, configurationBefore }
   } catch (error) {
     await disk.close()

@@ -220,8 +220,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'The cleaner moves a value that it could not read.',
     HONEST,
     'cleaner',
-    'error !== undefined || moves.length === 0',
-    'moves.length === 0'
+    '!loader.damaged.has(key)',
+    'key.length > 0'
   ),
   mutant(
     'orphaned-lists-kept',

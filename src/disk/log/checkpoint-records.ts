@@ -100,12 +100,39 @@ export function putReferrers(operations: readonly DiskOperation[], checkpoint: P
   })
 }
 
+const LENGTH_FIELD = 2
+
+/**
+ * How long a segment was when it ended. This is the first of the segment's lists, without any key, so it is deleted
+ * with them.
+ */
+export function putLength({ segment, offset }: Position): DiskOperation {
+  const key = referrersKey(segment)
+  return {
+    kind: 'put',
+    key,
+    value: encodeWithChecksum(key, (writer) => {
+      writer.uint(LENGTH_FIELD, offset)
+    })
+  }
+}
+
+/** In bytes; 0 if the segment was emptied. @throws {DiskError} */
+export function readLength(database: Pick<Disk, 'get'>, segment: number): number {
+  const key = referrersKey(segment)
+  const record = database.get(key)
+  if (record === undefined) return 0
+  return decodeOrCorrupt(() =>
+    decodeWithChecksum(key, record, (reader) => (reader.field() === LENGTH_FIELD ? reader.uint() : 0))
+  )
+}
+
 /** @throws {DiskError} */
 export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] =>
   decodeOrCorrupt(() =>
     decodeWithChecksum(key, value, (reader) => {
       const list: Referrer[] = []
-      while (reader.field() !== 0)
+      while (reader.field() === 1)
         list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
       return list
     })

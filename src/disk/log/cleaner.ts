@@ -1,7 +1,7 @@
 import { keyText } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
-import { DamageError, DiskError } from '../../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../../ports/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { Damage, Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../../ports/index.js'
 import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
 import { attempt } from './errors.js'
@@ -72,6 +72,8 @@ interface Emptying {
   /** `LogWriter.appendedBytes` at the last step. */
   appendedBytes: number
   hasMoved: boolean
+  /** Why a live value could not be read. The segment then stays, but its other values are moved. */
+  damage?: string | undefined
 }
 
 const listsRead = (first: number, last: number, countMax: number): RangeRead => ({
@@ -97,6 +99,7 @@ export class Cleaner {
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #log: Logger
+  readonly #damaged: (found: readonly Damage[]) => void
   /** The segments that this round has yet to survey, the oldest last. */
   #round: number[] = []
   /** The segment that this round has looked at before the present one. */
@@ -123,7 +126,16 @@ export class Cleaner {
   #filledCount = 0
   readonly #reported = new Set<number>()
 
-  constructor(writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
+  /** @param damaged called with live values that cannot be read, in each round that meets them */
+  constructor(
+    writer: LogWriter,
+    database: Disk,
+    files: SegmentFiles,
+    options: SegmentLogOptions,
+    log: Logger,
+    damaged: (found: readonly Damage[]) => void
+  ) {
+    this.#damaged = damaged
     this.#writer = writer
     this.#database = database
     this.#lookups = {
@@ -174,7 +186,9 @@ export class Cleaner {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop() as number
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
-      if (segments.isSettled(segment, segments.checkpoint)) {
+      // A quiet log's newest segment may never be settled, but lists without a file can come before it.
+      const followsGap = this.#quietTicks >= QUIET_TICKS && this.#previous + 1 < segment
+      if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
         return
       }
@@ -191,7 +205,7 @@ export class Cleaner {
     const { segments, overlay } = this.#writer
     const { checkpoint } = segments
     this.#isWorking = true
-    const reads = [listsRead(segment, segment, NO_LIMIT)]
+    const reads = [listsRead(segment, segment, segments.isSettled(segment, checkpoint) ? NO_LIMIT : 1)]
     if (hasFile && this.#previous + 1 < segment) reads.push(listsRead(this.#previous + 1, segment - 1, 1))
     this.#database.readRanges(reads, (found) => {
       this.#continue(segment, () => {
@@ -253,9 +267,9 @@ export class Cleaner {
 
   /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
   #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
-    const liveBytesMax = this.#mayMoveFrom(segment)
-      ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
-      : 0
+    const writtenBytes = attempt(() => this.#writer.segments.writtenBytes(segment))
+    if (writtenBytes instanceof DiskError) return true // if the file is gone, that reports its keys
+    const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * writtenBytes : 0
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
@@ -328,14 +342,16 @@ export class Cleaner {
       })
     }
     loader.later((error) => {
-      const [damage] = loader.damaged.values()
-      if (error !== undefined || moves.length === 0) done(error)
-      else if (damage !== undefined) done(new DamageError(damage))
+      const damaged = error === undefined ? [...loader.damaged.values()] : []
+      if (damaged.length > 0) this.#damaged(damaged)
+      emptying.damage ??= damaged[0]?.reason
+      const intact = moves.filter(({ key }) => !loader.damaged.has(key))
+      if (error !== undefined || intact.length === 0) done(error)
       else
         this.#append(
           segment,
           (record) => {
-            isMoved = attempt(() => this.#addMoves(record, segment, moves))
+            isMoved = attempt(() => this.#addMoves(record, segment, intact))
           },
           done
         )
@@ -373,8 +389,9 @@ export class Cleaner {
     return true
   }
 
-  /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. */
-  #release({ segment, lists, hasMoved }: Emptying): true {
+  /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. @throws {DiskError} */
+  #release({ segment, lists, hasMoved, damage }: Emptying): true {
+    if (damage !== undefined) throw new DiskError('corrupt', damage)
     const { segments, overlay } = this.#writer
     overlay.add(lists.map(({ key }) => ({ kind: 'delete', key })))
     segments.emptying = undefined

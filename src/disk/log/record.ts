@@ -98,8 +98,14 @@ function claimedPosition(salt: number, file: Buffer, offset: number): Position |
 /**
  * The record at a position. Undefined if none is there, or it is incomplete, damaged, misplaced, or left from the
  * file's earlier use.
+ * @param wasDurable whether the record is known not to be torn. Damaged extents are then left to their readers
  */
-export function decodeRecord(salt: number, file: Buffer, at: Position): LogRecord | undefined {
+export function decodeRecord(
+  salt: number,
+  file: Buffer,
+  at: Position,
+  wasDurable: () => boolean
+): LogRecord | undefined {
   const claimed = claimedPosition(salt, file, at.offset)
   if (claimed === undefined || claimed.segment !== at.segment || claimed.offset !== at.offset) return undefined
   const start = at.offset + HEADER_BYTES + file.readUInt32BE(at.offset + EXTENTS_BYTES)
@@ -112,7 +118,8 @@ export function decodeRecord(salt: number, file: Buffer, at: Position): LogRecor
   const own = operations
     .flatMap(extentsOf)
     .filter(({ segment, offset }) => segment === at.segment && offset > at.offset)
-  if (own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)) return undefined
+  const hasDamagedValue = own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)
+  if (hasDamagedValue && !wasDurable()) return undefined
   return {
     at,
     next: after(at.segment, end, file.readUInt32BE(at.offset + IS_LAST) === 1),

@@ -25,16 +25,20 @@ export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<
       'corrupt',
       `${files.nameOf(end.segment)} has ${file.length} bytes, and had at least ${end.offset}`
     )
-  for (let record = decodeRecord(salt, file, end); record !== undefined; record = decodeRecord(salt, file, end)) {
+  const hasLater = (): boolean => {
+    const later = files.list().filter((segment) => segment > end.segment)
+    return (
+      hasRecordAfter(salt, file, end) ||
+      later.some((segment) => segment > end.segment + 1 || hasRecordAfter(salt, readWhole(files, segment), end))
+    )
+  }
+  const next = (): LogRecord | undefined => decodeRecord(salt, file, end, hasLater)
+  for (let record = next(); record !== undefined; record = next()) {
     yield record
     if (record.next.segment !== end.segment) file = readWhole(files, record.next.segment)
     end = record.next
   }
-  const later = files.list().filter((segment) => segment > end.segment)
-  if (
-    hasRecordAfter(salt, file, end) ||
-    later.some((segment) => segment > end.segment + 1 || hasRecordAfter(salt, readWhole(files, segment), end))
-  ) {
+  if (hasLater()) {
     throw new DiskError(
       'corrupt',
       `${files.nameOf(end.segment)} has no intact record at byte ${end.offset}, although later ones are there`

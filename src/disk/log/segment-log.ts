@@ -1,5 +1,4 @@
 import type { Logger } from '../../base/index.js'
-import { describeKey } from '../../core/disk-format/index.js'
 import { DiskError } from '../../ports/index.js'
 import type {
   Damage,
@@ -16,10 +15,10 @@ import type {
 } from '../../ports/index.js'
 import { Cleaner } from './cleaner.js'
 import { attempt } from './errors.js'
-import { findMissingFiles } from './missing-files.js'
+import { LostValues } from './lost-values.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { headOf } from './reference.js'
+import { headOf, piecesOf } from './reference.js'
 import { loadedValue, LogReadView, storedValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
@@ -46,7 +45,9 @@ export class SegmentLog implements Disk {
   readonly #parts: SegmentLogParts
   readonly #writer: LogWriter
   readonly #cleaner: Cleaner
-  hasUnreportedDamage = false
+  #listener: ((found: readonly Damage[]) => void) | undefined
+  /** Calls the listener with what `findLostValues` has found, and goes on with the search. */
+  #reportLost: (() => void) | undefined
   #tickCount = 0
 
   /**
@@ -61,10 +62,19 @@ export class SegmentLog implements Disk {
     this.#writer = new LogWriter(database, files, options, freshSalt, () => {
       this.#cleaner.checkpointed()
     })
-    this.#cleaner = new Cleaner(this.#writer, database, files, options, log)
+    this.#cleaner = new Cleaner(this.#writer, database, files, options, log, (found) => {
+      this.#listener?.(found)
+    })
   }
 
-  reportDamageTo(_listener: (found: readonly Damage[]) => void): void {}
+  get hasUnreportedDamage(): boolean {
+    return this.#reportLost !== undefined
+  }
+
+  reportDamageTo(listener: (found: readonly Damage[]) => void): void {
+    this.#listener = listener
+    if (this.#reportLost !== undefined) this.#parts.files.readLater([], this.#reportLost)
+  }
 
   get(key: Uint8Array): Uint8Array | undefined {
     return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))
@@ -104,8 +114,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Loads an entry of `LogReadView.storedRange` for a node's start. A damaged value is reported, and comes back empty.
-   * No record is valid like that, so only the replica that it belongs to is given up.
+   * Loads an entry of `LogReadView.storedRange` for a node's start. A value whose bytes in a segment are damaged is
+   * reported, and comes back empty. A damaged reference comes back as it is. No record is valid in either form.
    * @throws {DiskError} for other failures than damage
    */
   loadOrReport({ key, value }: DiskEntry): DiskEntry {
@@ -113,30 +123,29 @@ export class SegmentLog implements Disk {
     if (!(loaded instanceof DiskError)) return { key, value: loaded }
     if (loaded.code !== 'corrupt') throw loaded
     this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })
-    return { key, value: UNREADABLE }
+    return { key, value: attempt(() => piecesOf({ key, value })) instanceof DiskError ? value : UNREADABLE }
   }
 
   /**
-   * Logs an error for each file that is needed and was missing at the start. To be called after the first write; other
-   * work may go on meanwhile.
+   * Begins the search for the values of missing and shortened files. To be called once, at the start. The search waits
+   * for the listener of `reportDamageTo`, and other work may go on meanwhile.
+   * @param known called, perhaps at once, as soon as `hasUnreportedDamage` says whether there are any
    */
-  reportMissingFiles(done = (): void => {}): void {
+  findLostValues(known = (): void => {}): void {
     const { database, files, log } = this.#parts
-    findMissingFiles(
-      this.#writer,
-      database,
-      (segment, key) => {
-        log.error(
-          'a file of the log is missing, so its values cannot be read here: put it back, or replace this node',
-          { file: files.nameOf(segment), neededBy: describeKey(key) }
-        )
-      },
-      (error) => {
-        if (error !== undefined)
-          log.warn('the search for missing files of the log has failed', { reason: error.message })
-        done()
+    const search = new LostValues(this.#writer, database, files, log)
+    const take = (found: readonly Damage[]): void => {
+      const report = (): void => {
+        this.#listener?.(found)
+        search.next(take)
       }
-    )
+      this.#reportLost = found.length === 0 ? undefined : report
+      if (this.#listener !== undefined) this.#reportLost?.()
+    }
+    search.next((found) => {
+      take(found)
+      known()
+    })
   }
 
   freeBytes(pendingBytes = 0): number {

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.js'
 import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.js'
 import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../../ports/index.js'
-import { putCheckpoint, putReferrers, readCheckpoint } from './checkpoint-records.js'
+import { putCheckpoint, putLength, putReferrers, readCheckpoint } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
 import { Overlay } from './overlay.js'
 import { encodeRecord } from './record.js'
@@ -52,6 +52,8 @@ export class LogWriter {
   readonly #clears = new Map<Clear, Position | undefined>()
   /** What has to be durable before the first job. Until that job comes, the disk is only read. */
   readonly #preparations: Array<(done: DiskDone) => void> = []
+  /** Those of the segments that have ended since the last checkpoint began. */
+  readonly #lengths: DiskOperation[] = []
   #hasBegun = false
   #isAppending = false
   #isCheckpointing = false
@@ -203,7 +205,8 @@ export class LogWriter {
     }
   }
 
-  #apply({ operations, encoded, next }: LogRecord): void {
+  #apply({ at, parts, operations, encoded, next }: LogRecord): void {
+    if (next.segment !== at.segment) this.#lengths.push(putLength({ ...at, offset: at.offset + sizeOf(parts) }))
     this.overlay.add(operations, encoded)
     this.segments.advance(next)
   }
@@ -264,7 +267,7 @@ export class LogWriter {
     const changes = overlay.take()
     this.#isCheckpointing = true
     this.#database.write(
-      changes.concat(putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
+      changes.concat(this.#lengths.splice(0), putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
       (error) => {
         this.#isCheckpointing = false
         if (error === undefined) {

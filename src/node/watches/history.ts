@@ -246,7 +246,13 @@ export class History {
     return { ...span, upTo, changes }
   }
 
-  /** Reads a chunk. If that fails, the chunk is dropped, and watches get its changes from another node. */
+  /** Deletes a chunk that cannot be read. Watches get its changes from another node. */
+  dropChunk(sequence: number, reason: string): void {
+    this.#node.log.warn('a part of the history for watches cannot be read, and is dropped', { sequence, reason })
+    this.keepOnly((chunk) => chunk.sequence !== sequence)
+  }
+
+  /** Reads a chunk, and drops it if that fails. */
   #load(chunk: Chunk): ChangeSpan | undefined {
     try {
       const record =
@@ -257,11 +263,7 @@ export class History {
       return decodeHistoryChanges(chunk.sequence, record)
     } catch (error) {
       if (!(error instanceof DecodeError) && !(error instanceof DiskError)) throw error
-      this.#node.log.warn('a part of the history for watches cannot be read, and is dropped', {
-        sequence: chunk.sequence,
-        reason: error.message
-      })
-      this.keepOnly((other) => other !== chunk)
+      this.dropChunk(chunk.sequence, error.message)
       return undefined
     }
   }

@@ -79,6 +79,11 @@ export class WatchService implements ChangeListener {
     return { watches: this.#watches.count, pulls: this.#pulls.count, pullsOfOthers: this.#server.pullCount }
   }
 
+  /** See `History.dropChunk`. */
+  dropChunk(sequence: number, reason: string): void {
+    this.#history.dropChunk(sequence, reason)
+  }
+
   get diskUse(): DiskUse {
     return this.#history.diskUse
   }

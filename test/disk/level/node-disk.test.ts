@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { silentLogger } from '../../../src/base/index.js'
+import { KEY_PREFIX } from '../../../src/core/disk-format/index.js'
+import { attempt } from '../../../src/disk/log/errors.js'
+import { REFERRERS_RANGE } from '../../../src/disk/log/index.js'
 import { DiskError } from '../../../src/ports/index.js'
 import { openNodeDisk } from '../../../src/disk/level/index.js'
 import type { NodeDisk } from '../../../src/disk/level/index.js'
@@ -70,9 +72,11 @@ suite('the log in real files', ({ test }) => {
     expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'd'])
   })
 
-  test('damage before the tail, and a missing file, are refused by name', async () => {
-    const directory = await written(true)
-    damage(directory, 'b')
+  test('before the tail, a damaged value costs only itself, and a damaged header or a missing file is refused by name', async () => {
+    const [directory, other] = [await written(true), await written(true)]
+    damage(other, 'b')
+    expect.equal(await lettersOf(await open(other)), ['a', '?', 'c'])
+    writeFileSync(firstSegment(directory), readFileSync(firstSegment(directory)).fill(0, 0, 1))
     expect.match(
       await refusal(open(directory)),
       /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/
@@ -81,7 +85,7 @@ suite('the log in real files', ({ test }) => {
     expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
   })
 
-  test('a missing old file is reported by name before anybody reads it, but only if a key needs it', async () => {
+  test('the live keys of missing and shortened files are reported before any read, and the files go once the keys have', async () => {
     const directory = temporaryDirectory()
     const before = await openNodeDisk(directory, { segmentBytes: 64 * 1024 })
     let count = 0
@@ -96,23 +100,42 @@ suite('the log in real files', ({ test }) => {
     )
     await before.close()
     for (const segment of [1, 3]) rmSync(join(directory, 'log', `000000000${segment}.segment`))
-    const files: unknown[] = []
-    const disk = await openNodeDisk(directory, {
-      log: {
-        ...silentLogger,
-        error: (_, fields) => {
-          files.push(fields?.['file'])
-        }
-      }
-    })
-    await write(disk, ...Array.from({ length: count }, (_, key) => remove(String(key + 2))))
-    const report = (): Promise<void> =>
-      new Promise((resolve) => {
-        disk.reportMissingFiles(resolve)
+    truncateSync(join(directory, 'log', '0000000002.segment'), 80_000)
+    const start = async (): Promise<NodeDisk> => {
+      const disk = await openNodeDisk(directory, { segmentBytes: 64 * 1024 })
+      await write(disk, remove('0'))
+      await new Promise<void>((resolve) => {
+        disk.findLostValues(resolve)
       })
-    await report()
-    expect.equal(files, [firstSegment(directory)])
-    await Promise.all([report(), disk.close()])
+      return disk
+    }
+    const disk = await start()
+    expect.ok(disk.hasUnreportedDamage)
+    const found = new Set<string>()
+    disk.reportDamageTo((damaged) => {
+      for (const { key } of damaged) found.add(text(key) ?? '')
+    })
+    await eventually('all are reported', () => !disk.hasUnreportedDamage)
+    const unreadable = Array.from({ length: count }, (_, key) => String(key)).filter(
+      (key) => key !== '0' && attempt(() => disk.get(Buffer.from(key))) instanceof DiskError
+    )
+    expect.ok(unreadable.length >= 3)
+    expect.equal([...found].sort(), unreadable.sort())
+    found.clear()
+    await eventually('the cleaner reports a key of a missing file too', () => {
+      disk.tick(true)
+      return found.has('1')
+    })
+    await write(disk, ...Array.from({ length: count }, (_, key) => put(String(key), 'new')))
+    await eventually('the short file and all lists of the three are gone', async () => {
+      disk.tick(true)
+      const lists = await disk.database.scan({ ...REFERRERS_RANGE, to: Buffer.of(KEY_PREFIX.referrers, 0, 0, 0, 4) })
+      return lists.length === 0 && !readdirSync(join(directory, 'log')).includes('0000000002.segment')
+    })
+    await disk.close()
+    const healed = await start()
+    expect.not.ok(healed.hasUnreportedDamage)
+    await healed.close()
   })
 
   test('a damaged value is reported by name, and the others are still served', async () => {

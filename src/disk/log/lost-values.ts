@@ -1,0 +1,116 @@
+import type { Logger } from '../../base/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { Damage, Disk, DiskEntry, KeyRange, SegmentFiles } from '../../ports/index.js'
+import { decodeReferrers, readLength, referrersRange, segmentOfList } from './checkpoint-records.js'
+import { attempt } from './errors.js'
+import { divideAfter } from './range-reads.js'
+import { damageOf, isExtent, piecesOf } from './reference.js'
+import { storedValue } from './read-view.js'
+import type { LogWriter } from './writer.js'
+
+/** Most gaps between the files' numbers have no lists, so this many are looked at together. */
+const RANGES_MAX = 64
+/** One step looks up this many keys, because lookups block the event loop. */
+const LOOKUPS = 512
+
+/** The lists of segments whose files have lost their bytes from `sizeBytes` on. */
+interface Suspect extends KeyRange {
+  /** Undefined if the files are missing. */
+  readonly sizeBytes?: number
+}
+
+/**
+ * Finds the keys whose values are in files that are missing or too short. A gap in the files' numbers does not show
+ * that there are any, and neither does a list without a file: a crash leaves those of segments that were just emptied.
+ */
+export class LostValues {
+  readonly #writer: LogWriter
+  readonly #database: Disk
+  readonly #files: SegmentFiles
+  readonly #log: Logger
+  readonly #suspects: Suspect[] = []
+  /** The list in progress, with the keys that have not been looked up yet. */
+  #list: { readonly segment: number; readonly sizeBytes: number | undefined; readonly keys: Uint8Array[] } | undefined
+  readonly #logged = new Set<number>()
+
+  /** Takes one lookup and one size for each file. */
+  constructor(writer: LogWriter, database: Disk, files: SegmentFiles, log: Logger) {
+    this.#writer = writer
+    this.#database = database
+    this.#files = files
+    this.#log = log
+    let first = 1
+    for (const segment of writer.segments.inUse) {
+      if (first < segment) this.#suspects.push(referrersRange(first, segment - 1))
+      first = segment + 1
+      if (segment >= writer.segments.checkpoint.segment) break // the replay has read the others
+      const [sizeBytes, length] = [attempt(() => files.sizeOf(segment)), attempt(() => readLength(database, segment))]
+      if (sizeBytes instanceof DiskError) this.#suspects.push(referrersRange(segment, segment))
+      else if (length instanceof DiskError || sizeBytes < length)
+        this.#suspects.push({ ...referrersRange(segment, segment), sizeBytes })
+    }
+  }
+
+  /**
+   * Calls `done` with the next damaged records, at most `LOOKUPS`, or with none at the end. If the search fails, it
+   * ends: the cleaner and the scrub find the rest.
+   */
+  next(done: (found: readonly Damage[]) => void): void {
+    const suspects = this.#list === undefined ? this.#suspects.splice(-RANGES_MAX) : []
+    if (this.#list === undefined && suspects.length === 0) return done([])
+    const reads = suspects.map(({ from, to }) => ({ from, to, reverse: false, countMax: 1, bytesMax: 1 }))
+    this.#database.readRanges(reads, (results) => {
+      const found = attempt(() => {
+        if (results instanceof DiskError) throw results
+        for (const [at, { entries, isExhausted }] of results.entries())
+          if (entries.length > 0 || !isExhausted) this.#take(suspects[at] as Suspect, entries[0])
+        return this.#lookUp()
+      })
+      if (found instanceof DiskError) {
+        if (found.code !== 'closed')
+          this.#log.warn('the search for missing files of the log has failed', { reason: found.message })
+        done([])
+      } else if (found.length > 0) done(found)
+      else this.next(done)
+    })
+  }
+
+  /** Only one list is kept in memory. The others are read again later. @throws {DiskError} */
+  #take(suspect: Suspect, list: DiskEntry | undefined): void {
+    if (list === undefined || this.#list !== undefined) {
+      this.#suspects.push(suspect)
+      return
+    }
+    this.#suspects.push({ ...suspect, ...divideAfter(suspect, list.key)[1] })
+    const keys = decodeReferrers(list).map(({ key }) => key)
+    this.#list = { segment: segmentOfList(list.key), sizeBytes: suspect.sizeBytes, keys }
+  }
+
+  /** @throws {DiskError} */
+  #lookUp(): Damage[] {
+    if (this.#list === undefined) return []
+    const { segment, sizeBytes, keys } = this.#list
+    const file = this.#files.nameOf(segment)
+    const reason = `${file} ${sizeBytes === undefined ? 'is missing' : 'has lost its end'}`
+    const found = keys.splice(0, LOOKUPS).flatMap((key) => {
+      const value = storedValue(this.#writer.overlay, this.#database, key)
+      if (value === undefined) return []
+      const pieces = attempt(() => piecesOf({ key, value }))
+      const isLost =
+        pieces instanceof DiskError ||
+        pieces.some(
+          (each) => isExtent(each) && each.segment === segment && each.offset + each.length > (sizeBytes ?? 0)
+        )
+      return isLost ? [damageOf({ key, value }, reason)] : []
+    })
+    if (keys.length === 0) this.#list = undefined
+    if (found.length > 0 && !this.#logged.has(segment)) {
+      this.#logged.add(segment)
+      this.#log.error('a file of the log is missing or too short, so its values have to come from other nodes', {
+        file,
+        reason
+      })
+    }
+    return found
+  }
+}
