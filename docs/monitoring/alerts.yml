@@ -29,8 +29,9 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
           action: Start the node, and read the end of its log. If it runs, look at the target's error in Prometheus; status 401 means that the token has expired or was revoked.
 
+      # A new node is not ready until it has its copies. GoKeyDBCopyingStalled watches over that.
       - alert: GoKeyDBNodeNotReady
-        expr: gokeydb_ready == 0
+        expr: gokeydb_ready == 0 unless gokeydb_copying == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -72,6 +73,15 @@ groups:
           summary: '{{ $labels.instance }} cannot connect to {{ $value }} members that are running.'
           action: Run `gokeydb members` to see which, and open the peer port between them in both directions.
 
+      # Only a few copies are made at a time, so one node may wait as long as another one advances.
+      - alert: GoKeyDBCopyingStalled
+        expr: min by (job) (gokeydb_copying_idle_seconds and gokeydb_copying == 1) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Nodes join, get copies or leave, and none has advanced for {{ $value | humanizeDuration }}.
+          action: Run `gokeydb check` to see which, and `gokeydb members` for what the cluster waits for.
+
       - alert: GoKeyDBSlavesBehind
         expr: gokeydb_slaves_behind > 0
         for: 15m
@@ -104,6 +114,51 @@ groups:
         annotations:
           summary: The nodes have run {{ $value }} different versions for six hours.
           action: Finish the upgrade, one node at a time. New kinds of commands are refused until every member knows them.
+
+  - name: gokeydb-damage
+    rules:
+      - alert: GoKeyDBValuesLost
+        expr: max by (job) (gokeydb_lost_values) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: At least {{ $value }} values are damaged on every node that has a copy.
+          action: Run `gokeydb scrub`, which lists the keys. Set or delete each one, or take its value from a backup. See docs/how-to/damage.md.
+
+      # A copy that is outvoted is replaced without an operator, usually sooner.
+      - alert: GoKeyDBCopiesDiffer
+        expr: gokeydb_differing_buckets > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} buckets on {{ $labels.instance }} differ from another copy, and have not been replaced.'
+          action: Run `gokeydb check`. Without a majority nothing is overwritten, and you have to choose the copy to keep. See docs/how-to/damage.md.
+
+      - alert: GoKeyDBDamageNotRepaired
+        expr: gokeydb_damaged_buckets > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} buckets on {{ $labels.instance }} have damage that is not repaired.'
+          action: Stop no node. Start those that are missing, since one of them may have the last good copy. See docs/how-to/damage.md.
+
+      # Not increase(), which misses what a node finds at its start, before the first scrape.
+      - alert: GoKeyDBDamageFound
+        expr: |
+          (gokeydb_damage_found_total > 0 unless gokeydb_damage_found_total == gokeydb_damage_found_total offset 6h)
+            or increase(gokeydb_differences_found_total[6h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged or wrong data in the last six hours.'
+          action: Repairs need no help, but the machine may be failing. Look at the kernel's log and the disk's SMART data, and run `gokeydb scrub`. See docs/how-to/damage.md.
+
+      - alert: GoKeyDBScrubOverdue
+        expr: gokeydb_scrub_age_seconds > 2 * gokeydb_scrub_interval_seconds + 3600 and gokeydb_scrub_interval_seconds > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Some data on {{ $labels.instance }} has not been scrubbed for {{ $value | humanizeDuration }}.
+          action: Run `gokeydb scrub`. If the background scrub cannot keep up with the amount of data, give it a longer period. See docs/how-to/damage.md.
 
   - name: gokeydb-resources
     rules:

@@ -52,6 +52,7 @@ import type {
   ConfiguredPlacement,
   CopiesReply,
   CopiesRequest,
+  CopyFaults,
   Copying,
   Doubled,
   EncodedChangeReply,
@@ -124,6 +125,7 @@ import type {
   RouteReport,
   ScalePlan,
   ScalePlanState,
+  ScrubSummary,
   SealPosition,
   SettingEdit,
   SettingName,
@@ -577,6 +579,35 @@ export const groupPlacementCodec = checked(
   groupPlacementProblem
 )
 
+export const copyFaultsCodec = message<CopyFaults>('copy faults', {
+  fields: [
+    {
+      number: 1,
+      name: 'damaged',
+      codec: uint(FORMATS.PartitionId),
+      list: 'packed',
+      countMax: MAP_PARTITION_COUNT_MAX,
+      absent: 'zero'
+    },
+    {
+      number: 2,
+      name: 'lost',
+      codec: uint(FORMATS.PartitionId),
+      list: 'packed',
+      countMax: MAP_PARTITION_COUNT_MAX,
+      absent: 'zero'
+    },
+    {
+      number: 3,
+      name: 'differing',
+      codec: uint(FORMATS.PartitionId),
+      list: 'packed',
+      countMax: MAP_PARTITION_COUNT_MAX,
+      absent: 'zero'
+    }
+  ]
+})
+
 export const placementReportCodec = message<PlacementReport>('placement report', {
   kind: 'placement-report',
   fields: [
@@ -587,7 +618,8 @@ export const placementReportCodec = message<PlacementReport>('placement report',
       list: 'repeated',
       countMax: PLACEMENTS_PER_REPORT_MAX
     },
-    { number: 2, name: 'diskHangsMs', codec: uint(), absent: 'omitted', zeroIsNone: true }
+    { number: 2, name: 'diskHangsMs', codec: uint(), absent: 'omitted', zeroIsNone: true },
+    { number: 3, name: 'faults', codec: copyFaultsCodec, absent: 'omitted' }
   ]
 })
 
@@ -1055,6 +1087,17 @@ export const copyingCodec = message<Copying>('copying', {
   ]
 })
 
+export const scrubSummaryCodec = message<ScrubSummary>('scrub summary', {
+  fields: [
+    { number: 1, name: 'intervalMs', codec: uint() },
+    { number: 2, name: 'ageMs', codec: uint() },
+    { number: 3, name: 'found', codec: uint() },
+    { number: 4, name: 'repaired', codec: uint() },
+    { number: 5, name: 'lostValues', codec: uint() },
+    { number: 6, name: 'differingBuckets', codec: uint() }
+  ]
+})
+
 export const surveyReplyCodec = message<SurveyReply>('survey reply', {
   kind: 'survey-reply',
   groups: [{ name: 'condition' }],
@@ -1083,7 +1126,9 @@ export const surveyReplyCodec = message<SurveyReply>('survey reply', {
       absent: 'zero'
     },
     { number: 10, group: 'condition', name: 'isNew', codec: bool, absent: 'omitted', zeroIsNone: true },
-    { number: 11, group: 'condition', name: 'copying', codec: copyingCodec, absent: 'omitted' }
+    { number: 11, group: 'condition', name: 'copying', codec: copyingCodec, absent: 'omitted' },
+    { number: 12, group: 'condition', name: 'faults', codec: copyFaultsCodec, absent: 'omitted' },
+    { number: 13, group: 'condition', name: 'scrub', codec: scrubSummaryCodec, absent: 'omitted' }
   ]
 })
 

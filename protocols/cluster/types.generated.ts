@@ -551,6 +551,16 @@ export interface GroupPlacement {
   readonly incomplete?: readonly MemberId[]
 }
 
+/** The partitions whose copies on the sender are not whole, and so do not count towards the failure tolerance. */
+export interface CopyFaults {
+  /** With damage that is waiting for its repair. */
+  readonly damaged: readonly PartitionId[]
+  /** With values of which no member has a good copy. */
+  readonly lost: readonly PartitionId[]
+  /** Well-formed, but different from another copy. */
+  readonly differing: readonly PartitionId[]
+}
+
 /**
  * Reports where the groups that the sender leads have their replicas. Sent to all members that may become the
  * coordinator.
@@ -560,6 +570,8 @@ export interface PlacementReport {
   readonly placements: readonly GroupPlacement[]
   /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
   readonly diskHangsMs?: number
+  /** If absent, the report says nothing about them. */
+  readonly faults?: CopyFaults
 }
 
 export interface MapBinding {
@@ -1032,6 +1044,16 @@ export interface Copying {
   readonly idleMs: number
 }
 
+/** As in `IntegrityReport` (src/ports/scrub.ts). */
+export interface ScrubSummary {
+  readonly intervalMs: number
+  readonly ageMs: number
+  readonly found: number
+  readonly repaired: number
+  readonly lostValues: number
+  readonly differingBuckets: number
+}
+
 /**
  * The answer to the survey request with this `id`. When an operator asks a node for a report, that node collects these
  * answers from the other members. No decision of the cluster depends on them.
@@ -1060,6 +1082,8 @@ export interface NodeCondition {
   /** The node serves requests, and its `/readyz` fails only because it is new and copies are still missing. */
   readonly isNew?: true
   readonly copying?: Copying
+  readonly faults?: CopyFaults
+  readonly scrub?: ScrubSummary
 }
 
 /** A setting that was edited in a node's file. */

@@ -14,6 +14,7 @@ import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
 import { ActivitySurvey } from './status/activity-survey.js'
 import { CopyProgress } from './status/copy-progress.js'
+import { Integrity } from './status/integrity.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
 import type { SurveySource } from './status/survey.js'
@@ -101,6 +102,7 @@ export class NodeParts implements StoreContext {
   readonly snapshots: SnapshotReceiver
   readonly snapshotSender: SnapshotSender
   readonly copyProgress: CopyProgress
+  readonly integrity: Integrity
   readonly housekeeping: Housekeeping
   readonly early = new EarlyFrames()
   /** Frames whose senders know of a revocation that this node's map lacks. */
@@ -185,6 +187,7 @@ export class NodeParts implements StoreContext {
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified)
     this.copyProgress = new CopyProgress(this, this.snapshots, this.rebalancer)
+    this.integrity = new Integrity(this, this.scrubber, this.rebalancer.reports)
     this.housekeeping = new Housekeeping([
       this.cluster,
       this.time,
@@ -195,6 +198,7 @@ export class NodeParts implements StoreContext {
       this.calls,
       this.activity,
       this.copyProgress,
+      this.integrity,
       this.mapWatches,
       this.places.asked,
       held,

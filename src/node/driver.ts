@@ -285,6 +285,7 @@ export class NodeDriver extends LocalApi implements Turn {
       otherClusters: this.parts.otherClusters,
       rebalancer: this.parts.rebalancer,
       copyProgress: this.parts.copyProgress,
+      integrity: this.parts.integrity,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,
       multiaddrs: () => this.#ports.transport.multiaddrs(),

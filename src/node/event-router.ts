@@ -130,6 +130,7 @@ export class EventRouter implements PartListener {
     if (member !== undefined) {
       this.#parts.replicas.memberConnected(member, nowMs)
       this.#parts.rebalancer.memberConnected(member)
+      this.#parts.integrity.reportSoon()
     }
     for (const { channel, payload } of this.#parts.early.take(peer))
       this.#parts.turn.input({ kind: 'frame', peer, channel, payload })

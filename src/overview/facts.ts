@@ -8,12 +8,15 @@ export interface SurveyedFacts extends Pick<
   SurveyedMember,
   'name' | 'answer' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
 > {
+  readonly faults?: SurveyedMember['faults']
+  /** Its age is in whole minutes. */
+  readonly scrub?: SurveyedMember['scrub']
   readonly isNew?: boolean | undefined
   readonly copying?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
 }
 
 export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
-  const { name, answer, version, ready, freeSpace, cannotReach, isNew, copying } = member
+  const { name, answer, version, ready, freeSpace, cannotReach, isNew, copying, faults, scrub } = member
   return {
     name,
     answer,
@@ -22,6 +25,8 @@ export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
     freeSpace,
     cannotReach,
     isNew,
+    faults,
+    scrub: scrub && { ...scrub, ageMs: scrub.ageMs - (scrub.ageMs % 60_000) },
     copying: copying && { done: copying.done, total: copying.total, isIdle: copying.idleMs >= COPY_IDLE_MS_MAX }
   }
 }

@@ -1,5 +1,6 @@
 import { relayedOf } from '../ports/index.js'
 import type { ClusterState } from '../ports/index.js'
+import { damageFindings } from './damage-findings.js'
 import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
@@ -31,7 +32,7 @@ export function overviewOf(gathered: Facts): Overview {
       plan: undefined
     }
   }
-  const votes = new Votes(state)
+  const votes = new Votes(state, facts.surveyed)
   const partitions = state.partitions.map((group, partition): OverviewPartition => {
     const master = votes.masterOf(group)
     const isSlave = (name: string): boolean => name !== master
@@ -52,6 +53,7 @@ export function overviewOf(gathered: Facts): Overview {
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
     ...ownFindings(facts),
+    ...damageFindings(facts, state),
     ...presenceFindings(state, votes),
     ...conditionFindings(facts, state),
     ...safetyFindings(state, votes, moves),
@@ -69,7 +71,7 @@ export function overviewOf(gathered: Facts): Overview {
     ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
     health: { ...health, summary: health.summary + moves.summary },
-    members: membersOf(state, partitions, moves),
+    members: membersOf(facts, state, partitions, moves),
     ...(state.withoutCopies && { withoutCopies: state.withoutCopies }),
     partitions,
     plan: state.plan
@@ -83,7 +85,7 @@ function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): numb
     Math.min(
       spareRelays(state),
       votes.spare(state.system),
-      ...state.partitions.map((partition) => votes.spareForWrites(partition))
+      ...state.partitions.map((partition) => votes.tolerance(partition))
     )
   )
   return state.hearsMasters || lowest === 0
@@ -92,6 +94,7 @@ function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): numb
 }
 
 function membersOf(
+  { surveyed }: Facts,
   { members, relayed }: ClusterState,
   partitions: readonly OverviewPartition[],
   moves: Moves
@@ -102,8 +105,10 @@ function membersOf(
     masters.set(partition.master, (masters.get(partition.master) ?? 0) + 1)
     for (const name of partition.slaves) slaves.set(name, (slaves.get(name) ?? 0) + 1)
   }
+  const scrubs = new Map(surveyed.map(({ name, scrub }) => [name, scrub]))
   return members.map((member) => {
     const { name, http, self, leaving, revoked, zone } = member
+    const scrub = scrubs.get(name)
     const copying = moves.copying.get(name)
     return {
       name,
@@ -115,6 +120,7 @@ function membersOf(
       relayed: relayedOf(relayed, name),
       ...(zone === undefined ? {} : { zone }),
       ...(copying === undefined ? {} : { copying }),
+      ...(scrub === undefined ? {} : { scrub }),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
       masters: masters.get(name) ?? 0
     }

@@ -1,4 +1,4 @@
-import type { MemberReport, PlanReport, ZoneReport } from '../ports/index.js'
+import type { MemberReport, PlanReport, SurveyedMember, ZoneReport } from '../ports/index.js'
 
 /** A report as it arrives in JSON, where `undefined` has become `null`. */
 export type Json<Report> = Report extends undefined
@@ -41,6 +41,8 @@ export interface OverviewMember extends Pick<
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number
   readonly masters: number
+  /** Its scrubs and repairs, if it has answered. The age is in whole minutes. */
+  readonly scrub?: NonNullable<SurveyedMember['scrub']>
   /** While it gets copies: of how many partitions it has one, and of how many it will probably have one. */
   readonly copying?: { readonly done: number; readonly total: number }
 }

@@ -1,11 +1,19 @@
-import type { ClusterState, GroupState, MemberState } from '../ports/index.js'
+import type { ClusterState, GroupState, MemberState, PartitionState } from '../ports/index.js'
+import type { SurveyedFacts } from './facts.js'
 
 /** Counts the votes that a cluster's Raft groups can rely on. */
 export class Votes {
   readonly #working: ReadonlySet<string>
+  /** By the partition's id, the members whose copies are not whole. */
+  readonly #faulty = new Map<number, string[]>()
 
-  constructor({ members }: ClusterState) {
+  constructor({ members }: ClusterState, surveyed: readonly SurveyedFacts[] = []) {
     this.#working = new Set(members.filter(isWorking).map(({ name }) => name))
+    for (const { name, faults } of surveyed) {
+      if (faults === undefined) continue
+      for (const id of [...faults.damaged, ...faults.lost, ...faults.differing])
+        this.#faulty.set(id, [...(this.#faulty.get(id) ?? []), name])
+    }
   }
 
   /** The voters of a group that do not run, or on which its master cannot count. */
@@ -31,6 +39,16 @@ export class Votes {
     return this.spare(
       group.full.length === 0 ? group : { ...group, unavailable: [...group.unavailable, ...group.full] }
     )
+  }
+
+  /** The members that vote, but cannot stand in for another one: their disks are full, or their copies not whole. */
+  weak({ id, full }: PartitionState): readonly string[] {
+    return [...full, ...(this.#faulty.get(id) ?? [])]
+  }
+
+  /** How many more voters may fail while all keys can be read and written. */
+  tolerance(partition: PartitionState): number {
+    return this.spareForWrites({ ...partition, full: this.weak(partition) })
   }
 
   /** A master without a quorum is none, whatever it last said. */

@@ -39,7 +39,7 @@ export class Zones {
     for (const zone of [...zoneOf.values()].sort()) this.#stopped.set(zone, [])
     if (zoneOf.size > 0)
       state.partitions.forEach((partition, position) => {
-        for (const zone of neededBy(partition, partition.full)) this.#stopped.get(zone)?.push(position)
+        for (const zone of neededBy(partition, votes.weak(partition))) this.#stopped.get(zone)?.push(position)
       })
     this.#state = state
     this.#neededByMap = neededBy(state.system, [])

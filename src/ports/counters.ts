@@ -1,4 +1,5 @@
 import type { FreeSpace } from '../../protocols/replication/messages.js'
+import type { IntegrityReport } from './scrub.js'
 
 /** The counters and gauges that a node shows in `GET /status`. `src/node/status/counters.ts` collects their values. */
 export interface Counters {
@@ -22,6 +23,7 @@ export interface Counters {
     readonly unstoredBytes: number
     readonly logBytes: number
   }
+  readonly integrity: IntegrityReport
   /**
    * `count`: partitions in the cluster. `replicas`, `masters`: how many replicas and masters of partitions are on this
    * node. `masterless`: how many partitions have no master at the moment, as far as this node knows.

@@ -2,11 +2,13 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type {
   AdmissionCommand,
   ClusterMap,
+  CopyFaults,
   Copying,
   MapToken,
   PlanStage,
   PlanState,
-  PlanStepKind
+  PlanStepKind,
+  ScrubSummary
 } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { FreeSpace } from '../../protocols/replication/messages.js'
@@ -99,6 +101,7 @@ export interface StatusReport extends Counters {
   }
   /**
    * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written.
+   * A copy with known damage does not count.
    * The number lags a little when nodes join or disks fill up. It is undefined while it is not known yet. In a cluster
    * with more than 32 members, a node asks the coordinator for the number only when a client requests the status, so
    * the first answer is undefined.
@@ -239,6 +242,9 @@ export interface SurveyedMember extends MemberReport {
   readonly isNew?: true
   /** As in `StatusReport`. */
   readonly copying?: Copying
+  /** The ids of the partitions whose copies there are not whole. Absent if all are. */
+  readonly faults?: CopyFaults
+  readonly scrub?: ScrubSummary
   readonly freeSpace: FreeSpace | undefined
   readonly freeBytes: number | undefined
   /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. */
@@ -269,8 +275,8 @@ export interface ReadinessReport {
   readonly checks: ReadonlyArray<{ readonly name: string; readonly ok: boolean; readonly detail: string }>
   /**
    * How many of the replicas that the map places on this node have not caught up with their masters since the process
-   * started. The cluster map counts as one. Until this is 0, stopping another node may pause or refuse writes. Requests
-   * do not wait for it, so it has no part in `ready`.
+   * started, or wait for a repair. The cluster map counts as one. Until this is 0, stopping another node may pause or
+   * refuse writes. Requests do not wait for it, so it has no part in `ready`.
    */
   readonly behindCount: number
 }

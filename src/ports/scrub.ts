@@ -31,3 +31,18 @@ export interface ScrubCounts {
   /** Damaged records outside the buckets, such as votes and logs, that were written again or dropped. */
   readonly rewritten: number
 }
+
+/** The scrubs and repairs of one node, as `/status` shows them. Counts of events are since the process started. */
+export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'intervalMs' | 'ageMs'> {
+  /** Buckets that wait to be read now. */
+  readonly dueBuckets: number
+  /** Damaged records that were found, those that were replaced by a good copy, and the bytes fetched for that. */
+  readonly found: number
+  readonly repaired: number
+  readonly fetchedBytes: number
+  /** Buckets with damage that waits for its repair. */
+  readonly damagedBuckets: number
+  /** Keys here of which no member has a good copy, and that have not been set or deleted since. */
+  readonly lostValues: number
+  readonly differingBuckets: number
+}

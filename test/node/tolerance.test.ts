@@ -96,6 +96,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
         relayedPairs: () => [],
         isRunning: () => true,
         isPresent: () => true,
+        isFaulty: () => false,
         reportOf: (partition) => ({
           voters,
           [lacking]: (partition === SYSTEM_PARTITION) === (at === 'map') ? [toMemberId(2)] : []
@@ -122,6 +123,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
         relayedPairs: () => [],
         isRunning: () => true,
         isPresent: () => true,
+        isFaulty: () => false,
         reportOf: () => undefined,
         replicas: [SYSTEM_PARTITION, toPartitionId(0)].map(
           (partition) =>

@@ -7,6 +7,7 @@ import {
   informants,
   overviewOf
 } from '../../src/overview/index.js'
+import { toPartitionId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import { factsOf, wellState, withMembers, withPartition } from './states.js'
 
@@ -26,6 +27,19 @@ const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Fact
 })
 const copying = (name: string, isIdle: boolean): Facts['surveyed'][number] =>
   told(name, { ready: false, isNew: true, copying: { done: 1, total: 2, isIdle } })
+const faulty = (name: string, kind: 'damaged' | 'lost' | 'differing'): Facts['surveyed'][number] =>
+  told(name, { faults: { damaged: [], lost: [], differing: [], [kind]: [toPartitionId(0)] } })
+const scrubbed = (ageDays: number, intervalDays: number): Facts['surveyed'][number] =>
+  told('n1', {
+    scrub: {
+      ageMs: ageDays * 86_400_000,
+      intervalMs: intervalDays * 86_400_000,
+      found: 2,
+      repaired: 2,
+      lostValues: 0,
+      differingBuckets: 0
+    }
+  })
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
 const relayedBy = (...possibleRelays: string[]): Facts =>
   factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })
@@ -126,6 +140,22 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }),
     'ok'
   ],
+  ['a copy is damaged', surveyed(faulty('n1', 'damaged')), 'warning copies_damaged'],
+  [
+    'all copies are damaged',
+    surveyed(...['n0', 'n1', 'n2'].map((name) => faulty(name, 'damaged'))),
+    'warning copies_damaged'
+  ],
+  ['a value is lost', surveyed(faulty('n1', 'lost')), 'critical values_lost'],
+  ['a copy is outvoted', surveyed(faulty('n1', 'differing')), 'warning copies_outvoted'],
+  [
+    'two copies differ, and the third has no vote',
+    surveyed(faulty('n0', 'differing'), faulty('n1', 'differing'), faulty('n2', 'damaged')),
+    'critical copies_differ copies_damaged'
+  ],
+  ['damage was repaired, and the scrub is a little late', surveyed(scrubbed(2, 1)), 'ok'],
+  ['the scrub is long overdue', surveyed(scrubbed(3, 1)), 'warning scrub_overdue'],
+  ['the scrub is turned off', surveyed(scrubbed(3, 0)), 'ok'],
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
   [
     'disks fill up',
@@ -217,6 +247,13 @@ suite('the judgement', ({ test }) => {
         expect.match(text, /^(?!.*undefined)\S.*[.)]$/)
     })
   }
+
+  test('does not count a copy that is not whole towards the tolerance, but still counts its vote', () => {
+    for (const kind of ['damaged', 'lost', 'differing'] as const) {
+      expect.is(overviewOf(surveyed(faulty('n1', kind))).failureTolerance, 0)
+      expect.is(overviewOf(surveyed(faulty('n1', kind), faulty('n2', kind))).partitions[0]?.master, 'n0')
+    }
+  })
 
   test('has exactly the codes that its page lists', () => {
     const table = readFileSync('docs/how-to/is-it-well.md', 'utf8').split('## Findings')[1] ?? ''

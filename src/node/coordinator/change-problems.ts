@@ -174,8 +174,13 @@ export class ChangeProblems {
   /**
    * Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep
    * theirs.
+   * @param isRunning false also if the voter's copy waits for a repair, which may need the peer's copy
    */
-  ofRevocation(map: ClusterMap, peer: PeerId, isRunning: (voter: MemberId) => boolean): string | undefined {
+  ofRevocation(
+    map: ClusterMap,
+    peer: PeerId,
+    isRunning: (voter: MemberId, partition: PartitionId) => boolean
+  ): string | undefined {
     const member = memberByPeer(map, peer)
     if (member === undefined) return undefined
     // The desired voters count too: a master may be promoting the member at this moment.
@@ -184,7 +189,7 @@ export class ChangeProblems {
         const report = this.#reports.of(id)
         // A voter that runs is of no use if it does not answer its master, or has lost its state.
         const isAbsent = (voter: MemberId): boolean =>
-          voter !== member.id && (!isRunning(voter) || report?.unavailable?.includes(voter) === true)
+          voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
         const present =
           at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1] as MapPartition)
         return [present, rolesOf(replicas).voters].map((voters) => ({ at, voters, absent: voters.filter(isAbsent) }))

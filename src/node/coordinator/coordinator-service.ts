@@ -109,7 +109,8 @@ export class CoordinatorService implements ChangeReview {
           : this.#coordinator.problems.ofRevocation(
               map,
               command.peer,
-              (voter) => health.isRunning(voter) && !health.isHanging(voter)
+              (voter, partition) =>
+                health.isRunning(voter) && !health.isHanging(voter) && !health.faults.awaitsRepair(partition, voter)
             )
         return problem === undefined || command.force
           ? { ...command, force: problem !== undefined }
@@ -194,6 +195,7 @@ export class CoordinatorService implements ChangeReview {
       reportOf: (partition) => this.#reports.of(partition),
       isRunning: (member: MemberId) => health.isRunning(member) && !health.isHanging(member),
       isPresent: (member: MemberId) => health.isPresent(member),
+      isFaulty: (partition, member) => health.faults.has(partition, member),
       reported: () => 0,
       relayedPairs: () => routes.pairs
     }

@@ -65,10 +65,11 @@ export class Rebalancer {
     this.#node = node
     this.#coordinator = coordinator
     this.reports = new PlacementReports(cluster, calls.relay, coordinator)
-    calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs }, from, nowMs) => {
+    calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs, faults }, from, nowMs) => {
       const member = cluster.memberOf(from)
       if (member === undefined) return
       if (diskHangsMs !== undefined) health.disks.heard(member, diskHangsMs, nowMs)
+      if (faults !== undefined) health.faults.heard(member, faults, nowMs)
       coordinator.report(placements, member)
     })
     this.service = new CoordinatorService(node, coordinator, new Recovery(node, calls, random), this.reports)

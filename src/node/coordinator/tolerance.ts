@@ -29,6 +29,8 @@ export interface ToleranceView {
   reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
   /** Whether a member's process is certainly running, and its disk does not hang. */
   isRunning(member: MemberId): boolean
+  /** Whether a member's copy of a partition is known to be damaged, to lack values, or to differ from the others. */
+  isFaulty(partition: PartitionId, member: MemberId): boolean
   /**
    * Whether the failure detector considers a member present. The detector notices a lost member seconds later than
    * `isRunning` does, but also covers members that this node is not connected to.
@@ -54,6 +56,7 @@ export interface ToleranceView {
  *   Raft configuration, and the lower number is used. So an uncommitted change cannot raise the tolerance. Without such
  *   a replica, the voters come from the master's last report.
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
+ * - A voter does not count if its copy is not whole. It still votes, but cannot replace another copy.
  * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
  * - Members that have no direct way to each other must keep a relay, whether or not they share a partition.
@@ -100,7 +103,7 @@ export function zoneTolerance(view: ToleranceView, reported: () => NeededZones |
  * @returns false if the voters of some partition are not known here, so that its desired ones were taken
  */
 function visitQuorums(
-  { nowMs, replicas, reportOf, isRunning, isPresent }: ToleranceView,
+  { nowMs, replicas, reportOf, isRunning, isFaulty, isPresent }: ToleranceView,
   map: ClusterMap,
   visit: (working: readonly MemberId[], spare: number) => void
 ): boolean {
@@ -111,7 +114,7 @@ function visitQuorums(
   const worksIn = (partition: PartitionId): ((member: MemberId) => boolean) => {
     const { full = [], silent = [], unavailable = [] } = reportOf(partition) ?? {}
     const unusable = [...silent, ...unavailable, ...(partition === SYSTEM_PARTITION ? [] : full)]
-    return (member) => isRunning(member) && !unusable.includes(member)
+    return (member) => isRunning(member) && !unusable.includes(member) && !isFaulty(partition, member)
   }
   const local = new Set<PartitionId>()
   const lostHere = new Set<PartitionId>()
@@ -133,7 +136,7 @@ function visitQuorums(
     else {
       isComplete = false
       // This node notices a lost member before the coordinator reports it.
-      count(rolesOf(desired).voters, isPresent)
+      count(rolesOf(desired).voters, (member) => isPresent(member) && !isFaulty(id, member))
     }
   }
   return isComplete

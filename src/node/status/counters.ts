@@ -19,6 +19,7 @@ export function countersOf(view: NodeView): Counters {
       unstoredBytes: view.unstoredBytes,
       logBytes: view.logBytes
     },
+    integrity: view.integrity.report(),
     partitions: {
       count: cluster.map?.partitions.length ?? 0,
       replicas: replicas.queues.size,

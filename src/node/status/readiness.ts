@@ -147,13 +147,16 @@ export function admission(view: NodeView): { readonly ok: boolean; readonly deta
 
 /**
  * A replica has caught up once it has applied all that was committed at some time in the life of this process, and
- * votes if it is meant to.
+ * votes if it is meant to. Its repairs must be done too, since they need the other nodes. Lost values and differences
+ * do not count: no wait would end them.
  */
-function behindCount({ cluster: { map, selfMember }, replicas }: NodeView): number {
+function behindCount({ cluster: { map, selfMember }, replicas, integrity }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0
+  const { damaged } = integrity.faults()
   return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(
     ({ id, replicas: desired }) => {
       if (!desired.includes(selfMember)) return false
+      if (desired.length > 1 && damaged.includes(id)) return true
       const replica = replicas.get(id)
       if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
       return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)

@@ -25,6 +25,7 @@ import type { Rebalancer } from '../coordinator/rebalancer.js'
 import { masterlessCount } from '../coordinator/tolerance.js'
 import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
 import type { CopyProgress } from './copy-progress.js'
+import type { Integrity } from './integrity.js'
 
 /** Everything that a report may use. */
 export interface NodeView {
@@ -41,6 +42,7 @@ export interface NodeView {
   readonly otherClusters: OtherClusters
   readonly rebalancer: Rebalancer
   readonly copyProgress: CopyProgress
+  readonly integrity: Integrity
   readonly unstoredBytes: number
   readonly logBytes: number
   /** libp2p takes longer for this than most reports take altogether. */
@@ -61,7 +63,7 @@ export interface NodeView {
  * The facts from which two numbers are computed: how many node failures the cluster can tolerate, and how many
  * partitions have no master.
  */
-export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
+const mastersView = (view: NodeView): Omit<ToleranceView, 'isFaulty'> & MastersView => ({
   self: view.cluster.selfMember,
   nowMs: view.nowMs,
   map: view.cluster.map,
@@ -72,6 +74,17 @@ export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
   reported: () => view.rebalancer.reportedTolerance(view.nowMs),
   relayedPairs: () => view.routes.pairs
 })
+
+/** This node's own faults count at once, and those of the others once they are reported. */
+export function toleranceView(view: NodeView): ToleranceView {
+  const { damaged, lost, differing } = view.integrity.faultsWithRefills()
+  const own = new Set([...damaged, ...lost, ...differing])
+  return {
+    ...mastersView(view),
+    isFaulty: (partition, member) =>
+      member === view.cluster.selfMember ? own.has(partition) : view.health.faults.has(partition, member)
+  }
+}
 
 /** The pairs of running members that have no direct way to each other, by name. */
 export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLink[] {
@@ -84,7 +97,7 @@ export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLin
 }
 
 /** Number of partitions that have no master, as far as this node knows. */
-export const masterless = (view: NodeView): number => masterlessCount(toleranceView(view))
+export const masterless = (view: NodeView): number => masterlessCount(mastersView(view))
 
 /**
  * Reports about all members in the cluster map, all other peers known to the membership protocol, and the connected

@@ -11,6 +11,7 @@ import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports
 import { betterClaim } from './survey.js'
 import type { Findings, MasterClaim, SurveyAnswer } from './survey.js'
 import { isFilledLearner } from './cluster-state.js'
+import { hasFaults } from './integrity.js'
 import { newcomerText, readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -54,6 +55,8 @@ function ownCondition(view: NodeView): NodeCondition {
   const { options, cluster, commit, peerManager, nowMs } = view
   const { ready, checks } = readinessReport(view)
   const copying = view.copyProgress.report(nowMs)
+  const faults = view.integrity.faultsWithRefills()
+  const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets } = view.integrity.report()
   return {
     version: options.version,
     isReady: ready,
@@ -61,6 +64,8 @@ function ownCondition(view: NodeView): NodeCondition {
       ? { isNew: true }
       : {}),
     ...(copying === undefined ? {} : { copying }),
+    ...(hasFaults(faults) ? { faults } : {}),
+    scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets },
     localHealth: peerManager.localHealth,
     freeSpace: commit.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
@@ -93,6 +98,8 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
       ready: condition?.isReady,
       ...(condition?.isNew === true ? { isNew: true } : {}),
       ...(condition?.copying === undefined ? {} : { copying: condition.copying }),
+      ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
+      ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
       localHealth: condition?.localHealth,
       freeSpace: condition?.freeSpace,
       freeBytes: condition?.freeBytes,

@@ -10,6 +10,7 @@ import { Nodes } from './nodes.js'
 import { Partitions } from './partitions.js'
 import { RunningPlan } from './plan.js'
 import { RecentChanges } from './recent.js'
+import { Scrubs } from './scrubs.js'
 import { Verdict } from './verdict.js'
 
 export function ClusterView(): JSX.Element | null {
@@ -34,6 +35,7 @@ export function ClusterView(): JSX.Element | null {
               <RecentChanges />
             </Cards>
           </div>
+          <Scrubs members={overview.members} />
         </div>
       )}
     </>

@@ -100,6 +100,7 @@ export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => Info
   Requests: topic(TOPICS.requests),
   Partitions: topic(TOPICS.partitions),
   Disk: topic(TOPICS.disk),
+  Scrub: topic(TOPICS.scrub),
   Queues: topic(TOPICS.queues),
   Gossip: topic(TOPICS.gossip),
   Runtime: topic(TOPICS.runtime),

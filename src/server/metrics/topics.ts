@@ -38,6 +38,12 @@ function node({ status, node }: Readings): Family[] {
         mayFail === undefined ? [] : [[{ zone: name }, Number(mayFail)] as const]
       )
     ),
+    gauge(
+      'copying',
+      'Whether the node is new, is leaving, or lacks copies that belong on it.',
+      status.copying !== undefined
+    ),
+    gauge('copying_idle_seconds', 'For how long that has not advanced, or 0.', (status.copying?.idleMs ?? 0) / 1000),
     gauge('map_epoch', 'The version of the cluster map that this node has.', status.epoch),
     gauge('coordinator', 'Whether this node is the coordinator.', status.coordinator === status.name),
     gauge('scaling', 'Whether a plan is changing the number of partitions.', node.isScaling),
@@ -239,6 +245,53 @@ function disk({ status, node, disk }: Readings): Family[] {
   ]
 }
 
+function scrub({ status }: Readings): Family[] {
+  if (status === undefined) return []
+  const { integrity } = status
+  return [
+    gauge(
+      'scrub_age_seconds',
+      'For how long the data that has waited longest on this node has not been scrubbed.',
+      integrity.ageMs / 1000
+    ),
+    gauge(
+      'scrub_interval_seconds',
+      'The period of the background scrub, or 0 if it is turned off.',
+      integrity.intervalMs / 1000
+    ),
+    gauge('scrub_due_buckets', 'Buckets that wait to be scrubbed now.', integrity.dueBuckets),
+    counter('scrub_read_bytes_total', 'Keys and values that scrubs have read.', integrity.readBytes),
+    counter(
+      'damage_found_total',
+      'Damaged records that this node has found on its disk.',
+      integrity.found + integrity.rewritten
+    ),
+    counter(
+      'damage_repaired_total',
+      'Those that were replaced by a good copy.',
+      integrity.repaired + integrity.rewritten
+    ),
+    counter(
+      'repair_fetched_bytes_total',
+      'Bytes that other nodes have sent for those repairs.',
+      integrity.fetchedBytes
+    ),
+    gauge('damaged_buckets', 'Buckets with damage that waits for its repair.', integrity.damagedBuckets),
+    gauge('lost_values', 'Keys on this node of which no node has a good copy.', integrity.lostValues),
+    gauge(
+      'differing_buckets',
+      'Buckets in which the copy on this node differs from another one.',
+      integrity.differingBuckets
+    ),
+    counter('differences_found_total', 'How often a bucket on this node was found to differ.', integrity.differences),
+    counter(
+      'outvoted_replicas_total',
+      'How often a replica on this node was replaced because the majority had other data.',
+      integrity.refills
+    )
+  ]
+}
+
 function queues({ node, budgets, sendQueue }: Readings): Family[] {
   const of = (unit: QueueUse['unit'], field: 'used' | 'limit'): Sample[] =>
     [...(node?.queues ?? []), ...budgets, ...(sendQueue === undefined ? [] : [sendQueue])]
@@ -354,6 +407,7 @@ export const TOPICS = {
   http,
   partitions,
   disk,
+  scrub,
   queues,
   gossip,
   runtime,

@@ -270,6 +270,21 @@ export class FakeNode implements NodeApi {
       requests: { waiting: 0, answered: 0, failed: 0 },
       remembered: { underWay: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
       storage: { healthy: true, durableBatch: 1, freeBytes: 1, freeSpace: 'ample', unstoredBytes: 0, logBytes: 0 },
+      integrity: {
+        intervalMs: 0,
+        ageMs: 0,
+        dueBuckets: 0,
+        readBytes: 0,
+        differences: 0,
+        refills: 0,
+        rewritten: 0,
+        found: 0,
+        repaired: 0,
+        fetchedBytes: 0,
+        damagedBuckets: 0,
+        lostValues: 0,
+        differingBuckets: 0
+      },
       partitions: { count: 4, replicas: 4, masters: 2, masterless: 0 },
       failureTolerance: this.looksUntilKnown-- > 0 ? undefined : 1
     }

@@ -3,7 +3,7 @@ import { memoized } from '../../../base/index.js'
 import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
 import { mentions } from '../request/form.js'
 import { jsonBytes } from '../answer/to-json.js'
-import { copying, freeSpace } from './status.js'
+import { copying, freeSpace, scrubFields } from './status.js'
 
 export const relayedSchema = s.list(
   s.object({ to: s.text(), through: s.nullable(s.text()) }),
@@ -38,6 +38,13 @@ const memberSchema = s.namedObject(
     ready: s.optional(s.nullable(s.flag())),
     isNew: s.optional(s.flag('It is not ready only because it is new, and copies are still missing.')),
     copying,
+    faults: s.optional(
+      s.object(
+        { damaged: s.list(s.whole()), lost: s.list(s.whole()), differing: s.list(s.whole()) },
+        'The ids of the partitions whose copies there are not whole. Absent if all are.'
+      )
+    ),
+    scrub: s.optional(s.object(scrubFields)),
     freeSpace: s.optional(s.nullable(freeSpace)),
     freeBytes: s.optional(s.nullable(s.number())),
     cannotReach: s.optional(s.nullable(s.list(s.text())))

@@ -34,6 +34,8 @@ const MASTERS_EVERY_MS = 1000
 const FAILOVER_EVERY_MS = 50
 /** While an election is under way, it is checked this often, in ms, whether it is overdue. */
 const ELECTION_CHECK_MS = 250
+/** Masters go on reporting a restarted member as unavailable for up to this many ms after it has caught up. */
+const REPORT_LAG_MS = 1500
 /** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
 const PLAN_EVERY_MS = 1000
 
@@ -84,6 +86,9 @@ export class OverviewFeed {
   }
 }
 
+const aliveIn = (state: ClusterState | undefined): string[] =>
+  (state?.members ?? []).flatMap(({ name, health, running }) => (running && health === 'alive' ? name : []))
+
 /** A question to other nodes that is repeated, but never while it is open. */
 class Repeated {
   #isOpen = false
@@ -118,10 +123,14 @@ class Observer {
   #informants: readonly string[] = []
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
+  /** The members that were alive when that survey began. */
+  #surveyedAlive: ReadonlySet<string> = new Set()
   #planWaitsFor = ''
   #state: ClusterState | undefined
   #newsJson = ''
   #isElecting = false
+  /** Until when a report of unavailable copies may be out of date. -Infinity if there is none. */
+  #lagUntilMs = -Infinity
   /**
    * The facts other than the state from which the edition was made. Empty if the state or the news have changed since.
    */
@@ -179,16 +188,24 @@ class Observer {
     }
   }
 
+  /** A member that has just returned may have found damage at its start, so the judgement needs its answer. */
+  #isSurveyComplete(state: ClusterState | undefined): boolean {
+    return aliveIn(state).every((name) => this.#surveyedAlive.has(name))
+  }
+
   #ask(state: ClusterState | undefined): void {
     this.#survey.askIfOlder(
-      Math.max(
-        SURVEY_EVERY_MS,
-        SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0),
-        SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
-      ),
+      !this.#isSurveyComplete(state)
+        ? 0
+        : Math.max(
+            SURVEY_EVERY_MS,
+            SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0),
+            SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
+          ),
       (done) => {
         this.#api.surveyMembers((members) => {
           this.#surveyed = members.map(surveyedFacts)
+          this.#surveyedAlive = new Set(aliveIn(state))
           this.#answered(done)
         })
       }
@@ -256,9 +273,16 @@ class Observer {
       if (json !== this.#edition?.json) this.#edition = { overview, json }
       this.#factsJson = factsJson
     }
+    if (this.#edition?.overview.health.findings.some(({ code }) => code === 'copies_unavailable') !== true)
+      this.#lagUntilMs = -Infinity
+    else if (this.#lagUntilMs === -Infinity) this.#lagUntilMs = nowMs + REPORT_LAG_MS
     this.#publish(
       this.#edition,
-      this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan))
+      this.#survey.isAnswered &&
+        this.#isSurveyComplete(state) &&
+        !isUnderWay &&
+        nowMs >= this.#lagUntilMs &&
+        (this.#plan.isAnswered || !isPlanActive(state?.plan))
     )
   }
 }

@@ -7,7 +7,7 @@ import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from '../answer/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
-import { zones } from './status.js'
+import { scrubFields, zones } from './status.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
 import { eventHeaders } from '../store/watch-route.js'
 import { toJson } from '../answer/to-json.js'
@@ -61,6 +61,7 @@ const overviewSchema = s.namedObject('Overview', {
       relayed: relayedSchema,
       zone: s.optional(s.text()),
       copying: s.optional(s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets copies.')),
+      scrub: s.optional(s.object(scrubFields, 'If it has answered. The age is in whole minutes.')),
       replicas: s.whole(),
       masters: s.whole()
     })

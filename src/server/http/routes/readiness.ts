@@ -74,6 +74,6 @@ function withCaughtUp({ ready, checks, behindCount }: ReadinessReport): Omit<Rea
   const ok = behindCount === 0
   const detail = ok
     ? 'no replica here is behind'
-    : `${behindCount} of the replicas that belong here ${behindCount === 1 ? 'has' : 'have'} not caught up with a master since this node started`
+    : `${behindCount} of the replicas that belong here ${behindCount === 1 ? 'has' : 'have'} not caught up with a master since this node started, or ${behindCount === 1 ? 'waits' : 'wait'} for a repair`
   return { ready: ready && ok, checks: [...checks, { name: 'caught-up', ok, detail }] }
 }

@@ -36,6 +36,15 @@ export const copying = s.optional(
   )
 )
 
+export const scrubFields = {
+  intervalMs: s.whole('The period of the background scrub, or 0 if it is turned off.'),
+  ageMs: s.whole('For how long the bucket that has waited longest has not been read.'),
+  found: s.whole('Damaged records, since the node started.'),
+  repaired: s.whole(),
+  lostValues: s.whole('Keys of which no node has a good copy now.'),
+  differingBuckets: s.whole('Buckets in which this copy differs from another one.')
+}
+
 /** `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
   name: s.text(),
@@ -86,6 +95,16 @@ const statusSchema = s.namedObject('Status', {
     freeSpace,
     unstoredBytes: s.whole(),
     logBytes: s.whole()
+  }),
+  integrity: s.object({
+    ...scrubFields,
+    dueBuckets: s.whole('Buckets that wait to be read now.'),
+    damagedBuckets: s.whole('Buckets that wait for a repair.'),
+    readBytes: s.whole('Read by scrubs, since the node started.'),
+    fetchedBytes: s.whole('Fetched for repairs.'),
+    differences: s.whole('How often a bucket was found to differ.'),
+    refills: s.whole('How often a replica was replaced because it was outvoted.'),
+    rewritten: s.whole('Damaged records outside the buckets that were written again or dropped.')
   }),
   partitions: s.object({ count: s.whole(), replicas: s.whole(), masters: s.whole(), masterless: s.whole() }),
   tls: s.nullable(

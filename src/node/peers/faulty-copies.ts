@@ -1,0 +1,32 @@
+import type { MemberId, PartitionId } from '../../base/index.js'
+import type { CopyFaults } from '../../../protocols/cluster/index.js'
+
+/** A member repeats its report every second. Without one for this many ms, its copies count as whole again. */
+const FORGET_MS = 5000
+
+/** The copies that their members, this node among them, report as not whole. */
+export class FaultyCopies {
+  readonly #known = new Map<
+    MemberId,
+    { readonly all: ReadonlySet<PartitionId>; readonly damaged: readonly PartitionId[]; readonly heardMs: number }
+  >()
+
+  heard(member: MemberId, { damaged, lost, differing }: CopyFaults, nowMs: number): void {
+    const all = new Set([...damaged, ...lost, ...differing])
+    if (all.size === 0) this.#known.delete(member)
+    else this.#known.set(member, { all, damaged, heardMs: nowMs })
+  }
+
+  expire(nowMs: number): void {
+    for (const [member, { heardMs }] of this.#known) if (nowMs - heardMs >= FORGET_MS) this.#known.delete(member)
+  }
+
+  has(partition: PartitionId, member: MemberId): boolean {
+    return this.#known.get(member)?.all.has(partition) === true
+  }
+
+  /** Whether the copy needs the others for a repair. Unlike a lost value, that passes without an operator. */
+  awaitsRepair(partition: PartitionId, member: MemberId): boolean {
+    return this.#known.get(member)?.damaged.includes(partition) === true
+  }
+}

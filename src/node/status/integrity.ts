@@ -1,0 +1,106 @@
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import type { BucketRange, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { CopyFaults } from '../../../protocols/cluster/index.js'
+import type { IntegrityReport, ScrubHealth } from '../../ports/index.js'
+import type { RecordName } from '../context/record-repairs.js'
+import type { PlacementReports } from '../coordinator/placement-reports.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Scrubber } from '../scrub/scrubber.js'
+
+/** While a copy here is not whole, the other members are told this often, in ms. */
+const REPORT_EVERY_MS = 1000
+const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+
+export const hasFaults = ({ damaged, lost, differing }: CopyFaults): boolean =>
+  damaged.length + lost.length + differing.length > 0
+
+/** Sums up what the scrubber and the repairs know about this node's copies, and tells the others of their faults. */
+export class Integrity {
+  /** It needs no turn of its own: a node has one at least once a second. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #scrubber: Scrubber
+  readonly #reports: PlacementReports
+  #reportAtMs = -Infinity
+  #hadFaults = false
+
+  constructor(node: ClusterContext, scrubber: Scrubber, reports: PlacementReports) {
+    this.#node = node
+    this.#scrubber = scrubber
+    this.#reports = reports
+  }
+
+  /** A member has connected, and must not count on a copy here for even a second. */
+  reportSoon(): void {
+    this.#reportAtMs = -Infinity
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#reportAtMs) return
+    this.#reportAtMs = nowMs + REPORT_EVERY_MS
+    const { cluster, health } = this.#node
+    health.faults.expire(nowMs)
+    const faults = this.faults()
+    if (cluster.selfMember === undefined || !(hasFaults(faults) || this.#hadFaults)) return
+    this.#hadFaults = hasFaults(faults)
+    health.faults.heard(cluster.selfMember, faults, nowMs)
+    this.#reports.sendFaults(faults)
+  }
+
+  /** The faults in the buckets of this node. */
+  faults(): CopyFaults {
+    const { map } = this.#node.cluster
+    const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
+      map === undefined ? [] : [...new Set([...buckets].map((bucket) => partitionAt(map, toBucket(bucket)).id))]
+    const { scrub, damaged, lost } = this.#gather()
+    return {
+      damaged: partitionsOf(damaged),
+      lost: partitionsOf(lost.map(({ bucket }) => bucket)),
+      differing: partitionsOf(scrub.differingBuckets)
+    }
+  }
+
+  /**
+   * The same, with the voters that wait for a refill. Those need no report, because their masters report them. But a
+   * master learns of them a moment later.
+   */
+  faultsWithRefills(): CopyFaults {
+    const { cluster, replicas } = this.#node
+    const faults = this.faults()
+    // A new node has lost nothing. It is still getting its copies.
+    const refilled = (cluster.isNewcomer ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
+      const replica = replicas.get(id)
+      return replica?.serves === false && replica.group.isVoter ? id : []
+    })
+    return { ...faults, damaged: [...new Set([...faults.damaged, ...refilled])] }
+  }
+
+  report(): IntegrityReport {
+    const { found, repaired, fetchedBytes } = this.#node.repairs.counts
+    const { scrub, damaged, lost } = this.#gather()
+    return {
+      intervalMs: scrub.intervalMs,
+      ageMs: Math.max(0, Math.round(scrub.ageMs)),
+      dueBuckets: scrub.dueCount,
+      ...scrub.counts,
+      found,
+      repaired,
+      fetchedBytes,
+      damagedBuckets: damaged.size,
+      lostValues: lost.length,
+      differingBuckets: scrub.differingBuckets.length
+    }
+  }
+
+  #gather(): { scrub: ScrubHealth; damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
+    const { repairs } = this.#node
+    const scrub = this.#scrubber.health()
+    const lost = repairs.lostIn(ALL_BUCKETS)
+    // The scrubber also marks the buckets of lost values, for which no repair will come.
+    const damaged = new Set(scrub.damagedBuckets)
+    for (const { bucket } of lost) damaged.delete(bucket)
+    for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
+    return { scrub, damaged, lost }
+  }
+}

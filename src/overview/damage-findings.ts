@@ -1,0 +1,86 @@
+import type { ClusterState, PartitionState } from '../ports/index.js'
+import type { Facts, SurveyedFacts } from './facts.js'
+import type { Finding } from './overview.js'
+import { agreeing, listed, partitionsText, roughly, sentence } from './words.js'
+
+/** A scrub is overdue at twice its period plus this many ms. docs/monitoring/alerts.yml has the same rule. */
+const OVERDUE_SLACK_MS = 3_600_000
+const GUIDE = '(docs/how-to/damage.md)'
+
+type Kind = keyof NonNullable<SurveyedFacts['faults']>
+
+/** Findings about copies that are not whole, and about copies that have not been read for too long. */
+export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
+  const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
+  const told = surveyed.filter(({ name }) => running.has(name))
+  const faulty = told.filter(({ faults }) => faults !== undefined)
+  const having = (kind: Kind, { id }: PartitionState): string[] =>
+    faulty.flatMap(({ name, faults }) => (faults?.[kind].some((each) => each === id) === true ? name : []))
+  /** The partitions with this kind of fault, and the members that have it there. */
+  const where = (kind: Kind, isMeant: (partition: PartitionState) => boolean = () => true) => {
+    const found = [...partitions.entries()].filter(([, each]) => having(kind, each).length > 0 && isMeant(each))
+    if (found.length === 0) return undefined
+    return {
+      names: [...new Set(found.flatMap(([, each]) => having(kind, each)))].sort(),
+      text: partitionsText(
+        found.map(([position]) => position),
+        partitions.length
+      )
+    }
+  }
+  const hasTrustedCopy = (partition: PartitionState): boolean => {
+    const doubted = [...having('differing', partition), ...having('damaged', partition)]
+    return partition.holders.some((name) => running.has(name) && !doubted.includes(name))
+  }
+
+  const lost = where('lost')
+  if (lost !== undefined) {
+    yield {
+      code: 'values_lost',
+      severity: 'critical',
+      what: `Some values in ${lost.text} are damaged on every node that has a copy; "gokeydb scrub" lists their keys.`,
+      next: `Set or delete each of those keys, or take their values from a backup. All other keys work ${GUIDE}.`
+    }
+  }
+  const undecided = where('differing', (partition) => !hasTrustedCopy(partition))
+  if (undecided !== undefined) {
+    yield {
+      code: 'copies_differ',
+      severity: 'critical',
+      what: sentence(
+        `the copies of ${undecided.text} on ${listed(undecided.names)} differ, and no majority tells which is right`
+      ),
+      next: `Nothing is overwritten. Start any node that is missing, and run "gokeydb scrub". If they still differ, choose the copy to keep ${GUIDE}.`
+    }
+  }
+  const outvoted = where('differing', hasTrustedCopy)
+  if (outvoted !== undefined) {
+    yield {
+      code: 'copies_outvoted',
+      severity: 'warning',
+      what: `${listed(outvoted.names)} ${agreeing(outvoted.names, 'has', 'have')} other data than the majority in ${outvoted.text}.`,
+      next: `Those copies are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
+    }
+  }
+  const damaged = where('damaged')
+  if (damaged !== undefined) {
+    yield {
+      code: 'copies_damaged',
+      severity: 'warning',
+      what: `${listed(damaged.names)} ${agreeing(damaged.names, 'has', 'have')} damaged or missing data in ${damaged.text}.`,
+      next: `The data are fetched from other nodes. Until then, those copies do not count towards the failure tolerance, so stop no node ${GUIDE}.`
+    }
+  }
+  const overdue = told.filter(
+    ({ scrub }) => scrub !== undefined && scrub.intervalMs > 0 && scrub.ageMs > 2 * scrub.intervalMs + OVERDUE_SLACK_MS
+  )
+  if (overdue.length > 0) {
+    const ageMs = Math.max(...overdue.map(({ scrub }) => scrub?.ageMs ?? 0))
+    yield {
+      code: 'scrub_overdue',
+      severity: 'warning',
+      what: `Some data on ${listed(overdue.map(({ name }) => name))} have not been scrubbed for ${roughly(ageMs / 1000)}.`,
+      next: `Damage there would go unnoticed. Run "gokeydb scrub", which also says what is in the way ${GUIDE}.`
+    }
+  }
+}
