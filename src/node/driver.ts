@@ -28,8 +28,6 @@ const PROVE_DISK_EVERY_MS = 500
  */
 export class NodeDriver extends LocalApi implements Turn {
   readonly #ports: NodePorts
-  readonly #options: NodeOptions
-  readonly #boot: BootState
   protected readonly parts: NodeParts
   readonly #frames: IncomingFrames
   readonly #startedMs: number
@@ -47,9 +45,7 @@ export class NodeDriver extends LocalApi implements Turn {
 
   constructor(options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, nowMs: number) {
     super()
-    this.#options = options
     this.#ports = ports
-    this.#boot = boot
     this.nowMs = nowMs
     this.#startedMs = nowMs
     this.parts = new NodeParts(options, boot, ports, this, (parts) => new EventRouter(parts))
@@ -272,20 +268,8 @@ export class NodeDriver extends LocalApi implements Turn {
 
   protected view(): NodeView {
     return {
-      options: this.#options,
-      boot: this.#boot,
-      cluster: this.parts.cluster,
-      time: this.parts.time,
-      peerManager: this.parts.peerManager,
-      replicas: this.parts.replicas,
-      gateway: this.parts.gateway,
-      commit: this.parts.commit,
-      health: this.parts.health,
-      routes: this.parts.routes,
-      otherClusters: this.parts.otherClusters,
-      rebalancer: this.parts.rebalancer,
-      copyProgress: this.parts.copyProgress,
-      integrity: this.parts.integrity,
+      // oxlint-disable-next-line typescript/no-misused-spread -- it has only fields
+      ...this.parts,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,
       multiaddrs: () => this.#ports.transport.multiaddrs(),

@@ -821,7 +821,12 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     {
       kind: fc.constant('placement-report' as const),
       placements: fc.array(groupPlacement, { maxLength: 5 }),
-      diskHangsMs: fc.integer({ min: 1, max: 1e9 })
+      diskHangsMs: fc.integer({ min: 1, max: 1e9 }),
+      faults: fc.record({
+        damaged: fc.array(partition, { maxLength: 3 }),
+        lost: fc.array(partition, { maxLength: 3 }),
+        differing: fc.array(partition, { maxLength: 3 })
+      })
     },
     { requiredKeys: ['kind', 'placements'] }
   ),
