@@ -175,3 +175,7 @@ network:
 #     Bytes of disk space for past changes, from which watches continue, 1048576 to 4294967296, default 268435456 (256
 #     MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away
 #     for longer without a reset; lowering it saves space.
+#   scrub_interval_ms: 86400000
+#     Milliseconds after which a node reads its data again to find damage, and compares it with the other replicas, 0 to
+#     31536000000, default 86400000 (a day); 0 turns that off. Raising it saves reading; lowering it finds damage
+#     sooner.

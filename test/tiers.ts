@@ -24,6 +24,7 @@ const SLOW: readonly string[] = [
   'node/map-watch.',
   'node/newcomer.',
   'node/other-clusters.',
+  'node/scrub/clusters.',
   'node/survey.',
   'node/hostile-members.',
   'node/restless.',

@@ -2,6 +2,7 @@
 import {
   ACTIVITY_KEY_COUNT_MAX,
   ACTIVITY_LOAD_COUNT_MAX,
+  BUCKET_HASHES_SIZE_BYTES_MAX,
   CLUSTER_NAME_SIZE_BYTES_MAX,
   CONFIGURATION_SIZE_BYTES_MAX,
   FORWARD_MEMBER_COUNT_MAX,
@@ -22,6 +23,9 @@ import {
   PLAN_STAGE_COUNT_MAX,
   PLAN_STEP_COUNT_MAX,
   REVOKED_COUNT_MAX,
+  SCRUB_FINDING_COUNT_MAX,
+  SCRUB_RECORD_SIZE_BYTES_MAX,
+  SCRUB_SOURCE_COUNT_MAX,
   SETTING_NAME_COUNT_MAX,
   SETTING_REQUEST_COUNT_MAX,
   SETTING_VALUE_SIZE_BYTES_MAX,
@@ -49,6 +53,9 @@ import type {
   ClusterShape,
   ClusterVersionReply,
   ClusterVersionRequest,
+  CompareVerdict,
+  CompareVote,
+  CompareWanted,
   ConfiguredPlacement,
   CopiesReply,
   CopiesRequest,
@@ -59,6 +66,8 @@ import type {
   EncodedClusterMap,
   EncodedMapPartition,
   FileSettings,
+  FindingKind,
+  FindingState,
   Forward,
   ForwardableMessage,
   FoundAccept,
@@ -125,6 +134,9 @@ import type {
   RouteReport,
   ScalePlan,
   ScalePlanState,
+  ScrubFinding,
+  ScrubReply,
+  ScrubRequest,
   ScrubSummary,
   SealPosition,
   SettingEdit,
@@ -140,6 +152,7 @@ import type {
   SlowKey,
   SurveyReply,
   SurveyRequest,
+  VerdictState,
   Welcome
 } from './types.generated.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../kv/limits.js'
@@ -1286,6 +1299,90 @@ export const activityReplyCodec = message<ActivityReply>('activity reply', {
   ]
 })
 
+export const compareWantedCodec = message<CompareWanted>('compare wanted', {
+  kind: 'compare-wanted',
+  groups: [{ ...FORMATS.BucketRange, name: 'range' }],
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, group: 'range', name: 'first', codec: uint(FORMATS.Bucket) },
+    { number: 3, group: 'range', name: 'last', codec: uint(FORMATS.Bucket) },
+    { number: 4, name: 'appliedIndex', codec: uint() },
+    { number: 5, name: 'isHurried', codec: bool, absent: 'zero' }
+  ]
+})
+
+export const compareVoteCodec = message<CompareVote>('compare vote', {
+  kind: 'compare-vote',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'term', codec: uint() },
+    { number: 3, name: 'index', codec: uint() },
+    { number: 4, name: 'hashes', codec: bytes({ max: BUCKET_HASHES_SIZE_BYTES_MAX }), absent: 'undefined' }
+  ]
+})
+
+export const verdictStateCodec = enumeration<VerdictState>({ pending: 1, given: 2, forgotten: 3 })
+
+export const compareVerdictCodec = message<CompareVerdict>('compare verdict', {
+  kind: 'compare-verdict',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'term', codec: uint() },
+    { number: 3, name: 'index', codec: uint() },
+    { number: 4, name: 'state', codec: verdictStateCodec },
+    { number: 5, name: 'outcomes', codec: bytes({ max: BUCKET_HASHES_SIZE_BYTES_MAX }) },
+    { number: 6, name: 'sources', codec: uint(FORMATS.MemberId), list: 'packed', countMax: SCRUB_SOURCE_COUNT_MAX }
+  ]
+})
+
+export const scrubRequestCodec = message<ScrubRequest>('scrub request', {
+  kind: 'scrub-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'run', codec: uint() },
+    { number: 3, name: 'ageMs', codec: uint() }
+  ]
+})
+
+export const findingKindCodec = enumeration<FindingKind>({ damaged: 1, differing: 2 })
+
+export const findingStateCodec = enumeration<FindingState>({ open: 1, repaired: 2, lost: 3 })
+
+export const scrubFindingCodec = message<ScrubFinding>('scrub finding', {
+  fields: [
+    { number: 1, name: 'kind', codec: findingKindCodec },
+    { number: 2, name: 'state', codec: findingStateCodec },
+    { number: 3, name: 'bucket', codec: uint(FORMATS.Bucket), absent: 'undefined' },
+    { number: 4, name: 'record', codec: bytes({ max: SCRUB_RECORD_SIZE_BYTES_MAX }), absent: 'undefined' },
+    { number: 5, name: 'reason', codec: text(FORMATS.Reason) }
+  ]
+})
+
+export const scrubReplyCodec = message<ScrubReply>('scrub reply', {
+  kind: 'scrub-reply',
+  groups: [{ name: 'progress' }],
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, group: 'progress', name: 'totalBytes', codec: uint() },
+    { number: 3, group: 'progress', name: 'leftBytes', codec: uint() },
+    { number: 4, group: 'progress', name: 'readBytes', codec: uint() },
+    { number: 5, group: 'progress', name: 'leftCount', codec: uint() },
+    { number: 6, group: 'progress', name: 'waitingCount', codec: uint() },
+    { number: 7, group: 'progress', name: 'uncomparedCount', codec: uint() },
+    { number: 8, group: 'progress', name: 'damagedCount', codec: uint() },
+    { number: 9, group: 'progress', name: 'differingCount', codec: uint() },
+    {
+      number: 10,
+      group: 'progress',
+      name: 'findings',
+      codec: scrubFindingCodec,
+      list: 'repeated',
+      countMax: SCRUB_FINDING_COUNT_MAX
+    },
+    { number: 11, group: 'progress', name: 'omittedCount', codec: uint() }
+  ]
+})
+
 export const relayedMemberCodec = message<RelayedMember>('relayed member', {
   fields: [
     { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
@@ -1346,6 +1443,11 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
+  { number: 60, kind: 'compare-wanted', codec: compareWantedCodec },
+  { number: 61, kind: 'compare-vote', codec: compareVoteCodec },
+  { number: 62, kind: 'compare-verdict', codec: compareVerdictCodec },
+  { number: 63, kind: 'scrub-request', codec: scrubRequestCodec },
+  { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
@@ -1430,6 +1532,11 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 25, kind: 'cluster-version-reply', codec: clusterVersionReplyCodec },
   { number: 26, kind: 'activity-request', codec: activityRequestCodec },
   { number: 27, kind: 'activity-reply', codec: activityReplyCodec },
+  { number: 60, kind: 'compare-wanted', codec: compareWantedCodec },
+  { number: 61, kind: 'compare-vote', codec: compareVoteCodec },
+  { number: 62, kind: 'compare-verdict', codec: compareVerdictCodec },
+  { number: 63, kind: 'scrub-request', codec: scrubRequestCodec },
+  { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 30, kind: 'found-status', codec: foundStatusCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }

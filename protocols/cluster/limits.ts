@@ -1,4 +1,4 @@
-import { PARTITION_COUNT_MAX } from '../types/index.js'
+import { BUCKET_COUNT, PARTITION_COUNT_MAX } from '../types/index.js'
 
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const CLUSTER_PROTOCOL = '/gokeydb/cluster/1.0.0'
@@ -141,6 +141,13 @@ export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
  * be larger.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
+/** The hash of a bucket is the first half of a SHA-256. */
+export const BUCKET_HASH_SIZE_BYTES = 16
+export const BUCKET_HASHES_SIZE_BYTES_MAX = BUCKET_COUNT * BUCKET_HASH_SIZE_BYTES
+export const SCRUB_SOURCE_COUNT_MAX = 64
+/** Findings in one `ScrubReply`, and bytes of a record's key in one. The largest reply has some 800 KiB. */
+export const SCRUB_FINDING_COUNT_MAX = 500
+export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
 /** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128

@@ -1203,6 +1203,89 @@ export interface NodeActivity {
   readonly loads: readonly BucketLoad[]
 }
 
+/** Asks a partition's master to log a comparison of these buckets. There is no answer but the entry. */
+export interface CompareWanted {
+  readonly kind: 'compare-wanted'
+  readonly partition: PartitionId
+  /** The sender's. The master logs nothing while the sender has yet to apply the previous comparison. */
+  readonly appliedIndex: LogIndex
+  readonly isHurried: boolean
+  readonly range: BucketRange
+}
+
+/** From each replica to the master that logged the comparison, every second until it has a verdict. */
+export interface CompareVote {
+  readonly kind: 'compare-vote'
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly index: LogIndex
+  /** One for each bucket. Absent while the replica is still reading. */
+  readonly hashes: Uint8Array | undefined
+}
+
+export type VerdictState = 'pending' | 'given' | 'forgotten'
+
+/** The master's answer to each `CompareVote`. */
+export interface CompareVerdict {
+  readonly kind: 'compare-verdict'
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly index: LogIndex
+  readonly state: VerdictState
+  /** How the receiver's copy of each bucket has fared, one byte each (`OUTCOME` in src/node/scrub/verdict.ts). */
+  readonly outcomes: Uint8Array
+  /** The members whose whole copy may replace the receiver's. Empty unless the whole partition was compared. */
+  readonly sources: readonly MemberId[]
+}
+
+/** Has a member read all that it has not read since a run of `gokeydb scrub` began, and asks how far it is. */
+export interface ScrubRequest {
+  readonly kind: 'scrub-request'
+  readonly id: number
+  readonly run: number
+  /** For how long the run has gone on. Only a member that does not know the run needs it. */
+  readonly ageMs: number
+}
+
+export type FindingKind = 'damaged' | 'differing'
+
+export type FindingState = 'open' | 'repaired' | 'lost'
+
+export interface ScrubFinding {
+  readonly kind: FindingKind
+  readonly state: FindingState
+  /** Absent for a record outside the buckets. */
+  readonly bucket: Bucket | undefined
+  /** The record's key in the bucket, if one record is concerned. */
+  readonly record: Uint8Array | undefined
+  readonly reason: string
+}
+
+export interface ScrubReply {
+  readonly kind: 'scrub-reply'
+  readonly id: number
+  readonly progress: ScrubProgress
+}
+
+/** The `progress` of `ScrubReply`. */
+export interface ScrubProgress {
+  /** Estimates of all that the member holds, and of what it still has to read. */
+  readonly totalBytes: number
+  readonly leftBytes: number
+  /** Since its process started. */
+  readonly readBytes: number
+  /** Numbers of buckets. The run is over at this member when none is left. */
+  readonly leftCount: number
+  /** Those of them that wait for a new copy. */
+  readonly waitingCount: number
+  readonly uncomparedCount: number
+  readonly damagedCount: number
+  readonly differingCount: number
+  readonly findings: readonly ScrubFinding[]
+  /** Findings that did not fit into the list. */
+  readonly omittedCount: number
+}
+
 /** A member whose last connection with the sender was relayed. */
 export interface RelayedMember {
   readonly member: MemberId
@@ -1255,6 +1338,11 @@ export type ForwardableMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | CompareWanted
+  | CompareVote
+  | CompareVerdict
+  | ScrubRequest
+  | ScrubReply
   | RouteReport
   | Sightings
 
@@ -1339,6 +1427,11 @@ export type ClusterMessage =
   | ClusterVersionReply
   | ActivityRequest
   | ActivityReply
+  | CompareWanted
+  | CompareVote
+  | CompareVerdict
+  | ScrubRequest
+  | ScrubReply
   | RouteReport
   | FoundStatus
   | Sightings

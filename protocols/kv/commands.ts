@@ -90,6 +90,16 @@ export interface CommandEntry {
   readonly removals?: readonly Removal[]
   /** Commands with a `beganMs` up to this are refused from now on, and sessions without a later one are removed. */
   readonly forgetMs?: number
+  readonly compare?: Comparing
+}
+
+/**
+ * Has each replica hash these buckets as they are after the entry (`src/node/scrub/DESIGN.md`). It changes no state.
+ */
+export interface Comparing {
+  readonly range: BucketRange
+  /** Whether the replicas read faster than in the background. */
+  readonly isHurried: boolean
 }
 
 const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<
@@ -246,7 +256,14 @@ function originSizeGuess(origin: OriginCommands): number {
  * Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit
  * their number.
  */
-export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [], forgetMs }: CommandEntry): Buffer {
+export function encodeCommandEntry({
+  origins,
+  timeMs,
+  aheadMs,
+  removals = [],
+  forgetMs,
+  compare
+}: CommandEntry): Buffer {
   assert(removals.length <= ENTRY_REMOVAL_COUNT_MAX, 'a log entry must not have more removals than the decoder accepts')
   assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
   let size = 0
@@ -270,6 +287,10 @@ export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [], fo
       removal.uint(1, bucket).bytes(2, record)
     })
   if (forgetMs !== undefined) writer.uint(5, forgetMs)
+  if (compare !== undefined)
+    writer.message(6, (inner) => {
+      inner.uint(1, compare.range.first).uint(2, compare.range.last).uint(3, Number(compare.isHurried))
+    })
   return writer.finish()
 }
 
@@ -287,6 +308,7 @@ export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
     aheadMs?: number
     removals?: Removal[]
     forgetMs?: number
+    compare?: Comparing
   } = { origins }
   let commandsLeft = ENTRY_COMMAND_COUNT_MAX
   let seen = 0
@@ -312,6 +334,9 @@ export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
       case 5:
         entry.forgetMs = readTimeMs(reader)
         break
+      case 6:
+        entry.compare = readComparing(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -319,6 +344,21 @@ export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
     seen = markSeen(seen, field)
   }
   return entry
+}
+
+function readComparing(reader: Reader): Comparing {
+  let first: Bucket | undefined
+  let last: Bucket | undefined
+  let isHurried = false
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) first = bucketFrom(reader.uint())
+    else if (field === 2) last = bucketFrom(reader.uint())
+    else if (field === 3) isHurried = reader.uint() !== 0
+    else reader.skip()
+  }
+  if (first === undefined || last === undefined || first > last)
+    throw new DecodeError('a comparison without a range of buckets')
+  return { range: { first, last }, isHurried }
 }
 
 function readRemoval(reader: Reader): Removal {

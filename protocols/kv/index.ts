@@ -9,7 +9,15 @@ export {
 } from './changes.js'
 export * from './codec.js'
 export { commandOf, commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
-export type { Command, CommandEntry, LoggedWrite, OriginCommands, Removal, WriteOperation } from './commands.js'
+export type {
+  Command,
+  CommandEntry,
+  Comparing,
+  LoggedWrite,
+  OriginCommands,
+  Removal,
+  WriteOperation
+} from './commands.js'
 export * from './limits.js'
 export * from './messages.js'
 export * from './operations.js'

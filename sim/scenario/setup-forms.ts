@@ -91,6 +91,7 @@ export const tuningFields: Fields<NodeTuning> = {
   unroutedBytesMax: required('unrouted-bytes-max', count(1, 2 ** 30)),
   snapshotInstallsMax: required('snapshot-installs-max', count(1, COUNT_MAX)),
   historyBytes: required('history', bytes),
+  scrubIntervalMs: required('scrub-interval', milliseconds(0, 24 * HOUR_MS)),
   historyMemoryBytesMax: required('history-memory-max', bytes),
   watchQueuesBytesMax: required('watch-queues-max', bytes),
   watchesBytesMax: required('watches-max', bytes),

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeName } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/core/disk-format/index.js'
@@ -154,7 +155,7 @@ export class VirtualNode implements Machine {
       this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
       const disk = this.disk.open()
       const loaded = loadBoot(disk.entries(metaRange()), this.knownClusterVersion)
-      const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
+      const figures = { ...defaultTuning, valueCacheBytes: 0, scrubIntervalMs: 0, ...tuning }
       const { boot, operations } = claimDisk(
         loaded,
         { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' },
@@ -240,6 +241,7 @@ export class VirtualNode implements Machine {
         memory: this.memory,
         scheduler: timing,
         wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
+        newHasher: () => createHash('sha256'),
         signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
         fatal: (reason) => {
           this.#end(reason)

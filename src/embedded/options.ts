@@ -67,6 +67,8 @@ export interface TuningOptions {
   readonly logRetainBytes?: number | undefined
   /** How much history is kept for watches that continue. Default 256 MiB. */
   readonly historyBytes?: number | undefined
+  /** How often all data is read to find damage, and compared with the other replicas. Default: a day; 0 is never. */
+  readonly scrubIntervalMs?: number | undefined
 }
 
 /**

@@ -46,14 +46,16 @@ import { DeferredAnswers } from './requests/deferred-answers.js'
 import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
 import { RequestMeter } from './requests/request-meter.js'
+import { ScrubRuns } from './scrub/scrub-runs.js'
 import { Scrubber } from './scrub/scrubber.js'
+import type { ScrubHost } from './scrub/scrubber.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { VerifiedCopies } from './snapshots/verified-copies.js'
 import { WatchService } from './watches/watch-service.js'
 
 /** All that the replicas and the cluster ask of the parts that are created after them. */
-export interface PartListener extends NodeEvents, Admissions, QueueServices, ResultListener, MapListener {}
+export interface PartListener extends NodeEvents, Admissions, QueueServices, ResultListener, MapListener, ScrubHost {}
 
 /** Creates the parts of a node, the lowest first. It is also the context that they share. */
 export class NodeParts implements StoreContext {
@@ -67,6 +69,7 @@ export class NodeParts implements StoreContext {
   readonly log: Logger
   readonly memory: MemoryGauge | undefined
   readonly signatures: Signatures
+  readonly newHasher: NodePorts['newHasher']
   readonly turn: Turn
   readonly events: PartListener
   readonly fitnessMonitor: FitnessMonitor
@@ -88,6 +91,7 @@ export class NodeParts implements StoreContext {
   readonly calls: Calls
   readonly repairs: Repairs
   readonly scrubber: Scrubber
+  readonly scrubRuns: ScrubRuns
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
   readonly activity: ActivitySurvey
@@ -126,6 +130,7 @@ export class NodeParts implements StoreContext {
     this.log = ports.log
     this.memory = ports.memory
     this.signatures = ports.signatures
+    this.newHasher = ports.newHasher
     this.turn = turn
     this.events = listenerOf(this)
 
@@ -169,7 +174,8 @@ export class NodeParts implements StoreContext {
       this.otherClusters.heard(sightings, nowMs)
     )
     this.repairs = new Repairs(this)
-    this.scrubber = new Scrubber(this)
+    this.scrubber = new Scrubber(this, this.calls, this.events)
+    this.scrubRuns = new ScrubRuns(this, this.calls, this.scrubber)
     const verified = new VerifiedCopies(this, this.scrubber)
     this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
@@ -185,7 +191,7 @@ export class NodeParts implements StoreContext {
     this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
     this.store = new StoreCalls(this)
     this.snapshots = new SnapshotReceiver(this)
-    this.snapshotSender = new SnapshotSender(this, verified)
+    this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.copyProgress = new CopyProgress(this, this.snapshots, this.rebalancer)
     this.integrity = new Integrity(this, this.scrubber, this.rebalancer.reports)
     this.housekeeping = new Housekeeping([
@@ -204,6 +210,7 @@ export class NodeParts implements StoreContext {
       held,
       this.listings,
       this.exportCalls.fetching,
+      this.scrubber,
       new Reaper(this)
     ])
   }

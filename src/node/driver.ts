@@ -204,6 +204,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.gateway.close()
         this.parts.peerManager.leave(nowMs)
         this.parts.replicas.store()
+        this.parts.scrubber.store()
         return
       default:
         this.handle(input, input.progress, nowMs)

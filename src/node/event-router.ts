@@ -1,9 +1,9 @@
 import { assert, describeKvError } from '../base/index.js'
 import type { Bucket, Epoch, MemberId, PartitionId, PeerId } from '../base/index.js'
-import { isDataKey, KEY_PREFIX, parseDataKey, parseMetaKey, sequenceOf } from '../core/disk-format/index.js'
+import { isDataKey, parseDataKey } from '../core/disk-format/index.js'
 import type { AppliedCommand } from '../core/kv/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
-import type { Query } from '../../protocols/kv/index.js'
+import type { Comparing, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Completion, Damage, StoreCall, TimeEstimate } from '../ports/index.js'
 import type { NodeParts, PartListener } from './assembly.js'
@@ -11,7 +11,9 @@ import type { Admission, Joining } from './cluster/admission.js'
 import type { Hello } from './connections/link.js'
 import { unsearched } from './peers/unsearched.js'
 import type { ChangeListener } from './replicas/change-listener.js'
+import type { AppliedPosition } from './replicas/machine.js'
 import type { PendingRead, ReadMoment } from './replicas/pending-request.js'
+import { mendRecord } from './scrub/mend-record.js'
 
 /** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
 const LOG_TIME_TIMEOUT_MS = 1000
@@ -85,6 +87,19 @@ export class EventRouter implements PartListener {
     const { options, boot } = this.#parts
     this.#parts.replicas.queue(partition)?.applied(result)
     if (result.peer === options.peer && result.generation === boot.generation) this.#parts.gateway.applied(result)
+  }
+
+  compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void {
+    this.#parts.scrubber.compare(partition, position, comparing)
+  }
+
+  /** A slave sees the writes of other nodes' clients only as changes that it has yet to store. */
+  hasClients(nowMs: number): boolean {
+    return this.#parts.overlay.sizeBytes > 0 || this.#parts.meter.rates(nowMs).reads.length > 0
+  }
+
+  mend(key: Uint8Array, reason: string): boolean {
+    return mendRecord(this.#parts, key, reason)
   }
 
   mapApplied(map: ClusterMap, command: MapCommand | undefined): void {
@@ -213,11 +228,7 @@ function takeDamage(parts: NodeParts, { key, reason }: Damage): void {
     // The bucket's other side is about to be deleted, or is checked again when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.found(record.bucket, record.key, reason, 'disk')
-  } else if (key[0] === KEY_PREFIX.historyChanges) parts.watches.dropChunk(sequenceOf(key), reason)
-  else if (key[0] === KEY_PREFIX.log) {
-    const meta = parseMetaKey(key)
-    if (meta.kind === 'log') parts.replicas.get(meta.partition)?.dropLogRecord(meta.firstIndex)
-  }
+  } else mendRecord(parts, key, reason)
 }
 
 /**

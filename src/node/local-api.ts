@@ -102,6 +102,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         })
     },
     watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.mapWatches.watch(after, timeoutMs, nowMs, answer),
+    scrub: ([run], answer, nowMs) => {
+      this.parts.scrubRuns.ask(run, nowMs, answer)
+    },
     surveyMembers: (_request, answer, nowMs) => {
       this.parts.surveys.ask('members', nowMs, (findings) => {
         answer(this.#surveyedMembers(findings))

@@ -17,6 +17,7 @@ import type { ActivityReport, PlacedKey } from './activity.js'
 import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
 import type { CallOptions } from './requester.js'
+import type { ScrubAnswer } from './scrub.js'
 import type { Failed, StoreApi } from './store-api.js'
 
 export type { PlanStage }
@@ -596,6 +597,11 @@ export const CALLS = {
   watchMap: cancellable(
     call<[options: CallOptions & { readonly after: number }], MapAnswer>({ right: 'none', refusal: failed, costMs: 1 })
   ),
+  /**
+   * Has all members read and compare their data now, and tells within a second how far they are. Without `run` it
+   * begins a new run, or joins one that is under way. To follow a run, the client passes its number to any member.
+   */
+  scrub: call<[run: number | undefined], ScrubAnswer>({ right: 'admin', refusal: failed }),
   /** Asks the members about themselves. Answered within a second, with what is known by then. */
   surveyMembers: call<[], readonly SurveyedMember[]>({ right: 'none', refusal: () => [] }),
   /** Asks the members which partitions they are the masters of. Answered like `surveyMembers`. */

@@ -1,3 +1,6 @@
+import type { ScrubFinding, ScrubProgress } from '../../protocols/cluster/messages.js'
+import type { Failed } from './store-api.js'
+
 /** How whole the copies on one node are, as far as its scrubber knows (`src/node/scrub/DESIGN.md`). */
 export interface ScrubHealth {
   /** The period of the background scrub in ms, or 0 if it is turned off. */
@@ -17,6 +20,8 @@ export interface ScrubHealth {
    * whose records contradict their count.
    */
   readonly differingBuckets: readonly number[]
+  /** What is wrong with a record outside the buckets that could not be written again. Absent if there is none. */
+  readonly ownDamage?: string
   /** Since the process started. */
   readonly counts: ScrubCounts
 }
@@ -46,3 +51,25 @@ export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'interva
   readonly lostValues: number
   readonly differingBuckets: number
 }
+
+/** Something that a run of `gokeydb scrub` has found on one member. */
+export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' | 'reason'> {
+  /** Both are absent for a record outside the buckets. `partition` is its position in the key space. */
+  readonly bucket?: number
+  readonly partition?: number
+  /** Both are present if a client's key is concerned. */
+  readonly database?: number
+  readonly key?: Uint8Array
+}
+
+export interface ScrubbedMember {
+  readonly name: string
+  /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not answer in time. */
+  readonly answer: 'given' | 'silent' | 'absent'
+  /** Present if the answer was `given`. */
+  readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
+}
+
+export type ScrubAnswer =
+  | { readonly kind: 'scrub'; readonly run: number; readonly members: readonly ScrubbedMember[] }
+  | Failed

@@ -132,6 +132,14 @@ export const TUNING = {
     default: 256 * 1024 * 1024,
     comment:
       'Bytes of disk space for past changes, from which watches continue, {min} to {max}, default {default} (256 MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away for longer without a reset; lowering it saves space.'
+  },
+  scrubIntervalMs: {
+    usedIn: 'src/node/scrub/planner.ts',
+    min: 0,
+    max: 31_536_000_000,
+    default: 86_400_000,
+    comment:
+      'Milliseconds after which a node reads its data again to find damage, and compares it with the other replicas, {min} to {max}, default {default} (a day); 0 turns that off. Raising it saves reading; lowering it finds damage sooner.'
   }
 } as const satisfies Readonly<Record<string, TuningRow>>
 

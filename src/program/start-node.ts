@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import '../runtime/polyfill.js'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
@@ -193,7 +194,8 @@ async function open(
     started.input(result)
   })
   const clock = { ...wallClock, testTimeMs: settings.testTimeMs }
-  const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures }
+  const newHasher = () => createHash('sha256')
+  const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures, newHasher }
   const started: NodeDriver = new NodeDriver(options, boot, { ...ports, ...ends, memory: settings.memory }, nowMs())
   driver = started
   for (const each of early) started.input(each)

@@ -11,6 +11,7 @@ import { runInProcess } from './in-process.js'
 const WITH_ADDRESS = [
   'check',
   'doctor',
+  'scrub',
   'top',
   'members',
   'partitions',

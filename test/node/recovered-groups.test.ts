@@ -102,6 +102,7 @@ class Started {
       sendToMember() {},
       snapshotWanted() {},
       applied() {},
+      compare() {},
       mapApplied() {},
       resliced() {},
       replicasMayStart: start,

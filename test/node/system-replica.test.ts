@@ -80,6 +80,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
     sendToMember() {},
     snapshotWanted() {},
     applied() {},
+    compare() {},
     mapApplied() {},
     resliced() {},
     replicasMayStart() {},

@@ -19,6 +19,7 @@ import { restoreCommand } from './restore.js'
 import { revokeCommand } from './revoke.js'
 import { scaleCommand } from './scale.js'
 import { scanCommand } from './scan.js'
+import { scrubCommand } from './scrub.js'
 import { setCommand } from './set.js'
 import { simCommand } from './sim.js'
 import { startCommand } from './start.js'
@@ -43,6 +44,7 @@ export const COMMANDS = {
   lock: lockCommand,
   check: checkCommand,
   doctor: doctorCommand,
+  scrub: scrubCommand,
   top: topCommand,
   members: membersCommand,
   partitions: partitionsCommand,

@@ -30,6 +30,7 @@ export {
   peerKey,
   replicaStateKey,
   retiredKey,
+  scrubKey,
   sessionKey,
   sessionRange,
   sidesKey,
@@ -81,6 +82,7 @@ export {
   type ReplicaStateRecord,
   type RetiredRecord
 } from './replica-records.js'
+export { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT } from './scrub-record.js'
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
 export { verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'

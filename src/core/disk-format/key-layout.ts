@@ -53,6 +53,8 @@ export const KEY_PREFIX = {
    * Up to where the database has the contents of the log's files (`src/disk/log`).
    */
   checkpoint: 0x0a,
+  /** For each bucket, when this node last read it, and whether it found a fault (`src/node/scrub`). */
+  scrub: 0x0e,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
   /** `‖ partition(4)`: term, vote and commit index. */
@@ -166,6 +168,7 @@ function sequenced(prefix: number, sequence: number): Buffer {
   return key
 }
 
+export const scrubKey = (): Buffer => single(KEY_PREFIX.scrub)
 export const watchedKey = (): Buffer => single(KEY_PREFIX.watched)
 export const historyLabelKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyLabel, sequence)
 export const historyChangesKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyChanges, sequence)

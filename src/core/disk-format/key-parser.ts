@@ -14,7 +14,16 @@ import {
 } from '../../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, isDataKey } from './key-layout.js'
 
-type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides' | 'cluster-version' | 'watched'
+type SingleKind =
+  | 'node'
+  | 'batch'
+  | 'founding'
+  | 'map'
+  | 'system-map'
+  | 'sides'
+  | 'cluster-version'
+  | 'watched'
+  | 'scrub'
 type PartitionKind = 'hard-state' | 'log-start' | 'replica-state' | 'installing' | 'retired' | 'draft'
 
 /** A parsed storage key of a metadata record, that is, of anything except client data. */
@@ -40,6 +49,7 @@ const SINGLE_KINDS = new Map<number, SingleKind>([
   [KEY_PREFIX.systemMap, 'system-map'],
   [KEY_PREFIX.sides, 'sides'],
   [KEY_PREFIX.clusterVersion, 'cluster-version'],
+  [KEY_PREFIX.scrub, 'scrub'],
   [KEY_PREFIX.watched, 'watched']
 ])
 

@@ -63,6 +63,10 @@ export class ClusterVersions {
     return true
   }
 
+  storeAgain(): void {
+    if (this.#required > 1) this.#node.commit.put(clusterVersionKey(), encodeClusterVersion(this.#required))
+  }
+
   /**
    * The highest cluster version that a member's process knows according to its handshake, or undefined if the member is
    * not connected.

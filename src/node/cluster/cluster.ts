@@ -645,6 +645,16 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
   }
 
+  /** One of the node's own records is damaged on the disk. Writes them all again from memory. */
+  storeAgain(): void {
+    const { map } = this
+    if (map === undefined) return
+    this.#record.update({})
+    this.#founder.storeAgain()
+    this.clusterVersions.storeAgain()
+    this.#node.commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
+  }
+
   /**
    * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable
    * together, and take effect only then.

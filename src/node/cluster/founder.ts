@@ -144,6 +144,10 @@ export class Founder {
     this.#carryOut(effects)
   }
 
+  storeAgain(): void {
+    this.#node.commit.put(foundingKey(), encodeFoundingRecord(this.#state.record))
+  }
+
   #carryOut(effects: readonly FoundingEffect[]): void {
     const { commit, outbox, log } = this.#node
     for (const effect of effects) {

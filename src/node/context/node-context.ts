@@ -1,4 +1,4 @@
-import type { Logger, Signatures } from '../../base/index.js'
+import type { Hasher, Logger, Signatures } from '../../base/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
 import type { ValueOverlay } from '../../core/kv/index.js'
 import type {
@@ -38,6 +38,7 @@ export interface NodePorts {
   readonly memory?: MemoryGauge | undefined
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
+  readonly newHasher: () => Hasher
   /** The node cannot continue: the process must exit and be restarted. */
   fatal(reason: string): void
   /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */
@@ -50,7 +51,7 @@ export interface NodePorts {
  */
 export interface NodeContext extends Pick<
   NodePorts,
-  'disk' | 'transport' | 'effects' | 'scheduler' | 'log' | 'memory' | 'signatures'
+  'disk' | 'transport' | 'effects' | 'scheduler' | 'log' | 'memory' | 'signatures' | 'newHasher'
 > {
   readonly options: NodeOptions
   readonly boot: BootState & { readonly node: NodeRecord }

@@ -132,6 +132,8 @@ export interface BootState {
    */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
   readonly history: HistoryBoot
+  /** The scrubber's record, which it decodes itself. Absent if there is none. */
+  readonly scrub?: Uint8Array
 }
 
 const noPayload = new Uint8Array(0)
@@ -357,6 +359,7 @@ export function beginBoot(
   let sides = ALL_FRONT
   const drafts = new Map<PartitionId, BucketRange>()
   const history = new HistoryBoot()
+  let scrub: Uint8Array | undefined
   for (const record of records) {
     const { key, value } = record
     const meta = metaKey(record)
@@ -390,6 +393,9 @@ export function beginBoot(
           break
         case 'peer':
           loadPeer(knownPeers, meta.peer, value)
+          break
+        case 'scrub':
+          scrub = Uint8Array.from(value)
           break
         case 'watched':
         case 'history-label':
@@ -432,7 +438,8 @@ export function beginBoot(
         partitions,
         sides,
         drafts,
-        history
+        history,
+        ...(scrub && { scrub })
       }
     }
   }

@@ -59,10 +59,20 @@ export class LogRecords {
   /** Term and vote as this process last stored them. The term is undefined if it has not stored any yet. */
   #term: Term | undefined
   #vote: MemberId | undefined
+  /** The newest records besides those of the entries, for `storeAgain`. */
+  #hardState: HardState | undefined
+  #logStart: LogStartRecord | undefined
   #spans: LogRecordSpan[]
   #bytes: number
 
-  constructor(partition: PartitionId, commit: GroupCommit, spans: readonly LogRecordSpan[]) {
+  constructor(
+    partition: PartitionId,
+    commit: GroupCommit,
+    spans: readonly LogRecordSpan[],
+    found?: { readonly hardState: HardState; readonly logStart: LogStartRecord }
+  ) {
+    this.#hardState = found?.hardState
+    this.#logStart = found?.logStart
     this.#partition = partition
     this.#commit = commit
     this.#spans = [...spans]
@@ -86,6 +96,7 @@ export class LogRecords {
       isUrgent ||= hardState.term !== this.#term || hardState.vote !== this.#vote
       this.#term = hardState.term
       this.#vote = hardState.vote
+      this.#hardState = hardState
       const key = hardStateKey(this.#partition)
       this.#commit.put(key, withChecksum(key, encodeHardState(hardState)))
     }
@@ -108,6 +119,15 @@ export class LogRecords {
   storeStart(logStart: LogStartRecord): void {
     this.#commit.put(logStartKey(this.#partition), encodeLogStart(this.#partition, logStart))
     this.#dropHead(logStart.index)
+    this.#logStart = logStart
+  }
+
+  /** Puts the records of the vote and of the log's start into the next disk batch, as they were stored last. */
+  storeAgain(): void {
+    const [partition, key] = [this.#partition, hardStateKey(this.#partition)]
+    if (this.#hardState !== undefined) this.#commit.put(key, withChecksum(key, encodeHardState(this.#hardState)))
+    if (this.#logStart !== undefined)
+      this.#commit.put(logStartKey(partition), encodeLogStart(partition, this.#logStart))
   }
 
   /**

@@ -58,6 +58,7 @@ import {
 import type {
   CommandEntry,
   CommandResult,
+  Comparing,
   LoggedWrite,
   SliceCommand,
   Transaction
@@ -86,6 +87,8 @@ export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
 export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied(partition: PartitionId, result: AppliedCommand): void
+  /** The entry at `position` asks for a comparison of the replicas. It is applied, and no later one is. */
+  compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void
   /** Gets the changes of keys. */
   readonly changes: ChangeListener | undefined
 }
@@ -360,9 +363,12 @@ export class KvMachine implements Machine {
 
   apply(entry: LogEntry): boolean {
     switch (entry.kind) {
-      case 'commands':
-        this.#applyCommands(decodeEntry(entry, decodeCommandEntry))
+      case 'commands': {
+        const commands = decodeEntry(entry, decodeCommandEntry)
+        this.#applyCommands(commands)
+        if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
+      }
       case 'slice':
         return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
       default:
@@ -547,6 +553,11 @@ export class KvMachine implements Machine {
         slice: this.#state.slice
       })
     )
+  }
+
+  /** Has the next `store` write all sessions, because the record of one is damaged. */
+  storeSessionsAgain(): void {
+    for (const peer of this.origins) this.#changedSessions.add(peer)
   }
 
   #storeWrites(): void {

@@ -500,7 +500,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.retired.returned(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined)
       commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
-    const records = new LogRecords(partition, commit, boot.records)
+    const records = new LogRecords(partition, commit, boot.records, {
+      hardState: boot.group.hardState,
+      logStart: { ...boot.group.logStart, configuration }
+    })
     if (boot.droppedLog !== undefined) {
       this.#node.log.warn('the beginning of a log is damaged, and is dropped because the state contains it', {
         partition,

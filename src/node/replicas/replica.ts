@@ -571,6 +571,17 @@ export class Replica {
     this.#storeState({ index, term: this.#group.termAt(index) ?? toTerm(0) })
   }
 
+  /**
+   * A record of this replica outside its buckets is damaged. Writes its vote, positions and counts again from memory.
+   * @returns false if that is not possible now
+   */
+  storeAgain(): boolean {
+    if (this.#failure === undefined) this.#records.storeAgain()
+    if (!this.serves) return false
+    this.storeAll()
+    return true
+  }
+
   #storeState(applied: AppliedPosition): void {
     const { lastIndex } = this.#group
     this.machine.store({ ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } })
@@ -591,6 +602,11 @@ export class Replica {
   readFailed(reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
     else this.#warnings.unreadableValue(reason, this.#nowMs)
+  }
+
+  /** The state can be read, but is wrong. This replica waits for a snapshot, as if it could not read it. */
+  replaceState(reason: string): void {
+    this.#failState(reason)
   }
 
   /**

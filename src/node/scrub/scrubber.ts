@@ -1,6 +1,36 @@
-import type { BucketRange, PartitionId } from '../../base/index.js'
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import type { Bucket, BucketRange, MemberId, PartitionId } from '../../base/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
+import type { CompareVerdict, ScrubProgress } from '../../../protocols/cluster/index.js'
+import type { Comparing } from '../../../protocols/kv/index.js'
 import type { ScrubHealth } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import type { AppliedPosition } from '../replicas/machine.js'
+import { canBeRefilled } from '../replicas/refills.js'
+import type { Replica } from '../replicas/replica.js'
+import { Findings } from './findings.js'
+import { DAMAGED, DIFFERS, Ledger, OUTVOTED, OWN_RECORDS, UNCOMPARED, UNREAD } from './ledger.js'
+import { OwnWalk } from './own-walk.js'
+import type { OwnWalkOwner } from './own-walk.js'
+import { Pace } from './pace.js'
+import { Passes } from './passes.js'
+import type { PassListener } from './passes.js'
+import { bytesIn, Planner } from './planner.js'
+import { MISCOUNTED, NO_VOTE, OUTCOME } from './verdict.js'
+import type { Reading, Walk } from './walk.js'
+
+/** How often the scrubber looks for new copies, new damage and due buckets, in ms. */
+const LOOK_EVERY_MS = 1000
+/** After how many ms a bucket with damage may be read again, to see whether that is over. */
+const DAMAGE_RETRY_MS = 10_000
+/** After how many ms a comparison that could not decide is repeated, if the period is not shorter. */
+const COMPARE_RETRY_MS = 10 * 60_000
+/** An outvoted replica waits this many ms for a master that may refill it. Then it has the copies compared again. */
+const REFILL_WAIT_MS = 30_000
+/** A new run joins one that is not over, and whose client has asked within this many ms. */
+const JOIN_MS = 5000
+const RUNS_MAX = 16
 
 /**
  * - `whole`: every record was read, or has been repaired.
@@ -10,29 +40,336 @@ import type { ClusterContext } from '../peers/cluster-context.js'
  */
 export type Verified = 'whole' | 'lost' | 'damaged' | 'interrupted'
 
-/** Reads all that this node holds against its checksums, and has it compared with the other replicas. */
-export class Scrubber {
-  readonly #node: ClusterContext
+/** What the scrubber needs of the parts above it. `EventRouter` implements this interface. */
+export interface ScrubHost {
+  /** Whether clients have used this node in the last few seconds. */
+  hasClients(nowMs: number): boolean
+  /**
+   * Writes a damaged record outside the buckets again from memory, or drops it.
+   * @returns false if neither is possible
+   */
+  mend(key: Uint8Array, reason: string): boolean
+}
 
-  constructor(node: ClusterContext) {
+/** An outvoted replica, and the members from which it may take a new copy. */
+interface Refill {
+  readonly walk: Walk
+  readonly sources: readonly MemberId[]
+  readonly untilMs: number
+}
+
+/** Reads all that this node holds against its checksums, and has it compared with the other replicas (`DESIGN.md`). */
+export class Scrubber implements PassListener, OwnWalkOwner {
+  readonly #node: ClusterContext
+  readonly #host: ScrubHost
+  readonly #ledger: Ledger
+  readonly #pace = new Pace()
+  readonly #passes: Passes
+  readonly #planner: Planner
+  readonly #findings: Findings
+  readonly #counts = { readBytes: 0, differences: 0, refills: 0, rewritten: 0 }
+  readonly #refills = new Map<Replica, Refill>()
+  /** The buckets whose damage was repaired, and which are being read a second time, so that they have a vote. */
+  readonly #rereading = new Set<Bucket>()
+  /** For the last runs of `gokeydb scrub`: when each began. */
+  readonly #runs = new Map<number, number>()
+  #askedMs = -Infinity
+  #ownWalk: OwnWalk | undefined
+  /** What the last reading outside the buckets could not mend. */
+  #ownDamage: string | undefined
+  #lookAtMs = 0
+  #isPlanDue = false
+
+  constructor(node: ClusterContext, calls: Calls, host: ScrubHost) {
     this.#node = node
+    this.#host = host
+    this.#ledger = new Ledger(node)
+    this.#passes = new Passes(node, calls, this.#pace, this)
+    this.#planner = new Planner(node, this.#ledger, this.#passes)
+    this.#findings = new Findings(node, this.#ledger)
   }
 
   /**
    * Reads this node's copy of a partition as it is now, at the pace of `gokeydb scrub`, and has its damage repaired.
    * `done` is called once, in a later turn.
    */
-  verify(_partition: PartitionId, done: (outcome: Verified) => void): void {
-    this.#node.commit.afterUrgentFlush(() => done('whole'))
+  verify(partition: PartitionId, done: (outcome: Verified) => void): void {
+    const queue = this.#node.replicas.queue(partition)
+    const isBegun =
+      queue?.replica.serves === true &&
+      this.#passes.readAlone(queue, queue.machine.slice.range, true, (readings) => done(verifiedOf(readings)))
+    if (!isBegun) this.#node.commit.afterUrgentFlush(() => done('interrupted'))
   }
 
   /** Whether one of these buckets is among the `damagedBuckets` or `differingBuckets` of `health`. */
-  hasFaultIn(_buckets: BucketRange): boolean {
-    return false
+  hasFaultIn(buckets: BucketRange): boolean {
+    return this.#ledger.having(DAMAGED | DIFFERS, buckets).length > 0
+  }
+
+  /** Whether a master is outvoted, and so must not send its state to a member that has or can get a better one. */
+  withholds({ machine: { slice }, group }: Replica, to: MemberId): boolean {
+    if (slice === undefined || this.#ledger.having(OUTVOTED, slice.range).length === 0) return false
+    return group.configuration.voters.includes(to) || canBeRefilled(group)
   }
 
   health(): ScrubHealth {
-    const counts = { readBytes: 0, differences: 0, refills: 0, rewritten: 0 }
-    return { intervalMs: 0, ageMs: 0, bucketCount: 0, dueCount: 0, damagedBuckets: [], differingBuckets: [], counts }
+    const { turn, options, replicas } = this.#node
+    const ledger = this.#ledger
+    const serving = BUCKETS.filter((at) => ledger.holds(at) && replicas.queueAt(at)?.replica.serves === true)
+    return {
+      intervalMs: options.tuning.scrubIntervalMs,
+      ageMs: Math.round(Math.max(0, ...serving.map((at) => turn.nowMs - ledger.readMs(at)))),
+      bucketCount: serving.length,
+      dueCount: serving.filter((at) => this.#planner.isOld(at)).length,
+      damagedBuckets: ledger.having(DAMAGED, ALL_BUCKETS),
+      differingBuckets: ledger.having(DIFFERS, ALL_BUCKETS),
+      ...(this.#ownDamage !== undefined && { ownDamage: this.#ownDamage }),
+      counts: { ...this.#counts }
+    }
   }
+
+  /**
+   * Has everything read that was not read since a run of `gokeydb scrub` began, and tells how far that is.
+   * @param ageMs for how long the run has gone on
+   */
+  hurry(run: number, ageMs: number, nowMs: number): ScrubProgress {
+    this.#updateLedger()
+    let sinceMs = this.#runs.get(run)
+    if (sinceMs === undefined) {
+      sinceMs = nowMs < this.#askedMs + JOIN_MS ? this.#planner.hurriedSinceMs : undefined
+      if (sinceMs === undefined) {
+        this.#ledger.retryMs.fill(-Infinity)
+        this.#findings.beginRun()
+      }
+      this.#runs.set(run, (sinceMs ??= nowMs - ageMs))
+      for (const oldest of this.#runs.keys()) if (this.#runs.size > RUNS_MAX) this.#runs.delete(oldest)
+      this.#lookAtMs = nowMs
+    }
+    this.#askedMs = nowMs
+    const left = this.#left(sinceMs)
+    if (left.leftCount > 0) this.#setHurry(Math.max(sinceMs, this.#planner.hurriedSinceMs ?? sinceMs))
+    else if (this.#planner.hurriedSinceMs === sinceMs) this.#setHurry(undefined)
+    const countOf = (flag: number): number => this.#ledger.having(flag, ALL_BUCKETS).length
+    return {
+      ...left,
+      readBytes: this.#counts.readBytes,
+      uncomparedCount: countOf(UNCOMPARED),
+      damagedCount: countOf(DAMAGED),
+      differingCount: countOf(DIFFERS),
+      ...this.#findings.since(sinceMs)
+    }
+  }
+
+  #setHurry(sinceMs: number | undefined): void {
+    this.#planner.hurriedSinceMs = sinceMs
+    this.#pace.isHurried = sinceMs !== undefined
+  }
+
+  /** What a run still has to do here. That includes comparing again what it has found at fault. */
+  #left(sinceMs: number): Pick<ScrubProgress, 'totalBytes' | 'leftBytes' | 'leftCount' | 'waitingCount'> {
+    const needs = this.#planner.needs()
+    const isUnread = (at: number): boolean => !(this.#ledger.readMs(at) >= sinceMs) || this.#ledger.has(at, UNREAD)
+    const left = { totalBytes: 0, leftBytes: 0, leftCount: Number(isUnread(OWN_RECORDS)), waitingCount: 0 }
+    for (const at of BUCKETS) {
+      const queue = this.#node.replicas.queueAt(at)
+      if (queue === undefined) continue
+      const { replica, machine } = queue
+      const sizeBytes = bytesIn(machine, at)
+      left.totalBytes += sizeBytes
+      const isFollowedUp =
+        this.#ledger.has(at, DAMAGED | DIFFERS | UNCOMPARED) &&
+        (this.#refills.has(replica) || (needs(at, queue) !== undefined && !this.#planner.isAlone(queue)))
+      if (replica.serves && !isUnread(at) && !isFollowedUp) continue
+      left.leftBytes += sizeBytes
+      left.leftCount++
+      if (!replica.serves) left.waitingCount++
+    }
+    for (const { readBytes } of this.#passes.walks) left.leftBytes -= readBytes
+    return { ...left, totalBytes: Math.round(left.totalBytes), leftBytes: Math.max(0, Math.round(left.leftBytes)) }
+  }
+
+  /** A replica of this node is applying the entry of a comparison. */
+  compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void {
+    const queue = this.#node.replicas.queue(partition)
+    if (queue === undefined) return
+    this.#planner.served(queue)
+    this.#passes.compare(queue, position, comparing)
+  }
+
+  /** Puts the progress into the next disk batch, because the node is stopping. */
+  store(): void {
+    this.#ledger.store()
+  }
+
+  /** Without work, the turns that membership and heartbeats cause are enough to notice new work. */
+  get nextDeadlineMs(): number {
+    if (this.#node.replicas.map === undefined) return Infinity
+    const isAtWork = this.#planner.isWaiting || this.#pace.isHurried || this.#refills.size > 0
+    return Math.min(this.#pace.nextDeadlineMs, this.#passes.nextDeadlineMs, isAtWork ? this.#lookAtMs : Infinity)
+  }
+
+  tick(nowMs: number): void {
+    if (this.#node.replicas.map === undefined) return // the replicas have not started yet
+    this.#passes.tick(nowMs)
+    if (this.#ownWalk?.isOpen === false) this.#endOwnWalk(this.#ownWalk)
+    if (nowMs >= this.#lookAtMs) this.#look(nowMs)
+    if (this.#isPlanDue) {
+      this.#isPlanDue = false
+      for (const [replica, refill] of this.#refills) this.#refill(replica, refill, nowMs)
+      this.#planner.plan(nowMs)
+    }
+    this.#pace.tick(nowMs)
+    this.#ledger.tick(nowMs)
+  }
+
+  #look(nowMs: number): void {
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS
+    this.#isPlanDue = true
+    this.#updateLedger()
+    this.#passes.judge.forgetOld(nowMs)
+    const { hurriedSinceMs } = this.#planner
+    if (hurriedSinceMs !== undefined) {
+      const { leftCount, waitingCount } = this.#left(hurriedSinceMs)
+      if (leftCount === waitingCount && nowMs >= this.#askedMs + JOIN_MS) this.#setHurry(undefined)
+    }
+    if (this.#ownWalk === undefined && this.#planner.isOld(OWN_RECORDS)) {
+      this.#ownDamage = undefined
+      this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
+    }
+    this.#pace.hasClients = (this.#pace.count > 0 || this.#pace.isHurried) && this.#host.hasClients(nowMs)
+  }
+
+  /** Notes the copies that have arrived or gone, and the damage that others have found. */
+  #updateLedger(): void {
+    const { replicas, repairs } = this.#node
+    const ledger = this.#ledger
+    if (!ledger.holds(OWN_RECORDS)) ledger.arrived(OWN_RECORDS)
+    if (replicas.map === undefined) return
+    for (const at of repairs.openIn(ALL_BUCKETS)) ledger.set(at, DAMAGED, DAMAGED)
+    for (const { bucket } of repairs.lostIn(ALL_BUCKETS)) ledger.set(bucket, DAMAGED, DAMAGED)
+    for (const at of BUCKETS) {
+      const replica = replicas.queueAt(at)?.replica
+      if (replica === undefined) ledger.forget(at)
+      else if (replica.serves && !ledger.holds(at)) ledger.arrived(at)
+    }
+  }
+
+  read(sizeBytes: number): void {
+    this.#counts.readBytes += sizeBytes
+  }
+
+  damaged(bucket: Bucket, record: Uint8Array, reason: string, fault: Reading['fault']): void {
+    const state = fault === 'repaired' || fault === 'lost' ? fault : 'open'
+    this.#findings.add({ kind: 'damaged', state, bucket, record, reason })
+  }
+
+  walked({ readings, queue }: Walk): void {
+    for (const { bucket, fault, reason } of readings) {
+      this.#ledger.set(bucket, DAMAGED, fault === 'none' ? 0 : DAMAGED)
+      if (fault === 'unreadable')
+        this.#findings.add({ kind: 'damaged', state: 'open', bucket, record: undefined, reason })
+    }
+    const unreadable = readings.find(({ fault }) => fault === 'unreadable')
+    if (unreadable !== undefined) queue.replica.readFailed(unreadable.reason)
+  }
+
+  judged(walk: Walk, verdict: CompareVerdict | undefined): void {
+    const { turn, options, log } = this.#node
+    const { replica } = walk.queue
+    const ledger = this.#ledger
+    const retryMs = (ms: number): number => turn.nowMs + Math.min(ms, options.tuning.scrubIntervalMs || ms)
+    const differing: Bucket[] = []
+    for (const [at, reading] of walk.readings.entries()) {
+      const { bucket, fault, vote } = reading
+      const outcome = verdict?.outcomes[at] ?? outcomeAlone(vote, replica)
+      if (this.#note(reading, outcome, verdict !== undefined)) differing.push(bucket)
+      // A repaired bucket had no vote, so it stays due. But only once: the disk may damage it again and again.
+      if (fault === 'repaired' && !this.#rereading.has(bucket)) {
+        this.#rereading.add(bucket)
+        continue
+      }
+      this.#rereading.delete(bucket)
+      ledger.read(bucket, walk.beganMs)
+      const isFinal = verdict === undefined ? replica.voterCount === 1 : walk.isWhole || outcome !== OUTCOME.outvoted
+      if (fault !== 'none')
+        ledger.retryMs[bucket] = retryMs(ledger.has(bucket, DIFFERS) ? COMPARE_RETRY_MS : DAMAGE_RETRY_MS)
+      else ledger.retryMs[bucket] = isFinal && outcome !== OUTCOME.agreed ? retryMs(COMPARE_RETRY_MS) : -Infinity
+    }
+    if (differing.length > 0)
+      log.error('the copy of a partition on this node differs from the others; "gokeydb scrub" tells more', {
+        partition: replica.partition,
+        buckets: differing.slice(0, 16).join(' ')
+      })
+    if (verdict !== undefined && verdict.sources.length > 0)
+      this.#refills.set(replica, { walk, sources: verdict.sources, untilMs: turn.nowMs + REFILL_WAIT_MS })
+  }
+
+  /** Enters how a bucket has fared. @returns whether it is news that it differs */
+  #note({ bucket, vote, reason: miscount }: Reading, outcome: number, isVerdict: boolean): boolean {
+    const ledger = this.#ledger
+    if (outcome === OUTCOME.uncompared && vote !== NO_VOTE) ledger.set(bucket, UNCOMPARED, UNCOMPARED)
+    if (outcome === OUTCOME.uncompared && vote === NO_VOTE) ledger.set(bucket, UNCOMPARED, 0)
+    if (outcome === OUTCOME.agreed) ledger.set(bucket, DIFFERS | OUTVOTED | UNCOMPARED, 0)
+    if (outcome !== OUTCOME.outvoted && outcome !== OUTCOME.undecided) return false
+    const isNews = !ledger.has(bucket, DIFFERS)
+    const isOutvoted = outcome === OUTCOME.outvoted
+    ledger.set(bucket, isVerdict ? OUTVOTED | UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
+    const judgement = isOutvoted
+      ? 'a majority of the copies agrees on something else'
+      : 'no majority of the copies agrees'
+    const reason = vote === MISCOUNTED ? miscount : judgement
+    this.#findings.add({ kind: 'differing', state: 'open', bucket, record: undefined, reason })
+    this.#counts.differences += Number(isNews)
+    return isNews
+  }
+
+  /** Gives an outvoted copy up as soon as its master is one of the sources. An outvoted master hands over first. */
+  #refill(replica: Replica, { walk, sources, untilMs }: Refill, nowMs: number): void {
+    const { master } = replica
+    if (walk.isCurrent && nowMs < untilMs && !sources.some((source) => source === master)) {
+      if (replica.isMaster) sources.some((source) => replica.transfer(source, nowMs))
+      return
+    }
+    this.#refills.delete(replica)
+    for (const { bucket } of walk.readings) this.#ledger.retryMs[bucket] = -Infinity
+    if (!walk.isCurrent || nowMs >= untilMs) return
+    this.#counts.refills++
+    replica.replaceState('a majority of the replicas has another state')
+  }
+
+  ended(): void {
+    this.#isPlanDue = true
+  }
+
+  ownDamaged(key: Uint8Array | undefined, reason: string): void {
+    const isMended = key !== undefined && this.#host.mend(key, reason)
+    if (isMended) this.#counts.rewritten++
+    else this.#ownDamage = reason
+    this.#ledger.storeSoon()
+    const state = isMended ? 'repaired' : 'open'
+    this.#findings.add({ kind: 'damaged', state, bucket: undefined, record: undefined, reason })
+    if (isMended) this.#node.log.warn('a damaged record of this node is written again or dropped', { reason })
+    else this.#node.log.error('a record of this node is damaged, and the node may not start again', { reason })
+  }
+
+  #endOwnWalk({ beganMs }: OwnWalk): void {
+    this.#ownWalk = undefined
+    this.#ledger.set(OWN_RECORDS, DAMAGED, this.#ownDamage === undefined ? 0 : DAMAGED)
+    this.#ledger.read(OWN_RECORDS, beganMs)
+  }
+}
+
+const BUCKETS: readonly Bucket[] = Array.from({ length: BUCKET_COUNT }, (_, at) => toBucket(at))
+
+/** The outcome of a bucket that was read without a comparison. The only voter is its own majority. */
+function outcomeAlone(vote: string, { voterCount, group }: Replica): number {
+  if (vote === MISCOUNTED) return OUTCOME.undecided
+  return vote !== NO_VOTE && voterCount === 1 && group.isVoter ? OUTCOME.agreed : OUTCOME.uncompared
+}
+
+function verifiedOf(readings: readonly Reading[] | undefined): Verified {
+  if (readings === undefined) return 'interrupted'
+  if (readings.some(({ fault, vote }) => fault === 'open' || fault === 'unreadable' || vote === MISCOUNTED))
+    return 'damaged'
+  return readings.some(({ fault }) => fault === 'lost') ? 'lost' : 'whole'
 }

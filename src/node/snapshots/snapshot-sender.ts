@@ -26,6 +26,7 @@ import { watchFilling } from '../persistence/filling-disk.js'
 import type { Replica } from '../replicas/replica.js'
 import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
+import type { Scrubber } from '../scrub/scrubber.js'
 import type { VerifiedCopies } from './verified-copies.js'
 
 /**
@@ -193,8 +194,10 @@ export class SnapshotSender {
   /** The snapshots that are being sent, by their numbers. */
   readonly #transfers = new Map<number, Transfer>()
   #lastTransfer = 0
+  readonly #scrubber: Pick<Scrubber, 'withholds'>
 
-  constructor(node: ClusterContext, verified: VerifiedCopies) {
+  constructor(node: ClusterContext, verified: VerifiedCopies, scrubber: Pick<Scrubber, 'withholds'>) {
+    this.#scrubber = scrubber
     this.#node = node
     this.#verified = verified
   }
@@ -208,6 +211,7 @@ export class SnapshotSender {
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
     if (replica === undefined || clusterId === undefined) return
+    if (this.#scrubber.withholds(replica, to)) return replica.snapshotSent(to, false, turn.nowMs)
     if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
       // `peer` is undefined if no node has joined under this member's name yet
       // Report a failure, so that the Raft group soon asks for the snapshot again.

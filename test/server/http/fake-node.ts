@@ -18,6 +18,7 @@ import type {
   PlanCallback,
   PlanReport,
   ReadinessReport,
+  ScrubAnswer,
   StatusReport,
   SurveyedMember,
   SurveyedPartition
@@ -145,6 +146,11 @@ export class FakeNode implements NodeApi {
   scale(partitions: number, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
     this.calls.push({ kind: 'scale', partitions, timeoutMs })
     answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  }
+
+  scrub(run: number | undefined, answer: (answer: ScrubAnswer) => void): void {
+    if (this.mode.kind === 'fails') answer({ kind: 'failed', detail: this.mode.detail })
+    else answer({ kind: 'scrub', run: run ?? 1, members: [{ name: 'a', answer: 'silent' }] })
   }
 
   cancelPlan({ timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {

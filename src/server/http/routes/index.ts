@@ -19,6 +19,7 @@ import { openApiRoutes } from './openapi.js'
 import { partitionRoutes } from './partitions.js'
 import { planRoutes } from './plans.js'
 import { readinessRoutes } from './readiness.js'
+import { scrubRoutes } from './scrub.js'
 import { settingsRoutes } from './settings.js'
 import { statusRoutes } from './status.js'
 
@@ -39,6 +40,7 @@ export const routes: readonly Route[] = [
   ...memberRoutes,
   ...partitionRoutes,
   ...planRoutes,
+  ...scrubRoutes,
   ...settingsRoutes,
   ...mapRoutes,
   ...tokenRoutes,

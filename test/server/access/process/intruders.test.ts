@@ -160,6 +160,7 @@ const BEYOND_WEB = [
   'GET /v1/tokens',
   'POST /v1/tokens {"name":"mine","admin":true}',
   'DELETE /v1/tokens?name=root',
+  'POST /v1/cluster/scrub',
   'GET /v1/invites',
   'POST /v1/invites',
   'DELETE /v1/invites?required=false',

@@ -1,0 +1,167 @@
+import { isObject } from '../../client/http/index.js'
+import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { ClusterClient } from '../asking/ask-cluster.js'
+import type { CommandIo } from '../asking/ask-cluster.js'
+import { refusalOf } from '../asking/ask-node.js'
+import { EXIT } from '../data/exit-codes.js'
+import { progressText, resultLines } from '../output/scrub.js'
+import type { Finding, MemberProgress, ScrubResult } from '../output/scrub.js'
+import { Terminal } from '../output/terminal.js'
+import { countText, jsonText } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+
+/** How often the members are asked, and how often the progress gets a line if there is no terminal, in ms. */
+const ASK_EVERY_MS = 250
+const LINE_EVERY_MS = 10_000
+/** A member is given up after this many ms without an answer, or with answers but without progress. */
+const SILENT_MS_MAX = 15_000
+const STALLED_MS_MAX = 60_000
+
+const EXIT_BY_OUTCOME = { whole: EXIT.done, faulty: EXIT.failed, incomplete: EXIT.partly } as const
+
+export const scrubCommand = defineCommand({
+  usage: 'scrub [HOST:PORT]',
+  summary: 'reads all data on all members now, compares the copies, and repairs damage',
+  details: `The nodes do this by themselves once a day. This command has them do it now, faster, while they
+still give way to clients. It lists what was repaired, what differs, and the keys that are lost.`,
+  flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the result as JSON' } },
+  notes: `Exit codes: ${EXIT.done} all copies are whole, perhaps after repairs, ${EXIT.failed} something is still damaged, differs or is lost, or no node answers, 2 bad usage, ${EXIT.partly} no fault remains, but a member could not be scrubbed.`,
+  parse: (args) => ({ urls: readNodes(args, args.words), json: args.has('json') }),
+  async run({ urls, json }, { stdio, present }) {
+    const terminal = new Terminal(stdio.stderr)
+    const interrupt = (): void => {
+      terminal.end()
+      terminal.say('no longer watching; the nodes finish the scrub, and "gokeydb check" shows what remains')
+      process.exit(EXIT.failed)
+    }
+    process.once('SIGINT', interrupt)
+    try {
+      const io = Object.assign(terminal, await present())
+      const result = await scrubCluster(new ClusterClient(await firstAnswering(urls), 'scrub', [], io), io)
+      terminal.redraw?.('')
+      stdio.stdout.write(json ? jsonText(result) : `${resultLines(result).join('\n')}\n`)
+      return EXIT_BY_OUTCOME[result.outcome]
+    } catch (error) {
+      terminal.end()
+      throw error
+    } finally {
+      process.off('SIGINT', interrupt)
+    }
+  }
+})
+
+interface MemberAnswer {
+  readonly name: string
+  readonly answer: 'given' | 'silent' | 'absent'
+  readonly progress?: MemberProgress
+}
+
+/** One member during a run. */
+class Followed {
+  readonly name: string
+  /** Its last answer. */
+  progress: MemberProgress | undefined
+  /** In this run, over its restarts. */
+  readBytes = 0
+  #answer: MemberAnswer['answer'] = 'silent'
+  #answeredMs: number
+  #advancedMs: number
+
+  constructor(name: string, nowMs: number) {
+    this.name = name
+    this.#answeredMs = this.#advancedMs = nowMs
+  }
+
+  take({ answer, progress }: MemberAnswer, nowMs: number): void {
+    this.#answer = answer
+    if (progress === undefined) return
+    const before = this.progress ?? progress
+    this.readBytes += progress.readBytes - (progress.readBytes < before.readBytes ? 0 : before.readBytes)
+    if (progress.readBytes !== before.readBytes || progress.leftCount !== before.leftCount) this.#advancedMs = nowMs
+    this.#answeredMs = nowMs
+    this.progress = progress
+  }
+
+  isAwaited(nowMs: number): boolean {
+    if (this.progress?.leftCount === 0 || this.#answer === 'absent') return false
+    return nowMs < this.#answeredMs + SILENT_MS_MAX && nowMs < this.#advancedMs + STALLED_MS_MAX
+  }
+
+  /** Why it was not read and compared completely, or null. */
+  get problem(): string | null {
+    const { leftCount = 1, waitingCount = 0, uncomparedCount = 0 } = this.progress ?? {}
+    if (leftCount === 0)
+      return uncomparedCount === 0
+        ? null
+        : `was read, but too few other copies answered to compare ${countText(uncomparedCount, 'bucket')}`
+    if (this.#answer !== 'given') return this.#answer === 'absent' ? 'is down' : 'does not answer'
+    return waitingCount > 0
+      ? `waits for a new copy of ${countText(waitingCount, 'bucket')}`
+      : `makes no progress, with ${countText(leftCount, 'bucket')} left`
+  }
+}
+
+/**
+ * Begins a run, and shows its progress until each member has finished or was given up.
+ * @throws {Error} if the request is refused, or no node answers
+ */
+export async function scrubCluster(
+  cluster: Pick<ClusterClient, 'ask'>,
+  io: CommandIo & Pick<Terminal, 'redraw'>
+): Promise<ScrubResult> {
+  const beganMs = io.nowMs()
+  let shownMs = beganMs
+  let members: Followed[] = []
+  for (let query = ''; ; await io.wait(ASK_EVERY_MS)) {
+    const { status, body } = await cluster.ask(`/v1/cluster/scrub${query}`, 'POST')
+    if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
+      throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    query = `?run=${Number(body['run'])}`
+    const nowMs = io.nowMs()
+    const known = new Map(members.map((member) => [member.name, member]))
+    members = (body['members'] as MemberAnswer[]).map((answer) => {
+      const member = known.get(answer.name) ?? new Followed(answer.name, nowMs)
+      member.take(answer, nowMs)
+      return member
+    })
+    const sum = (of: (member: Followed) => number | undefined): number =>
+      members.reduce((total, member) => total + (of(member) ?? 0), 0)
+    const readBytes = sum((member) => member.readBytes)
+    if (!members.some((member) => member.isAwaited(nowMs))) return resultOf(members, readBytes, nowMs - beganMs)
+    if (io.redraw === undefined && nowMs < shownMs + LINE_EVERY_MS) continue
+    shownMs = nowMs
+    const totalBytes = sum(({ progress }) => progress?.totalBytes)
+    const leftBytes = sum((member) => (member.isAwaited(nowMs) ? member.progress?.leftBytes : 0))
+    const text = progressText({ totalBytes, leftBytes, readBytes }, nowMs - beganMs, io.redraw !== undefined)
+    if (io.redraw === undefined) io.say(text)
+    else io.redraw(text)
+  }
+}
+
+function resultOf(followed: readonly Followed[], readBytes: number, elapsedMs: number): ScrubResult {
+  const members = followed.map(({ name, problem, progress }) => ({
+    name,
+    problem,
+    damagedBuckets: progress?.damagedCount ?? 0,
+    differingBuckets: progress?.differingCount ?? 0,
+    omittedFindings: progress?.omittedCount ?? 0
+  }))
+  const having = (wanted: Finding['state']): ScrubResult['repaired'] =>
+    followed.flatMap(({ name: member, progress }) =>
+      (progress?.findings ?? []).flatMap(({ state, ...finding }) => (state === wanted ? { member, ...finding } : []))
+    )
+  const places = having('lost').map(({ member, kind, reason, ...place }) => [JSON.stringify(place), place] as const)
+  const open = having('open')
+  const isFaulty =
+    places.length + open.length > 0 || members.some((member) => member.damagedBuckets + member.differingBuckets > 0)
+  return {
+    outcome: isFaulty ? 'faulty' : members.some(({ problem }) => problem !== null) ? 'incomplete' : 'whole',
+    readBytes,
+    elapsedMs: Math.round(elapsedMs),
+    members,
+    repaired: having('repaired'),
+    damaged: open.filter(({ kind }) => kind === 'damaged'),
+    differing: open.filter(({ kind }) => kind === 'differing'),
+    lost: [...new Map(places).values()]
+  }
+}

@@ -1,0 +1,105 @@
+import { escapedText, oneLine } from './escapes.js'
+import { barText, countText, durationText, listText, sizeText } from './text.js'
+
+/** The parts of an answer to `POST /v1/cluster/scrub`. `src/server/http/routes/scrub.ts` explains each field. */
+export interface Finding {
+  readonly kind: 'damaged' | 'differing'
+  readonly state: 'repaired' | 'open' | 'lost'
+  readonly reason: string
+  readonly partition?: number
+  readonly bucket?: number
+  readonly db?: number
+  readonly key?: string
+  readonly keyEncoding?: 'base64'
+}
+
+export interface MemberProgress {
+  readonly totalBytes: number
+  readonly leftBytes: number
+  readonly readBytes: number
+  readonly leftCount: number
+  readonly waitingCount: number
+  readonly uncomparedCount: number
+  readonly damagedCount: number
+  readonly differingCount: number
+  readonly findings: readonly Finding[]
+  readonly omittedCount: number
+}
+
+type MemberFinding = Omit<Finding, 'state'> & { readonly member: string }
+
+/** What `gokeydb scrub --json` prints. */
+export interface ScrubResult {
+  /** `faulty` if something is still damaged, differs or is lost; else `incomplete` if a member was not scrubbed. */
+  readonly outcome: 'whole' | 'faulty' | 'incomplete'
+  readonly readBytes: number
+  readonly elapsedMs: number
+  readonly members: ReadonlyArray<{
+    readonly name: string
+    /** Why it was not read and compared completely, or null. */
+    readonly problem: string | null
+    readonly damagedBuckets: number
+    readonly differingBuckets: number
+    readonly omittedFindings: number
+  }>
+  /** Damaged records that were repaired, and differing copies that were replaced. */
+  readonly repaired: readonly MemberFinding[]
+  /** These two are not repaired. */
+  readonly damaged: readonly MemberFinding[]
+  readonly differing: readonly MemberFinding[]
+  /** Each once, however many members have reported it. */
+  readonly lost: ReadonlyArray<Pick<Finding, 'partition' | 'bucket' | 'db' | 'key' | 'keyEncoding'>>
+}
+
+/** The progress as one line. It has a bar at a terminal. */
+export function progressText(
+  { totalBytes, leftBytes, readBytes }: Pick<MemberProgress, 'totalBytes' | 'leftBytes' | 'readBytes'>,
+  elapsedMs: number,
+  hasBar: boolean
+): string {
+  const share = totalBytes === 0 ? 0 : Math.max(0, 1 - leftBytes / totalBytes)
+  const rate = sizeText(Math.round((1000 * readBytes) / Math.max(1, elapsedMs)))
+  const left = share > 0 && elapsedMs >= 1000 ? `, ${durationText((elapsedMs * (1 - share)) / share)} left` : ''
+  return `${hasBar ? `${barText(share)} ` : ''}${Math.floor(100 * share)} % of ${sizeText(totalBytes)}, ${rate}/s${left}`
+}
+
+function placeText({ partition, bucket, db, key, keyEncoding }: ScrubResult['lost'][number]): string {
+  if (key !== undefined) return `database ${db}, key ${escapedText(Buffer.from(key, keyEncoding ?? 'utf8'))}`
+  return bucket === undefined ? "a record of the node's own" : `partition ${partition}, bucket ${bucket}`
+}
+
+/** One line for each finding, then what to do, and the verdict last. */
+export function resultLines(result: ScrubResult): string[] {
+  const { outcome, members, repaired, damaged, differing, lost } = result
+  const lineOf = (word: string, finding: MemberFinding): string =>
+    `${word} on ${finding.member}: ${placeText(finding)} (${oneLine(finding.reason)})`
+  const having = (count: 'damagedBuckets' | 'differingBuckets'): string =>
+    listText(members.filter((member) => member[count] > 0).map(({ name }) => name))
+  const counts = [
+    [repaired.length, 'repaired'],
+    [damaged.length, 'still damaged'],
+    [differing.length, 'differing'],
+    [lost.length, 'lost']
+  ] as const
+  const found = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
+  const scrubbed = members.filter(({ problem }) => problem === null).length
+  const of = scrubbed === members.length ? countText(scrubbed, 'member') : `${scrubbed} of ${members.length} members`
+  const verdict = { whole: 'All copies are whole.', faulty: 'Faults remain.', incomplete: 'The scrub is incomplete.' }
+  return [
+    ...repaired.map((finding) => lineOf(finding.kind === 'damaged' ? 'repaired' : 'replaced', finding)),
+    ...damaged.map((finding) => lineOf('damaged', finding)),
+    ...differing.map((finding) => lineOf('differs', finding)),
+    ...lost.map((place) => `lost: ${placeText(place)}`),
+    ...members.flatMap(({ name, omittedFindings: count }) =>
+      count === 0 ? [] : `${name} has ${countText(count, 'more finding')}, which did not fit into its answer`
+    ),
+    ...members.flatMap(({ name, problem }) => (problem === null ? [] : `not scrubbed: ${name} ${problem}`)),
+    lost.length > 0 && 'No replica has a good copy of what is lost. Set those keys again, or delete them.',
+    lost.length === 0 &&
+      having('damagedBuckets') !== '' &&
+      `Damage remains on ${having('damagedBuckets')}. Its repair goes on, and needs the other replicas to be running.`,
+    having('differingBuckets') !== '' &&
+      `Copies differ on ${having('differingBuckets')}, and nothing was overwritten. Start any member that is down and scrub again, or replace the node that you distrust.`,
+    `Scrubbed ${of}, ${sizeText(result.readBytes)} in ${(result.elapsedMs / 1000).toFixed(1)} s: ${found.join(', ') || 'nothing found'}. ${verdict[outcome]}`
+  ].filter((line) => line !== false)
+}

@@ -1,0 +1,41 @@
+import type { Hasher } from '../../base/index.js'
+import { BUCKET_HASH_SIZE_BYTES } from '../../../protocols/cluster/index.js'
+import { STRING_TAG } from '../../../protocols/kv/index.js'
+import type { BucketRecord } from '../persistence/range-reader.js'
+
+/** Key size(4) ‖ value size(4) ‖ type(1) ‖ revision(8) ‖ expiry(8). With the sizes, no two records look alike. */
+const HEAD_BYTES = 25
+/** Small records are gathered here, because a call of the hasher costs as much as a kilobyte. Empty between calls. */
+const gathered = Buffer.allocUnsafeSlow(32 * 1024)
+
+/** Adds records to a bucket's hash. The result depends neither on where they lie nor on how many come at a time. */
+export function hashRecords(hasher: Hasher, records: readonly BucketRecord[]): void {
+  let size = 0
+  const flush = (): void => {
+    if (size > 0) hasher.update(gathered.subarray(0, size))
+    size = 0
+  }
+  const add = (bytes: Uint8Array): void => {
+    if (size + bytes.length > gathered.length) flush()
+    if (bytes.length > gathered.length) return void hasher.update(bytes)
+    gathered.set(bytes, size)
+    size += bytes.length
+  }
+  for (const { key, stored } of records) {
+    if (size + HEAD_BYTES > gathered.length) flush()
+    size = gathered.writeUInt32BE(key.length, size)
+    size = gathered.writeUInt32BE(stored.value.length, size)
+    size = gathered.writeUInt8(stored.typeTag ?? STRING_TAG, size)
+    size = gathered.writeDoubleBE(stored.revision, size)
+    size = gathered.writeDoubleBE(stored.expiresAtMs ?? -1, size)
+    add(key)
+    add(stored.value)
+  }
+  flush()
+}
+
+/** Ends a bucket's hash with what the replica knows about it in memory. @returns hex */
+export function finishHash(hasher: Hasher, facts: string): string {
+  hasher.update(Buffer.from(facts))
+  return Buffer.from(hasher.digest()).toString('hex', 0, BUCKET_HASH_SIZE_BYTES)
+}

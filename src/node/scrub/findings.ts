@@ -1,0 +1,68 @@
+import { keyText } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
+import { SCRUB_FINDING_COUNT_MAX, SCRUB_RECORD_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
+import type { ScrubFinding, ScrubProgress } from '../../../protocols/cluster/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import { DAMAGED, DIFFERS, OWN_RECORDS } from './ledger.js'
+import type { Ledger } from './ledger.js'
+
+const LOST = 'no replica has a good copy'
+/** A reason is cut to this many characters, so that the longest list fits into a frame. */
+const REASON_LENGTH_MAX = 160
+
+/** The newest things that the scrubber of this process has found, for `gokeydb scrub`. */
+export class Findings {
+  readonly #node: NodeContext
+  readonly #ledger: Ledger
+  /** Oldest first. */
+  readonly #found = new Map<string, { readonly finding: ScrubFinding; readonly atMs: number }>()
+  /** How many were dropped for lack of room, and when the newest of them was found. */
+  #dropped = { count: 0, atMs: -Infinity }
+
+  constructor(node: NodeContext, ledger: Ledger) {
+    this.#node = node
+    this.#ledger = ledger
+  }
+
+  /** Replaces an earlier finding about the same thing. */
+  add({ kind, state, bucket, record, reason }: ScrubFinding): void {
+    const name = nameOf(kind, bucket, record) + (bucket === undefined ? reason : '')
+    this.#found.delete(name)
+    if (state === 'lost') return // `Repairs` knows whether it still is
+    // The key is copied, because it is a view of all that was read with it.
+    const key = record && Uint8Array.from(record.subarray(0, SCRUB_RECORD_SIZE_BYTES_MAX))
+    const finding = { kind, state, bucket, record: key, reason: reason.slice(0, REASON_LENGTH_MAX) }
+    this.#found.set(name, { finding, atMs: this.#node.turn.nowMs })
+    for (const [oldest, { atMs }] of this.#found) {
+      if (this.#found.size <= SCRUB_FINDING_COUNT_MAX) return
+      this.#found.delete(oldest)
+      this.#dropped = { count: this.#dropped.count + 1, atMs }
+    }
+  }
+
+  /** A new run counts the dropped findings from 0. */
+  beginRun(): void {
+    this.#dropped = { count: 0, atMs: -Infinity }
+  }
+
+  /** All lost records, and then what was found since a time, each in its present state. */
+  since(sinceMs: number): Pick<ScrubProgress, 'findings' | 'omittedCount'> {
+    const all = new Map<string, ScrubFinding>()
+    for (const { bucket, key } of this.#node.repairs.lostIn(ALL_BUCKETS)) {
+      const record = key.subarray(0, SCRUB_RECORD_SIZE_BYTES_MAX)
+      all.set(nameOf('damaged', bucket, record), { kind: 'damaged', state: 'lost', bucket, record, reason: LOST })
+    }
+    for (const [name, { finding, atMs }] of this.#found) {
+      if (atMs < sinceMs || all.has(name)) continue
+      const isOpen = this.#ledger.has(finding.bucket ?? OWN_RECORDS, finding.kind === 'damaged' ? DAMAGED : DIFFERS)
+      all.set(name, isOpen ? finding : { ...finding, state: 'repaired' })
+    }
+    const findings = [...all.values()].slice(0, SCRUB_FINDING_COUNT_MAX)
+    const droppedCount = this.#dropped.atMs >= sinceMs ? this.#dropped.count : 0
+    return { findings, omittedCount: all.size - findings.length + droppedCount }
+  }
+}
+
+const nameOf = (kind: ScrubFinding['kind'], bucket: Bucket | undefined, record: Uint8Array | undefined): string =>
+  `${kind} ${bucket} ${record === undefined ? '' : keyText(record)}`

@@ -1,0 +1,127 @@
+import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
+import type { BucketRange } from '../../base/index.js'
+import { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT, scrubKey } from '../../core/disk-format/index.js'
+import type { NodeContext } from '../context/node-context.js'
+
+/** The place in the ledger of all that is in no bucket. */
+export const OWN_RECORDS = BUCKET_COUNT
+
+/** The flags of a bucket. It has damage that no later reading has found repaired. */
+export const DAMAGED = 1
+/** It is well-formed, but differs from another copy, or from its own count. */
+export const DIFFERS = 2
+/** With `DIFFERS`: a majority agrees on something else. */
+export const OUTVOTED = 4
+/** It was last read without a majority to compare it with. */
+export const UNCOMPARED = 8
+/** It has not been read since it arrived. */
+export const UNREAD = 16
+
+/** Progress is stored at most this often, in ms. A restart repeats what was read since. */
+const STORE_EVERY_MS = 5000
+
+/**
+ * For each bucket, when this node last read it, and what was wrong with it. Times are those of the turns. Only the
+ * record on disk has the time of day, because no other clock survives a restart.
+ */
+export class Ledger {
+  readonly #node: NodeContext
+  /** NaN for a bucket without a copy here. */
+  readonly #readMs = new Float64Array(SCRUB_MARK_COUNT).fill(NaN)
+  readonly #flags = new Uint8Array(SCRUB_MARK_COUNT)
+  /** A bucket is not read before this time, so that a fault that stays is not read all the time. It is not stored. */
+  readonly retryMs = new Float64Array(SCRUB_MARK_COUNT).fill(-Infinity)
+  #storedMs = -Infinity
+  #storeAtMs = Infinity
+
+  constructor(node: NodeContext) {
+    this.#node = node
+    const { boot, time, turn, options } = node
+    if (boot.scrub === undefined) return
+    try {
+      const timeMs = time.timeMs(turn.nowMs)
+      for (const [at, mark] of decodeScrubMarks(boot.scrub).entries()) {
+        // A mark in the future counts as old, or a clock that was once wrong would put the scrub off.
+        if (mark.timeMs !== 0) this.#readMs[at] = turn.nowMs - Math.abs(timeMs - mark.timeMs)
+        this.#flags[at] = mark.flags
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      this.#readMs.fill(turn.nowMs - options.tuning.scrubIntervalMs)
+      this.#flags.fill(UNREAD)
+    }
+  }
+
+  readMs(at: number): number {
+    return this.#readMs[at] as number
+  }
+
+  holds(at: number): boolean {
+    return !Number.isNaN(this.#readMs[at])
+  }
+
+  /** Whether the bucket has one of these flags. */
+  has(at: number, flags: number): boolean {
+    return ((this.#flags[at] as number) & flags) !== 0
+  }
+
+  /** The buckets in the range that have one of these flags. */
+  having(flags: number, { first, last }: BucketRange): number[] {
+    const found: number[] = []
+    for (let at: number = first; at <= last; at++) if (this.has(at, flags)) found.push(at)
+    return found
+  }
+
+  /** Sets the flags in `mask` as they are in `flags`. */
+  set(at: number, mask: number, flags: number): void {
+    const before = this.#flags[at] as number
+    const after = (before & ~mask) | flags
+    if (after === before) return
+    this.#flags[at] = after
+    this.storeSoon(((before ^ after) & (DAMAGED | DIFFERS | OUTVOTED)) !== 0)
+  }
+
+  /** A new copy was checked on its way here, so its period begins now. */
+  arrived(at: number): void {
+    this.#readMs[at] = this.#node.turn.nowMs
+    this.#flags[at] = (this.#flags[at] as number) | UNREAD
+    if (this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
+  }
+
+  /** @param beganMs when the state was frozen that has now been read */
+  read(at: number, beganMs: number): void {
+    if (!(this.readMs(at) > beganMs)) this.#readMs[at] = beganMs
+    this.set(at, UNREAD, 0)
+    this.storeSoon()
+  }
+
+  forget(at: number): void {
+    if (this.holds(at) && this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
+    this.#readMs[at] = NaN
+    this.retryMs[at] = -Infinity
+    this.set(at, ~UNREAD, 0)
+  }
+
+  storeSoon(isUrgent = false): void {
+    this.#storeAtMs = Math.min(this.#storeAtMs, isUrgent ? -Infinity : this.#storedMs + STORE_EVERY_MS)
+  }
+
+  /** Puts the record into the next disk batch, if that is due. */
+  tick(nowMs: number): void {
+    if (nowMs >= this.#storeAtMs) this.store()
+  }
+
+  /** Puts the record into the next disk batch, if it has changed. */
+  store(): void {
+    if (this.#storeAtMs === Infinity) return
+    const { commit, time, turn } = this.#node
+    this.#storeAtMs = Infinity
+    this.#storedMs = turn.nowMs
+    const offsetMs = time.timeMs(turn.nowMs) - turn.nowMs
+    const marks = Array.from(this.#readMs, (readMs, at) => ({
+      timeMs: this.holds(at) ? Math.max(1, Math.floor(readMs + offsetMs)) : 0,
+      flags: this.#flags[at] as number
+    }))
+    commit.put(scrubKey(), encodeScrubMarks(marks))
+  }
+}

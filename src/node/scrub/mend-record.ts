@@ -1,0 +1,76 @@
+import { DecodeError, SYSTEM_PARTITION } from '../../base/index.js'
+import { encodeSides, historyChangesKey, KEY_PREFIX, parseMetaKey, sequenceOf } from '../../core/disk-format/index.js'
+import type { MetaKey } from '../../core/disk-format/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+
+/** The parts that own the records outside the buckets. `NodeParts` implements this interface. */
+export interface RecordOwners extends Pick<ClusterContext, 'cluster' | 'commit' | 'events' | 'replicas' | 'sides'> {
+  readonly watches: { dropChunk(sequence: number, reason: string): void }
+}
+
+/**
+ * Writes a damaged record outside the buckets again from memory, or drops it if the node can do without it.
+ * @returns false if neither is possible
+ */
+export function mendRecord(parts: RecordOwners, key: Uint8Array, reason: string): boolean {
+  const { commit, watches } = parts
+  commit.afterUrgentFlush(() => {})
+  if (key[0] === KEY_PREFIX.historyChanges && key.length === historyChangesKey(0).length) {
+    watches.dropChunk(sequenceOf(key), reason)
+    return true
+  }
+  const meta = parsed(key)
+  return meta !== undefined && mendMeta(parts, meta, key, reason)
+}
+
+function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: string): boolean {
+  const { cluster, commit, events, replicas, sides, watches } = parts
+  switch (meta.kind) {
+    case 'node':
+    case 'map':
+    case 'founding':
+    case 'cluster-version':
+      cluster.storeAgain()
+      return true
+    case 'sides':
+      commit.put(key, encodeSides(sides.now))
+      return true
+    case 'peer':
+      commit.delete(key) // in case the peer is forgotten
+      events.memberMarked(meta.peer)
+      return true
+    case 'watched':
+      commit.delete(key) // it is written again while there are watches
+      return true
+    case 'history-label':
+      watches.dropChunk(meta.sequence, reason)
+      return true
+    case 'log':
+      replicas.get(meta.partition)?.dropLogRecord(meta.firstIndex)
+      return replicas.get(meta.partition)?.storeAgain() === true
+    case 'system-map':
+      return replicas.get(SYSTEM_PARTITION)?.storeAgain() === true
+    case 'hard-state':
+    case 'log-start':
+    case 'replica-state':
+    case 'session':
+      if (meta.kind === 'session') replicas.queue(meta.partition)?.machine.storeSessionsAgain()
+      return replicas.get(meta.partition)?.storeAgain() === true
+    case 'batch': // every batch has it
+    case 'scrub': // it is stored after each finding
+    case 'draft': // it is deleted with the draft, and a start does without it
+      return true
+    default:
+      return false
+  }
+}
+
+/** Undefined if the key itself is damaged. */
+function parsed(key: Uint8Array): MetaKey | undefined {
+  try {
+    return parseMetaKey(key)
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
+  }
+}

@@ -1,0 +1,147 @@
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import type { BucketRange } from '../../base/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { KvMachine } from '../replicas/kv-machine.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import { DAMAGED, DIFFERS, OUTVOTED, UNCOMPARED, UNREAD } from './ledger.js'
+import type { Ledger } from './ledger.js'
+import { COST } from './pace.js'
+import type { Passes } from './passes.js'
+
+/** One pass covers about this much work, or one bucket. With more, read views stay open for longer. */
+const PASS_COST = 4 * 1024 * 1024
+/** A node begins nothing while it is in this many passes. With two, it reads one while the other is being judged. */
+const PASSES_WANTED = 2
+/** A request for a comparison counts as a pass for this many ms, and is repeated after twice as many. */
+const ASKING_MS = 500
+/** If no comparison begins within this many ms, which is enough for an election, a replica reads by itself. */
+const PATIENCE_MS = 5000
+/** It then waits this many ms before it asks the same master again. */
+const ALONE_MS = 60_000
+
+/** A replica that waits for a comparison. */
+interface Wait {
+  readonly term: number
+  readonly sinceMs: number
+  askedMs: number
+}
+
+/** Decides which buckets of this node are read next, and whether with the other replicas or alone. */
+export class Planner {
+  /** While `gokeydb scrub` runs: whatever was last read before this time is due. */
+  hurriedSinceMs: number | undefined
+  readonly #node: ClusterContext
+  readonly #ledger: Ledger
+  readonly #passes: Passes
+  #waits = new Map<RequestQueue, Wait>()
+
+  constructor(node: ClusterContext, ledger: Ledger, passes: Passes) {
+    this.#node = node
+    this.#ledger = ledger
+    this.#passes = passes
+  }
+
+  get isWaiting(): boolean {
+    return this.#waits.size > 0
+  }
+
+  /** A comparison has begun in this replica. */
+  served(queue: RequestQueue): void {
+    this.#waits.delete(queue)
+  }
+
+  /** Whether the bucket's period is over, or `gokeydb scrub` has yet to read it. */
+  isOld(at: number): boolean {
+    const sinceMs = this.hurriedSinceMs
+    const { turn, options } = this.#node
+    const readMs = this.#ledger.readMs(at)
+    if (sinceMs !== undefined && this.#ledger.holds(at) && (readMs < sinceMs || this.#ledger.has(at, UNREAD)))
+      return true
+    return options.tuning.scrubIntervalMs > 0 && turn.nowMs >= readMs + options.tuning.scrubIntervalMs
+  }
+
+  /**
+   * Returns a function that tells what a bucket needs now: to be `read`, with a comparison if possible, or only to be
+   * `compared`.
+   */
+  needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
+    const { repairs, turn } = this.#node
+    const ledger = this.#ledger
+    // While `Repairs` knows all damage of a bucket, a reading would find nothing new.
+    const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
+    for (const bucket of repairs.overflowed) known.delete(bucket)
+    return (at, { replica }) => {
+      if (turn.nowMs < (ledger.retryMs[at] as number)) return undefined
+      if (this.isOld(at) || (ledger.has(at, DAMAGED) && !known.has(toBucket(at)))) return 'read'
+      return ledger.has(at, DIFFERS | UNCOMPARED) && replica.master !== undefined ? 'compared' : undefined
+    }
+  }
+
+  /** Begins what is due, the buckets that have waited longest first. */
+  plan(nowMs: number): void {
+    const { walks } = this.#passes
+    let room = PASSES_WANTED - walks.length
+    for (const { askedMs } of this.#waits.values()) if (nowMs < askedMs + ASKING_MS) room--
+    if (room <= 0) return
+    const needs = this.needs()
+    const needOf = (at: number, queue: RequestQueue): ReturnType<typeof needs> =>
+      walks.some(({ range }) => at >= range.first && at <= range.last) ? undefined : needs(at, queue)
+    const ageOf = (at: number): number =>
+      this.#ledger.has(at, DAMAGED | DIFFERS) ? Infinity : -this.#ledger.readMs(at)
+    const firsts = new Map<RequestQueue, number>()
+    for (let at = 0; at < BUCKET_COUNT; at++) {
+      const queue = this.#node.replicas.queueAt(toBucket(at))
+      if (queue?.replica.serves !== true || !queue.machine.counts.holds(toBucket(at))) continue
+      if (needOf(at, queue) !== undefined && !(ageOf(at) <= ageOf(firsts.get(queue) ?? NaN))) firsts.set(queue, at)
+    }
+    this.#waits = new Map([...this.#waits].filter(([queue]) => firsts.has(queue)))
+    for (const [queue, first] of [...firsts].sort(([, a], [, b]) => ageOf(b) - ageOf(a) || a - b)) {
+      const need = needOf(first, queue)
+      const range = rangeFrom(first, queue.machine, (at) => needOf(at, queue) === need)
+      if (this.#begin(queue, range, need === 'read', nowMs) && --room === 0) return
+    }
+  }
+
+  /** @returns false if the replica only goes on waiting */
+  #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
+    const { replica, machine } = queue
+    const isHurried = this.hurriedSinceMs !== undefined
+    const { voters, learners } = replica.group.configuration
+    if (replica.isMaster && voters.length + learners.length === 1) return this.#passes.readAlone(queue, range, false)
+    const { term } = replica.group
+    let wait = this.#waits.get(queue)
+    if (
+      wait === undefined ||
+      (replica.master !== undefined && (term !== wait.term || nowMs >= wait.sinceMs + ALONE_MS))
+    )
+      this.#waits.set(queue, (wait = { term, sinceMs: nowMs, askedMs: -Infinity }))
+    if (nowMs >= wait.sinceMs + PATIENCE_MS) return mayReadAlone && this.#passes.readAlone(queue, range, false)
+    if (replica.master === undefined || nowMs < wait.askedMs + 2 * ASKING_MS) return false
+    wait.askedMs = nowMs
+    // Only a comparison of the whole partition can tell whose copy may replace an outvoted one.
+    const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
+    const whole = { first: machine.counts.first, last: machine.counts.last }
+    this.#passes.ask(queue, isOutvoted ? { range: whole, isHurried: true } : { range, isHurried })
+    return true
+  }
+
+  /** Whether a replica has asked for a comparison in vain. */
+  isAlone(queue: RequestQueue): boolean {
+    return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + PATIENCE_MS
+  }
+}
+
+/** The bytes of a bucket, if all keys of its partition have the same size. */
+export const bytesIn = ({ storedBytes, keyCount, counts }: KvMachine, at: number): number =>
+  (storedBytes * counts.keyCountIn(toBucket(at))) / Math.max(1, keyCount)
+
+/** The buckets from `first` on that are due, as far as they fit into one pass. */
+function rangeFrom(first: number, machine: KvMachine, isDue: (at: number) => boolean): BucketRange {
+  const costOf = (at: number): number =>
+    COST.read + bytesIn(machine, at) + machine.counts.keyCountIn(toBucket(at)) * COST.record
+  let last = first
+  let cost = costOf(first)
+  while (last < machine.counts.last && isDue(last + 1) && (cost += costOf(last + 1)) <= PASS_COST) last++
+  return { first: toBucket(first), last: toBucket(last) }
+}

@@ -1,0 +1,94 @@
+import { DecodeError, Prng } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { parseRecordKey } from '../../core/kv/index.js'
+import type { ClusterMap, ScrubFinding, ScrubProgress } from '../../../protocols/cluster/index.js'
+import type { ScrubAnswer, ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { MembersQuestion } from '../calls/members-question.js'
+import { idsFrom } from '../calls/open-calls.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Scrubber } from './scrubber.js'
+
+/** How long one call waits for the members' replies, and how often it asks, in ms. */
+const POLL_MS_MAX = 1000
+const ASK_EVERY_MS = 400
+
+/**
+ * The call behind `gokeydb scrub`. A run is named by the cluster's time at its start. The node that is asked keeps
+ * nothing about it, so the client can go on at any other.
+ */
+export class ScrubRuns {
+  readonly #node: ClusterContext
+  readonly #scrubber: Scrubber
+  readonly #question: MembersQuestion<'scrub'>
+  #lastRun = 0
+
+  constructor(node: ClusterContext, calls: Calls, scrubber: Scrubber) {
+    this.#node = node
+    this.#scrubber = scrubber
+    this.#question = new MembersQuestion(node, calls, 'scrub', {
+      from: 'members',
+      cost: 'own',
+      nextId: idsFrom(new Prng(`${node.options.seed}/scrub`).uint32() + 1),
+      everyMs: ASK_EVERY_MS,
+      pace: 'at-once',
+      answer: ({ run, ageMs }, _from, reply, nowMs) => reply({ progress: scrubber.hurry(run, ageMs, nowMs) })
+    })
+  }
+
+  /** Begins a run, or goes on with `given`. Answers within a second with the progress of each member. */
+  ask(given: number | undefined, nowMs: number, answer: (answer: ScrubAnswer) => void): void {
+    const { cluster, time, health } = this.#node
+    const { map, selfMember } = cluster
+    if (map === undefined)
+      return answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
+    if (selfMember === undefined) {
+      const reason = 'this node holds no copies; ask one that does'
+      return answer({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })
+    }
+    const timeMs = time.timeMs(nowMs)
+    const run = given ?? (this.#lastRun = Math.max(timeMs, this.#lastRun + 1))
+    const request = { run, ageMs: Math.max(0, timeMs - run) }
+    const replies = new Map<MemberId, ScrubProgress>([[selfMember, this.#scrubber.hurry(run, request.ageMs, nowMs)]])
+    const members = map.members.filter(({ peer }) => peer !== undefined)
+    const awaited = new Set(members.map(({ id }) => id).filter((id) => id !== selfMember && health.isPresent(id)))
+    const reportOf = ({ id, name }: (typeof members)[number]): ScrubbedMember => {
+      const progress = replies.get(id)
+      if (progress === undefined) return { name, answer: health.isPresent(id) ? 'silent' : 'absent' }
+      return {
+        name,
+        answer: 'given',
+        progress: { ...progress, findings: progress.findings.map((finding) => findingReport(map, finding)) }
+      }
+    }
+    this.#question.ask(
+      {
+        deadlineMs: nowMs + POLL_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const member of awaited) send(member, request)
+        },
+        take: (member, { progress }) => replies.set(member, progress),
+        end: () => answer({ kind: 'scrub', run, members: members.map(reportOf) })
+      },
+      nowMs
+    )
+  }
+}
+
+function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFinding): ScrubFindingReport {
+  if (bucket === undefined) return finding
+  return { ...finding, bucket, partition: map.partitions.indexOf(partitionAt(map, bucket)), ...keyOf(record) }
+}
+
+/** The client's key that a record belongs to, if any. */
+function keyOf(record: Uint8Array | undefined): Pick<ScrubFindingReport, 'database' | 'key'> {
+  try {
+    const parsed = record === undefined ? undefined : parseRecordKey(record)
+    return parsed?.kind === 'value' ? { database: parsed.database, key: parsed.key } : {}
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return {} // the key itself is damaged
+  }
+}

@@ -1,0 +1,58 @@
+import type { MemberId } from '../../base/index.js'
+import { BUCKET_HASH_SIZE_BYTES } from '../../../protocols/cluster/index.js'
+
+/** In place of a hash: the bucket could not be read, in whole or in part. */
+export const NO_VOTE = '00'.repeat(BUCKET_HASH_SIZE_BYTES)
+/** In place of a hash: the bucket's records contradict its count. It is wrong, whatever the others have. */
+export const MISCOUNTED = 'ff'.repeat(BUCKET_HASH_SIZE_BYTES)
+
+/** How one replica's copy of one bucket has fared. */
+export const OUTCOME = {
+  /** It has no vote, or too few others have one. */
+  uncompared: 0,
+  agreed: 1,
+  outvoted: 2,
+  /** The copies differ, and no majority agrees. */
+  undecided: 3
+} as const
+
+/** For each replica that has answered, one hash in hex for each bucket. */
+export type Votes = ReadonlyMap<MemberId, readonly string[]>
+
+export const encodeHashes = (hashes: readonly string[]): Buffer => Buffer.from(hashes.join(''), 'hex')
+
+export const decodeHashes = (bytes: Uint8Array): string[] =>
+  Buffer.from(bytes)
+    .toString('hex')
+    .match(new RegExp(`.{${NO_VOTE.length}}`, 'g')) ?? []
+
+const isHash = (vote: string | undefined): vote is string =>
+  vote !== undefined && vote !== NO_VOTE && vote !== MISCOUNTED
+
+/** The outcome of each bucket for a member that has voted. A majority is one of all `voters`, also of silent ones. */
+export function outcomesOf(member: MemberId, votes: Votes, voters: readonly MemberId[]): number[] {
+  return (votes.get(member) ?? []).map((own, at) => {
+    if (own === NO_VOTE) return OUTCOME.uncompared
+    const cast = voters.map((voter) => votes.get(voter)?.[at]).filter(isHash)
+    const majority = cast.find((hash) => 2 * cast.filter((other) => other === hash).length > voters.length)
+    if (majority !== undefined) return own === majority ? OUTCOME.agreed : OUTCOME.outvoted
+    return own === MISCOUNTED || cast.some((hash) => hash !== own) ? OUTCOME.undecided : OUTCOME.uncompared
+  })
+}
+
+/**
+ * The voters whose copy may replace that of `member`. In each bucket, such a voter is in the majority, or neither of
+ * the two could read it, as with a lost value.
+ * @param votes on all buckets of the partition
+ */
+export function sourcesFor(member: MemberId, votes: Votes, voters: readonly MemberId[]): MemberId[] {
+  return voters.filter(
+    (voter) =>
+      voter !== member &&
+      votes.has(voter) &&
+      outcomesOf(voter, votes, voters).every(
+        (outcome, at) =>
+          outcome === OUTCOME.agreed || [voter, member].every((each) => votes.get(each)?.[at] === NO_VOTE)
+      )
+  )
+}

@@ -1,0 +1,125 @@
+import { describeKey, isDataKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
+import type { IntegrityReport } from '../../../src/ports/index.js'
+import type { World } from '../../../sim/world/world.js'
+import { expect, suite } from '../../harness.js'
+import { ask, isReady } from '../scaling-world.js'
+import { filled, findingsOf, forge, KEYS, nodeWith, recordOn, recordsOn, scrub, valueOn } from './scrub-world.js'
+
+function integrityOf(world: World, name: string): IntegrityReport {
+  const report = world.node(name).driver?.status().integrity
+  expect.ok(report)
+  return report
+}
+
+suite('a scrub that is asked for', ({ test }) => {
+  test('repairs a damaged value by itself, and compares its bucket afterwards', async () => {
+    const world = await filled('abc')
+    world.node('b').disk.corrupt(recordOn(world, 'b', 'x').key, 70)
+    const members = await scrub(world)
+    expect.equal(findingsOf(members), ['b damaged repaired x'])
+    for (const { progress } of members) expect.equal([progress?.damagedCount, progress?.uncomparedCount], [0, 0])
+    expect.is(valueOn(world, 'b', 'x'), 'good')
+  })
+
+  for (const [role, value] of [
+    ['slave', 'evil'],
+    ['master', 'evil'],
+    ['slave', undefined]
+  ] as const) {
+    test(`refills a ${role} that has ${value === undefined ? 'lost a key' : 'another value'}`, async () => {
+      const world = await filled('abc')
+      const name = nodeWith(world, role)
+      await forge(world, name, 'x', value)
+      expect.equal(findingsOf(await scrub(world)), [`${name} differing repaired`])
+      for (const each of 'abc') expect.is(valueOn(world, each, 'x'), 'good')
+    })
+  }
+
+  test('refills a slave only from a master that is right in all buckets', async () => {
+    const world = await filled('abc')
+    await forge(world, nodeWith(world, 'master'), 'x', 'evil')
+    await forge(world, nodeWith(world, 'slave'), 'y', 'evil')
+    await scrub(world)
+    for (const name of 'abc') for (const key of KEYS) expect.is(valueOn(world, name, key), 'good')
+  })
+
+  test('overwrites nothing if each copy is wrong in another bucket', async () => {
+    const world = await filled('abc')
+    for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')
+    expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open', 'c differing open'])
+    for (const [at, key] of KEYS.entries()) expect.is(valueOn(world, 'abc'.charAt(at), key), 'evil')
+  })
+
+  test('overwrites nothing if two replicas differ, and still knows that after a restart', async () => {
+    const world = await filled('abc')
+    world.crash('c')
+    await forge(world, 'b', 'x', 'evil')
+    expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open'])
+    expect.equal([valueOn(world, 'a', 'x'), valueOn(world, 'b', 'x')], ['good', 'evil'])
+    await world.run(100)
+    world.crash('b')
+    world.start('b')
+    await isReady(world, 'b')
+    expect.is(integrityOf(world, 'b').differingBuckets, 1)
+    world.start('c')
+    expect.ok(await world.until(() => integrityOf(world, 'b').differingBuckets === 0, 30_000))
+    expect.is(valueOn(world, 'b', 'x'), 'good')
+  })
+
+  test('ends although the master is lost meanwhile', async () => {
+    const world = await filled('abc')
+    const master = nodeWith(world, 'master')
+    const members = await scrub(world, () => world.crash(master))
+    for (const { name, progress } of members) expect.is(progress?.uncomparedCount, name === master ? undefined : 0)
+  })
+
+  test('reads a partition that has no master, and compares it once it has one', async () => {
+    const world = await filled('abc')
+    for (const name of 'bc') world.crash(name)
+    expect.is((await scrub(world))[0]?.progress?.uncomparedCount, 1024)
+    const { readBytes } = integrityOf(world, 'a')
+    world.start('b')
+    expect.ok(await world.until(() => integrityOf(world, 'a').readBytes > readBytes, 30_000))
+  })
+
+  test('writes each damaged record outside the buckets again, or drops it', async () => {
+    const world = await filled('abc')
+    const own = (): ReturnType<typeof recordsOn> => recordsOn(world, 'b').filter(({ key }) => !isDataKey(key))
+    for (const { key } of own()) world.node('b').disk.corrupt(key)
+    expect.equal([...new Set(findingsOf(await scrub(world)))], ['b damaged repaired'])
+    for (const { key, value } of own()) expect.ok(verifiedPayload(key, value), describeKey(key))
+    world.crash('b')
+    world.start('b')
+    await isReady(world, 'b')
+    expect.is((await world.set('b', 'x', 'later', 20_000)).kind, 'set')
+  })
+})
+
+suite('the background scrub', ({ test }) => {
+  test('comes round on a node that restarts more often than its period', async () => {
+    const world = await filled('a', 30_000)
+    expect.is(integrityOf(world, 'a').readBytes, 0, 'a new copy is not due')
+    world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
+    for (let count = 0; count < 6 && integrityOf(world, 'a').found === 0; count++) {
+      world.crash('a')
+      world.start('a')
+      await world.run(8000)
+    }
+    expect.is(integrityOf(world, 'a').found, 1)
+  })
+
+  test('finds no difference while keys change, and partitions split and merge', async () => {
+    const world = await filled('abc', 300, 2)
+    for (const partitions of [4, 1]) {
+      expect.is(await ask(world, 'a', partitions), undefined)
+      for (let at = 0; at < 20 || world.node('a').driver?.partitions().length !== partitions; at++) {
+        await world.set('b', `key ${at % 50}`, `value ${at}`)
+        await world.run(200)
+      }
+    }
+    for (const name of 'abc') {
+      const { differences, readBytes } = integrityOf(world, name)
+      expect.equal([differences, readBytes > 0], [0, true])
+    }
+  })
+})
