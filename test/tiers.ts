@@ -16,6 +16,7 @@ const SLOW: readonly string[] = [
   'client/lab/process/',
   'client/lab/scenario.',
   'disk/level/claim.',
+  'disk/level/damaged-files.',
   'embedded/test-clock.',
   'core/membership/overlay-world.',
   'node/apply-pace.',

@@ -196,6 +196,11 @@ export interface Disk {
    */
   reportDamageTo?(listener: (found: readonly Damage[]) => void): void
   /**
+   * Begins to verify, in the background, what no record's checksum covers, such as the index of the keys. The disk
+   * corrects what it finds, or stops the node.
+   */
+  verifyFiles?(): void
+  /**
    * The value, or undefined if the key is missing.
    * @throws {DiskError} if the read fails; a `DamageError` if only this value is affected
    */

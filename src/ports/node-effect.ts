@@ -61,7 +61,15 @@ export interface Effects {
 /** The methods of the disk that change nothing. A node calls them directly. */
 export type DiskReader = Pick<
   Disk,
-  'batchBytesMax' | 'memoryBytesMax' | 'hasUnreportedDamage' | 'get' | 'peek' | 'readView' | 'freeBytes' | 'freeSpace'
+  | 'batchBytesMax'
+  | 'memoryBytesMax'
+  | 'hasUnreportedDamage'
+  | 'verifyFiles'
+  | 'get'
+  | 'peek'
+  | 'readView'
+  | 'freeBytes'
+  | 'freeSpace'
 >
 /** The methods of the transport that change nothing. A node calls them directly. */
 export type TransportReader = Pick<

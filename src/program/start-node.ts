@@ -201,6 +201,9 @@ async function open(
   for (const each of early) started.input(each)
   files?.reclaim(() => started.diskUses)
   files?.reopenWhenFull(holdingTurns(scheduler, log))
+  files?.database.watchTables(({ message }) => {
+    started.fatal(message)
+  })
   log.info('started', { name, peer: identity.peer, http: clients.url, generation: boot.generation })
 
   let stopping: Promise<void> | undefined
@@ -237,7 +240,8 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
 const holdingTurns =
   (scheduler: ReturnType<typeof createScheduler>, log: Logger) =>
   (isAway: boolean): void => {
-    if (isAway) log.warn('there was no disk space for a write: the database is being reopened')
+    if (isAway)
+      log.warn('there was no disk space for a write, or a table was corrected: the database is being reopened')
     scheduler.hold(isAway)
   }
 

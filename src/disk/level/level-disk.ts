@@ -50,6 +50,8 @@ export class LevelDisk implements Disk {
   /** Ranges whose deletion has been requested but not completed. */
   readonly #clearing = new Set<KeyRange>()
   #reclaimer: Reclaimer | undefined
+  #tableCheck: Promise<void> | undefined
+  #tablesFailed: ((error: DiskError) => void) | undefined
   #closed: Promise<void> | undefined
 
   constructor(opened: OpenedDirectory) {
@@ -64,7 +66,7 @@ export class LevelDisk implements Disk {
     try {
       return this.#database.getSync(key)
     } catch (thrown) {
-      throw toDiskError(thrown, 'read_failed', 'a key could not be read')
+      throw this.#noted(toDiskError(thrown, 'read_failed', 'a key could not be read'))
     }
   }
 
@@ -147,7 +149,42 @@ export class LevelDisk implements Disk {
   ): void {
     const reading =
       readView === undefined ? readRanges(this.#database, reads) : (readView as LevelReadView).readRanges(reads)
-    void reading.then(done) // only `done` can throw, which would be a bug, and stops the process
+    // Only `done` can throw, which would be a bug, and stops the process.
+    void reading.then((outcome) => {
+      done(outcome instanceof DiskError ? this.#noted(outcome) : outcome)
+    })
+  }
+
+  #noted(error: DiskError): DiskError {
+    if (error.code === 'corrupt') this.checkTables()
+    return error
+  }
+
+  /**
+   * Checks the tables that the start has left, in the background, and enables `checkTables`.
+   * @param failed called with damage that cannot be corrected. Reads may be wrong then, so the node has to stop
+   */
+  watchTables(failed: (error: DiskError) => void): void {
+    this.#tablesFailed = failed
+    this.checkTables()
+  }
+
+  /** Begins to check all tables in the background, unless that is in progress. */
+  checkTables(): void {
+    const { tables } = this.#opened
+    if (this.#tablesFailed === undefined || this.#closed !== undefined) return
+    this.#tableCheck ??= tables
+      .run('background')
+      .then(
+        () => (tables.hasCorrected ? this.writeSomething() : undefined), // which reopens the database
+        (thrown: unknown) => {
+          // Other errors, such as too many open files, leave the rest to the next check.
+          if (thrown instanceof DiskError) this.#tablesFailed?.(thrown)
+        }
+      )
+      .finally(() => {
+        this.#tableCheck = undefined
+      })
   }
 
   freeBytes(pendingBytes = 0): number {
@@ -198,6 +235,8 @@ export class LevelDisk implements Disk {
     const { directory, free, release } = this.#opened
     this.stopWaitingForSpace()
     await this.#queue.close(new DiskError('write_failed', `the disk in ${directory} is closed`))
+    this.#opened.tables.close()
+    await this.#tableCheck
     await this.#reclaimer?.close()
     await free.stop()
     // Before the lock is released, because the next process will then write a file of the same name.

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { DiskError } from '../../ports/index.js'
 import type { DiskOperation, KeyRange } from '../../ports/index.js'
-import { toDiskError } from './disk-errors.js'
+import { damaged, toDiskError } from './disk-errors.js'
 import { LAST_KEY } from './garbage.js'
 import { nextKeys } from './level-entries.js'
 import type { Database } from './level-entries.js'
@@ -59,16 +59,33 @@ export class LevelTarget implements WriteTarget {
    * attempt was written either completely or not at all, and no other batch was written after it.
    */
   async write(operations: readonly DiskOperation[]): Promise<void> {
+    if (this.#opened.tables.hasCorrected) await this.#reopenCorrected()
     for (let isRepeated = false; ; isRepeated = true) {
       try {
         await this.#write(operations, isRepeated)
         return
       } catch (thrown) {
-        const error = toDiskError(thrown, 'write_failed', 'a write failed')
-        if (error.code !== 'full' || this.reopening === undefined) throw error
-        await this.reopening.run(error)
+        await this.#recover(toDiskError(thrown, 'write_failed', 'a write failed'))
       }
     }
+  }
+
+  /** Resolves if the failed step may be repeated. @throws {DiskError} otherwise */
+  async #recover(error: DiskError): Promise<void> {
+    const { directory, tables } = this.#opened
+    if (error.code === 'full' && this.reopening !== undefined) return await this.reopening.run(error)
+    if (error.code !== 'corrupt') throw error
+    // After a compaction has met a damaged block, LevelDB refuses all writes until it is reopened.
+    await tables.run('urgent')
+    if (!tables.hasCorrected || this.reopening === undefined) throw damaged(directory, error)
+    await this.#reopenCorrected()
+  }
+
+  async #reopenCorrected(): Promise<void> {
+    this.#opened.tables.hasCorrected = false
+    await this.reopening?.run(
+      new DiskError('write_failed', 'the database was not reopened after a table was corrected')
+    )
   }
 
   /** @throws {DiskError} if the data directory was deleted or moved while the database is open */
@@ -79,8 +96,14 @@ export class LevelTarget implements WriteTarget {
     this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
   }
 
-  nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
-    return nextKeys(this.#database, range, after)
+  async nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
+    for (;;) {
+      try {
+        return await nextKeys(this.#database, range, after)
+      } catch (thrown) {
+        await this.#recover(thrown as DiskError)
+      }
+    }
   }
 
   /**

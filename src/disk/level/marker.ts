@@ -40,7 +40,7 @@ export const FOREIGN_FORMAT = {
   unusable:
     'another version of GoKeyDB wrote it, in a format that this one does not read (format.json is missing or differs)',
   advice:
-    'Start the cluster with that version, run "gokeydb backup FILE", and then "gokeydb restore FILE" on a new cluster of this version.'
+    'Start the cluster with that version, run "gokeydb backup FILE", and then "gokeydb restore FILE" on a new cluster of this version. If this version has run here, that file is damaged: copy it from another node, or move the data directory away.'
 }
 
 /** What the files in a directory say about its history. Has to be read before LevelDB opens the database. */

@@ -13,6 +13,7 @@ import type {
 } from '../../ports/index.js'
 import { REFERRERS_RANGE, SegmentLog, segmentLogOptions } from '../log/index.js'
 import type { SegmentLogOptions } from '../log/index.js'
+import { Acknowledged } from './acknowledged.js'
 import { BatchMeter } from './batch-meter.js'
 import { damaged, toDiskError } from './disk-errors.js'
 import type { LevelDisk } from './level-disk.js'
@@ -36,11 +37,11 @@ export async function openNodeDisk(
   directory: string,
   { budgets, log = silentLogger, ...chosen }: NodeDiskOptions = {}
 ): Promise<NodeDisk> {
-  const database = await openLevelDisk(directory, {}, budgets)
+  const database = await openLevelDisk(directory, {}, budgets, log)
   let files: SegmentDirectory | undefined
   try {
     files = await SegmentDirectory.open(directory, database)
-    return new NodeDisk(database, files, log, {
+    return new NodeDisk(directory, database, files, log, {
       ...segmentLogOptions(database.free.capacityBytes, database.batchBytesMax),
       ...chosen
     })
@@ -58,12 +59,20 @@ export class NodeDisk extends SegmentLog {
   readonly database: LevelDisk
   readonly #files: SegmentDirectory
   readonly #overlayBytesMax: number
+  readonly #acknowledged: Acknowledged
   readonly #meter = new BatchMeter()
   readonly #timer: NodeJS.Timeout
   #closed: Promise<void> | undefined
 
-  constructor(database: LevelDisk, files: SegmentDirectory, log: Logger, options: SegmentLogOptions) {
+  constructor(
+    directory: string,
+    database: LevelDisk,
+    files: SegmentDirectory,
+    log: Logger,
+    options: SegmentLogOptions
+  ) {
     super({ database, files, log, freshSalt: randomInt(1, 2 ** 32) }, options)
+    this.#acknowledged = new Acknowledged(directory, this.progress)
     this.database = database
     this.#files = files
     this.#overlayBytesMax = options.overlayBytesMax
@@ -73,7 +82,23 @@ export class NodeDisk extends SegmentLog {
   }
 
   override write(operations: readonly DiskOperation[], done: DiskDone): void {
-    super.write(operations, this.#meter.measured(operations, done))
+    const measured = this.#meter.measured(operations, done)
+    super.write(operations, (error) => {
+      if (error === undefined) this.#acknowledged.note(this.progress)
+      measured(error)
+    })
+  }
+
+  override clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+    const cleared: DiskDone = (error) => {
+      this.#acknowledged.cleared(this.progress)
+      done(error)
+    }
+    super.clear(range, cleared, isAwaited)
+  }
+
+  verifyFiles(): void {
+    this.database.checkTables()
   }
 
   /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
@@ -144,6 +169,7 @@ export class NodeDisk extends SegmentLog {
     await new Promise((resolve) => {
       this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
     }) // if that fails, the log has it all
+    await this.#acknowledged.close()
     await this.#files.close()
     await this.database.close()
   }

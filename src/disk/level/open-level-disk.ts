@@ -1,5 +1,6 @@
 import { access, constants } from 'node:fs/promises'
-import { assert } from '../../base/index.js'
+import { assert, DecodeError, silentLogger } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 import type { MemoryBudgets } from '../../ports/index.js'
 import { Backlog } from './backlog.js'
@@ -13,7 +14,8 @@ import { FreeSpaceMeter, measureSpace } from './free-space.js'
 import { LevelDisk } from './level-disk.js'
 import type { Database } from './level-entries.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
-import { measureOpeningBytes, ReplayedLogs } from './replayed-logs.js'
+import { checkReplayedLogs, measureOpeningBytes } from './replayed-logs.js'
+import { TableChecks } from './table-checks.js'
 import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
 import type { LevelDiskOptions } from './options.js'
 
@@ -26,14 +28,15 @@ import type { LevelDiskOptions } from './options.js'
 export async function openLevelDisk(
   directory: string,
   chosen: Partial<LevelDiskOptions> = {},
-  budgets?: MemoryBudgets
+  budgets?: MemoryBudgets,
+  log = silentLogger
 ): Promise<LevelDisk> {
   try {
     await makeWritableDirectory(directory)
     const options = toLevelDiskOptions(chosen, (await measureSpace(directory)).capacityBytes, budgets)
     const claim = await claimDirectory(directory)
     try {
-      return await openClaimed(directory, options, claim.release)
+      return await openClaimed(directory, options, log, claim.release)
     } catch (thrown) {
       claim.release()
       throw thrown
@@ -64,7 +67,12 @@ async function makeWritableDirectory(directory: string): Promise<void> {
   await access(directory, constants.W_OK).catch(refuse('written to'))
 }
 
-async function openClaimed(directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {
+async function openClaimed(
+  directory: string,
+  options: LevelDiskOptions,
+  log: Logger,
+  release: () => void
+): Promise<LevelDisk> {
   const { marked, current, remains, hasFormat, isForeign } = await inspectDirectory(directory)
   if (!current && (marked || remains)) throw lost(directory, `${databaseDirectory(directory)}/CURRENT is missing`)
   if (isForeign)
@@ -79,7 +87,13 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
   const { availableBytes } = await measureSpace(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
     await ballast.giveUpSpace(availableBytes, await measureOpeningBytes(directory))
-  const logs = await ReplayedLogs.keep(directory)
+  await checkReplayedLogs(directory).catch((thrown: unknown) => {
+    throw thrown instanceof DecodeError ? damaged(directory, thrown) : thrown
+  })
+  // Before LevelDB compacts them, which would give damaged bytes a correct checksum.
+  const tables = new TableChecks(directory, log)
+  await tables.run('start')
+  tables.hasCorrected = false
   // LevelDB takes no mode, so only this folder keeps its files private.
   await makeDirectory(databaseDirectory(directory))
   const database = await makeDatabase(directory, options, !marked)
@@ -87,9 +101,6 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
     throw await toOpenError(directory, thrown)
   })
   try {
-    if (await logs.lackBatches())
-      throw damaged(directory, new Error('a write-ahead log is missing batches, although later ones are there'))
-    await logs.release()
     const [first] = await database.keys({ limit: 1 }).all()
     if (marked && first === undefined) throw lost(directory, `${databaseDirectory(directory)} is empty`)
     await syncDirectory(directory)
@@ -106,6 +117,7 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
     return new LevelDisk({
       directory,
       database,
+      tables,
       free,
       firstLevels,
       backlog: new Backlog(database, options),
@@ -116,7 +128,7 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
     })
   } catch (thrown) {
     await database.close()
-    throw thrown
+    throw hasCode(thrown, 'LEVEL_CORRUPTION') ? damaged(directory, thrown) : thrown
   }
 }
 

@@ -2,11 +2,13 @@ import type { Backlog } from './backlog.js'
 import type { FirstLevels } from './first-levels.js'
 import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
+import type { TableChecks } from './table-checks.js'
 
 /** The results of `openLevelDisk` that other files need. */
 export interface OpenedDirectory {
   readonly directory: string
   readonly database: Database
+  readonly tables: TableChecks
   readonly free: FreeSpaceMeter
   readonly firstLevels: FirstLevels
   readonly backlog: Backlog

@@ -1,12 +1,10 @@
-import { link, mkdir, readFile, readdir, rm, stat } from 'node:fs/promises'
+import { readFile, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { PRIVATE_DIRECTORY_MODE } from '../../base/index.js'
+import { DecodeError } from '../../base/index.js'
 import { hasCode } from './disk-errors.js'
-import { isBatchMissing } from './log-file.js'
+import { recordsOf } from './log-file.js'
+import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
-
-/** The message in LevelDB's LOG file when it skips a part of a write-ahead log. */
-const LEFT_OUT = /dropping \d+ bytes/
 
 /**
  * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and
@@ -28,56 +26,33 @@ export async function measureOpeningBytes(directory: string): Promise<number> {
 }
 
 /**
- * The write-ahead logs that LevelDB replays and deletes when it opens a database. If a log is damaged, LevelDB skips
- * batches and continues with later ones. Acknowledged keys and Raft votes would then be missing. So each log gets a
- * hard link, which preserves it until it has been checked. The check tolerates damage only in the last batch, because a
- * power failure may have interrupted that batch before it was acknowledged.
+ * Checks the write-ahead logs that LevelDB will replay and delete when it opens the database. LevelDB would skip
+ * missing batches and continue with later ones, so that acknowledged keys and Raft votes were lost. Only the last
+ * batches may be missing: a power failure may have interrupted one, and the node's own log has them too.
+ *
+ * The order of the reads suits a database that another process has open, which LevelDB then reports.
+ * @throws {DecodeError} if batches are missing before others
  */
-export class ReplayedLogs {
-  readonly #directory: string
-  readonly #database: string
-  /** Whether an earlier process hard-linked logs but exited before it had checked them. */
-  readonly #isOverdue: boolean
-
-  private constructor(directory: string, database: string, isOverdue: boolean) {
-    this.#directory = directory
-    this.#database = database
-    this.#isOverdue = isOverdue
-  }
-
-  /** Creates the hard links to the logs. Has to be called before LevelDB opens the database. */
-  static async keep(directory: string): Promise<ReplayedLogs> {
-    const database = databaseDirectory(directory)
-    const kept = join(directory, 'replayed')
-    const before = await readdir(kept).catch(() => [])
-    const logs = (await readdir(database).catch(() => [])).filter(isLog)
-    if (logs.length > 0) await mkdir(kept, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
-    for (const log of logs) {
-      await link(join(database, log), join(kept, log)).catch((error: unknown) => {
-        if (!hasCode(error, 'EEXIST')) throw error
-      })
-    }
-    return new ReplayedLogs(kept, database, before.length > 0)
-  }
-
-  /**
-   * Whether a batch is missing in the logs although later ones are there. Has to be called after LevelDB has opened the
-   * database.
-   */
-  async lackBatches(): Promise<boolean> {
-    const isDoubtful =
-      this.#isOverdue ||
-      (await readFile(join(this.#database, 'LOG'), 'utf8').then(
-        (text) => LEFT_OUT.test(text),
-        () => true
-      ))
-    if (!isDoubtful) return false
-    const logs = (await readdir(this.#directory)).filter(isLog).sort()
-    return isBatchMissing(await Promise.all(logs.map((log) => readFile(join(this.#directory, log)))))
-  }
-
-  /** Deletes the hard links. To be called once the logs have been checked. */
-  async release(): Promise<void> {
-    await rm(this.#directory, { recursive: true, force: true })
+export async function checkReplayedLogs(directory: string): Promise<void> {
+  const database = databaseDirectory(directory)
+  const numbers = (await readdir(database).catch(() => [])).filter(isLog).map((name) => Number.parseInt(name, 10))
+  const oldest = (await readManifest(database))?.logNumber ?? 0
+  const replayed = numbers.filter((number) => number >= oldest).sort((one, other) => other - one)
+  // Also if the manifest has lost the record that says which table has that log's batches.
+  if (oldest > 0 && replayed.length > 0 && !replayed.includes(oldest))
+    throw new DecodeError(`${fileName(oldest, 'log')} is missing although a later one is there, or the manifest is old`)
+  /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */
+  let next: bigint | undefined
+  for (const name of replayed.map((number) => fileName(number, 'log'))) {
+    const file = await readFile(join(database, name)).catch((error: unknown) => {
+      if (!hasCode(error, 'ENOENT')) throw error
+    })
+    if (file === undefined) return
+    const batches = recordsOf(file)
+    const last = batches?.at(-1)
+    const end = last && last.readBigUInt64LE(0) + BigInt(last.readUInt32LE(8))
+    if (batches === undefined || (next !== undefined && next !== end))
+      throw new DecodeError(`the write-ahead log ${name} is missing batches, although later ones are there`)
+    next = batches[0]?.readBigUInt64LE(0)
   }
 }

@@ -139,7 +139,12 @@ export class SegmentDirectory implements SegmentFiles {
   #readError(segment: number, thrown: unknown): DiskError {
     return hasCode(thrown, 'ENOENT')
       ? new DiskError('corrupt', `${this.nameOf(segment)} is missing`)
-      : toDiskError(thrown, 'read_failed', `${this.nameOf(segment)} could not be read`)
+      : // EIO is how a drive reports a bad sector.
+        toDiskError(
+          thrown,
+          hasCode(thrown, 'EIO') ? 'corrupt' : 'read_failed',
+          `${this.nameOf(segment)} could not be read`
+        )
   }
 
   write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {

@@ -19,12 +19,19 @@ import { LostValues } from './lost-values.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
 import { headOf, piecesOf } from './reference.js'
+import type { Position } from './reference.js'
 import { loadedValue, LogReadView, storedValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
 /** Changes go to the database after this many ticks at the latest. */
 const CHECKPOINT_TICKS = 5
 const UNREADABLE = new Uint8Array(0)
+
+/** Everything before `end` is durable, and the database has everything before `checkpoint`. */
+export interface LogProgress {
+  readonly end: Position
+  readonly checkpoint: Position
+}
 
 export interface SegmentLogParts {
   /** Nothing else may write to it. */
@@ -65,6 +72,10 @@ export class SegmentLog implements Disk {
     this.#cleaner = new Cleaner(this.#writer, database, files, options, log, (found) => {
       this.#listener?.(found)
     })
+  }
+
+  get progress(): LogProgress {
+    return this.#writer.segments
   }
 
   get hasUnreportedDamage(): boolean {

@@ -437,6 +437,11 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await makeTable(put('kz', Buffer.alloc(200_000)))
     const table = database(tables()[0] ?? '')
     writeFileSync(table, readFileSync(table).fill(0xff, 2000, 4000))
+    expect.match(
+      (await refusal(directory)).message,
+      /wrong checksum.*move the data directory away.*ignore-damaged-tables/
+    )
+    writeFileSync(join(directory, 'ignore-damaged-tables'), '')
     const disk = await opened()
     // One of these ends just before `kz`, which alone exceeds the limit on bytes.
     const beforeLarge = Array.from({ length: 400 }, (_, at) => ({ countMax: 601 + at, bytesMax: 150_000 }))

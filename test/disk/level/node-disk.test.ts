@@ -66,6 +66,7 @@ suite('the log in real files', ({ test }) => {
     const directory = await written(true)
     expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'c'])
     damage(directory, 'c')
+    rmSync(join(directory, 'acknowledged')) // as if c had not been
     const disk = await open(directory)
     await write(disk, put('d', large('d')))
     await disk.close()

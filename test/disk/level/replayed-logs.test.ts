@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLevelDisk } from '../../../src/disk/level/index.js'
@@ -71,9 +71,8 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
     }
   })
 
-  test('has no additional hard link left after it was replayed', async () => {
-    const directory = harmed('well', (log) => log)
-    await keyCount(directory)
-    expect.not(existsSync(join(directory, 'replayed')))
+  test('is not replayed with a block of zeros, which LevelDB would skip', async () => {
+    const directory = harmed('zeros', (log) => log.fill(0, 32_768, 36_864))
+    expect.match(String(await keyCount(directory).catch(String)), /is missing batches/)
   })
 })

@@ -1,0 +1,94 @@
+import { closeSync, constants, openSync, readFileSync, write } from 'node:fs'
+import { join } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../../base/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
+import { DiskError, START_AS_NEW_NODE } from '../../ports/index.js'
+import { isBefore } from '../log/index.js'
+import type { LogProgress, Position } from '../log/index.js'
+
+const NOWHERE: Position = { segment: 0, offset: 0 }
+/** Two positions and a checksum. */
+const NOTE_BYTES = 20
+
+/**
+ * The file `acknowledged`, which says how far the disk had got. Without it, a log that has lost its end looks like one
+ * whose last write was torn, and the node would vote without entries and votes that it had confirmed.
+ *
+ * It is overwritten after each batch, but never synced and never waited for. So it is never ahead of the disk. It is
+ * exact if the process ends, and some seconds behind after a power failure. If it is missing or damaged, it says
+ * nothing.
+ */
+export class Acknowledged {
+  readonly #path: string
+  /** The database has to have this checkpoint: the first after the last clear. No replay would repeat that clear. */
+  #checkpoint = NOWHERE
+  /** Where the log ended when the last clear did, until a later checkpoint is durable. */
+  #clearedAt: Position | undefined
+  #descriptor: number | undefined
+  #writeCount = 0
+  #whenIdle: (() => void) | undefined
+
+  /** @throws {DiskError} `lost` if the disk is behind the file */
+  constructor(directory: string, { end, checkpoint }: LogProgress) {
+    this.#path = join(directory, 'acknowledged')
+    const note = this.#read()
+    // A disk without any batch is new. If its identity is not, the node refuses it.
+    if (note === undefined || (end.segment === 1 && end.offset === 0)) return
+    const at = (offset: number): Position => ({
+      segment: note.readUInt32BE(offset),
+      offset: note.readUInt32BE(offset + 4)
+    })
+    this.#checkpoint = at(8)
+    const refuse = (what: string, found: Position, noted: Position): never => {
+      throw new DiskError(
+        'lost',
+        `the newest data of this node are not on its disk: ${what} in ${directory} ends at byte ${found.offset} of segment ${found.segment}, and had reached byte ${noted.offset} of segment ${noted.segment}. A file was rolled back or is damaged, and this node must not vote without what it had confirmed. ${START_AS_NEW_NODE}. If it has the only copy, delete ${this.#path} to start it without those data`
+      )
+    }
+    if (isBefore(end, at(0))) refuse('the log', end, at(0))
+    if (isBefore(checkpoint, this.#checkpoint)) refuse('the database', checkpoint, this.#checkpoint)
+  }
+
+  #read(): Buffer | undefined {
+    try {
+      const note = readFileSync(this.#path)
+      return note.length === NOTE_BYTES && crc32(note, 0, 0, 16) === note.readUInt32BE(16) ? note : undefined
+    } catch {
+      return undefined
+    }
+  }
+
+  cleared({ end }: LogProgress): void {
+    this.#clearedAt = end
+  }
+
+  /** To be called after each durable batch. A failure is ignored, because it only leaves the file behind. */
+  note({ end, checkpoint }: LogProgress): void {
+    if (this.#clearedAt !== undefined && isBefore(this.#clearedAt, checkpoint))
+      [this.#checkpoint, this.#clearedAt] = [checkpoint, undefined]
+    const note = Buffer.allocUnsafe(NOTE_BYTES)
+    note.writeUInt32BE(end.segment, 0)
+    note.writeUInt32BE(end.offset, 4)
+    note.writeUInt32BE(this.#checkpoint.segment, 8)
+    note.writeUInt32BE(this.#checkpoint.offset, 12)
+    note.writeUInt32BE(crc32(note, 0, 0, 16), 16)
+    try {
+      this.#descriptor ??= openSync(this.#path, constants.O_WRONLY | constants.O_CREAT, PRIVATE_FILE_MODE)
+    } catch {
+      return // tried again after the next batch
+    }
+    this.#writeCount++
+    write(this.#descriptor, note, 0, NOTE_BYTES, 0, () => {
+      if (--this.#writeCount === 0) this.#whenIdle?.()
+    })
+  }
+
+  /** No `note` may follow. */
+  async close(): Promise<void> {
+    if (this.#writeCount > 0)
+      await new Promise<void>((resolve) => {
+        this.#whenIdle = resolve
+      })
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor)
+  }
+}

@@ -1,0 +1,38 @@
+/** CRC-32C, the checksum of LevelDB's files. */
+const POLYNOMIAL = 0x82f63b78
+const MASK_DELTA = 0xa282ead8
+
+const shifted = (crc: number): number => ((crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0)) >>> 0
+
+const TABLE = Int32Array.from({ length: 256 }, (_none, byte) => {
+  let crc = byte
+  for (let bit = 0; bit < 8; bit++) crc = shifted(crc)
+  return crc
+})
+
+export function crc32c(bytes: Uint8Array): number {
+  let crc = -1
+  for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ (TABLE[(crc ^ (bytes[at] as number)) & 0xff] as number)
+  return ~crc >>> 0
+}
+
+/** As LevelDB stores it: rotated and offset. */
+export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0
+
+/**
+ * Finds the one bit that makes a checksum wrong. In less than 256 MiB, each bit changes the checksum in its own way,
+ * and no two bits together do the same as one. Other damage to n bytes passes for one bit with a chance of n in 2^29.
+ * @param checked bytes that are followed by their masked checksum
+ * @returns the bit's position, counted from the lowest bit of the first byte, or undefined if no single bit explains it
+ */
+export function wrongBitOf(checked: Buffer): number | undefined {
+  const sizeBytes = checked.length - 4
+  const [actual, stored] = [crc32c(checked.subarray(0, sizeBytes)), checked.readUInt32LE(sizeBytes)]
+  const inChecksum = masked(actual) ^ stored
+  if ((inChecksum & (inChecksum - 1)) === 0) return 8 * sizeBytes + 31 - Math.clz32(inChecksum)
+  const rotated = (stored - MASK_DELTA) >>> 0
+  const change = (actual ^ ((rotated >>> 17) | (rotated << 15))) >>> 0
+  for (let bit = 8 * sizeBytes - 1, effect = POLYNOMIAL; bit >= 0; bit--, effect = shifted(effect))
+    if (effect === change) return bit
+  return undefined
+}

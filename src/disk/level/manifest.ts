@@ -1,0 +1,51 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { DecodeError } from '../../base/index.js'
+import { FormatReader } from './format-reader.js'
+import { recordsOf } from './log-file.js'
+
+/** Which files LevelDB needs. */
+export interface Manifest {
+  /** The number of the oldest write-ahead log whose batches are in no table; 0 in a new database. */
+  readonly logNumber: number
+  /** The size of each table in bytes, by its number. */
+  readonly tables: ReadonlyMap<number, number>
+}
+
+/** The tags of the fields of a record (LevelDB's db/version_edit.cc). The others have one number. */
+const [COMPARATOR, LOG_NUMBER, COMPACT_POINTER, DELETED_TABLE, NEW_TABLE] = [1, 2, 5, 6, 7]
+
+/** The name of a file of LevelDB. */
+export const fileName = (number: number, extension: string): string => `${String(number).padStart(6, '0')}.${extension}`
+
+/**
+ * Reads the manifest in LevelDB's folder. LevelDB may be appending to it.
+ * @returns undefined if it cannot be found. LevelDB reports that itself
+ * @throws {DecodeError} if it is damaged
+ */
+export async function readManifest(database: string): Promise<Manifest | undefined> {
+  const current = await readFile(join(database, 'CURRENT'), 'utf8').catch(() => undefined)
+  if (current === undefined) return undefined
+  if (!/^MANIFEST-\d+\n$/.test(current)) throw new DecodeError('CURRENT names no manifest')
+  const file = await readFile(join(database, current.trim())).catch(() => undefined)
+  if (file === undefined) return undefined
+  const records = recordsOf(file)
+  if (records === undefined) throw new DecodeError(`${current.trim()} lacks a record, although later ones are there`)
+  const tables = new Map<number, number>()
+  let logNumber = 0
+  for (const record of records) {
+    for (const reader = new FormatReader(record); reader.hasMore;) {
+      const [tag, first] = [reader.varint(), reader.varint()]
+      if (tag === COMPARATOR) reader.take(first)
+      else if (tag === LOG_NUMBER) logNumber = first
+      else if (tag === COMPACT_POINTER) reader.take(reader.varint())
+      else if (tag === DELETED_TABLE) tables.delete(reader.varint())
+      else if (tag === NEW_TABLE) {
+        tables.set(reader.varint(), reader.varint())
+        reader.take(reader.varint()) // its smallest and its largest key
+        reader.take(reader.varint())
+      }
+    }
+  }
+  return { logNumber, tables }
+}

@@ -1,0 +1,60 @@
+/** The format of LevelDB's tables (https://github.com/google/leveldb/blob/main/doc/table_format.md). */
+import { DecodeError } from '../../base/index.js'
+import { crc32c, masked, wrongBitOf } from './crc32c.js'
+import { FormatReader } from './format-reader.js'
+
+const FOOTER_BYTES = 48
+const MAGIC = Buffer.from('57fb808b247547db', 'hex')
+/** Each block is followed by its kind of compression and a checksum. */
+const TRAILER_BYTES = 5
+const SNAPPY = 1
+
+/**
+ * Checks all blocks of a table, and corrects in `file` those that have one wrong bit.
+ * @param corrected called with the offset of each byte that was changed
+ * @returns after each block, its size in bytes
+ * @throws {DecodeError} while iterating, at other damage
+ */
+export function* checkTable(file: Buffer, corrected: (offset: number) => void): Generator<number, void, undefined> {
+  if (!file.subarray(-MAGIC.length).equals(MAGIC)) throw new DecodeError('its footer is damaged')
+  const checkedBlock = (handle: FormatReader): Buffer => {
+    const [offset, sizeBytes] = [handle.varint(), handle.varint()]
+    if (offset + sizeBytes + TRAILER_BYTES > file.length) throw new DecodeError('its footer is damaged')
+    const block = file.subarray(offset, offset + sizeBytes + TRAILER_BYTES)
+    if (masked(crc32c(block.subarray(0, -4))) === block.readUInt32LE(block.length - 4)) return block
+    const bit = wrongBitOf(block)
+    if (bit === undefined) throw new DecodeError(`the ${block.length} bytes from ${offset} on have a wrong checksum`)
+    block[bit >>> 3] = (block[bit >>> 3] as number) ^ (1 << (bit & 7))
+    corrected(offset + (bit >>> 3))
+    return block
+  }
+  const footer = new FormatReader(file.subarray(-FOOTER_BYTES))
+  // The first lists the filter's block, and the second the blocks of data.
+  for (const index of [checkedBlock(footer), checkedBlock(footer)]) {
+    const stored = index.subarray(0, -TRAILER_BYTES)
+    const entries = index[stored.length] === SNAPPY ? uncompressed(stored) : stored
+    const restartsBytes = 4 * (1 + entries.readUInt32LE(entries.length - 4))
+    for (const reader = new FormatReader(entries.subarray(0, -restartsBytes)); reader.hasMore;) {
+      const [, keyBytes, valueBytes] = [reader.varint(), reader.varint(), reader.varint()]
+      reader.take(keyBytes)
+      yield checkedBlock(new FormatReader(reader.take(valueBytes))).length
+    }
+  }
+}
+
+/** Only for bytes whose checksum is correct (https://github.com/google/snappy/blob/main/format_description.txt). */
+function uncompressed(compressed: Buffer): Buffer {
+  const reader = new FormatReader(compressed)
+  const bytes = Buffer.alloc(reader.varint())
+  for (let at = 0; reader.hasMore;) {
+    const tag = reader.fixed(1)
+    const [kind, upper] = [tag & 3, tag >>> 2]
+    if (kind === 0) at += reader.take(1 + (upper < 60 ? upper : reader.fixed(upper - 59))).copy(bytes, at)
+    else {
+      const distance = kind === 1 ? ((upper >>> 3) << 8) | reader.fixed(1) : reader.fixed(kind === 2 ? 2 : 4)
+      for (const end = at + (kind === 1 ? 4 + (upper & 7) : 1 + upper); at < end; at++)
+        bytes[at] = bytes[at - distance] as number
+    }
+  }
+  return bytes
+}
