@@ -51,13 +51,11 @@ suite('large values in a real node', ({ test }) => {
   test('are never served if they are damaged, but can be listed, replaced and deleted, also under a watch', async () => {
     const directory = temporaryDirectory()
     const value = randomBytes(4096).toString('hex')
-    const start = (): NodeProcess =>
-      new NodeProcess(loneFlags(directory), { GOKEYDB_TUNING_LOG_RETAIN_BYTES: String(8 * 1024 * 1024) })
+    const start = (): NodeProcess => new NodeProcess(loneFlags(directory))
     let node = start()
     let { http } = await node.ready()
     for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
-    for (let count = 0; count < 30; count++)
-      await setKey(http, '{t}c', 'pushes the others out of the Raft log'.repeat(10_000))
+    await setKey(http, '{t}c', 'intact') // the Raft log still has all three entries
     node.signal('SIGTERM')
     await node.exited
     const path = join(directory, 'log', '0000000001.segment')

@@ -1,10 +1,10 @@
 import { closeSync, constants, openSync, readFileSync, write } from 'node:fs'
 import { join } from 'node:path'
 import { PRIVATE_FILE_MODE } from '../../base/index.js'
-import { crc32 } from '../../core/disk-format/index.js'
 import { DiskError, START_AS_NEW_NODE } from '../../ports/index.js'
 import { isBefore } from '../log/index.js'
 import type { LogProgress, Position } from '../log/index.js'
+import { crc32c } from './crc32c.js'
 
 const NOWHERE: Position = { segment: 0, offset: 0 }
 /** Two positions and a checksum. */
@@ -52,7 +52,7 @@ export class Acknowledged {
   #read(): Buffer | undefined {
     try {
       const note = readFileSync(this.#path)
-      return note.length === NOTE_BYTES && crc32(note, 0, 0, 16) === note.readUInt32BE(16) ? note : undefined
+      return note.length === NOTE_BYTES && crc32c(note.subarray(0, 16)) === note.readUInt32BE(16) ? note : undefined
     } catch {
       return undefined
     }
@@ -71,7 +71,7 @@ export class Acknowledged {
     note.writeUInt32BE(end.offset, 4)
     note.writeUInt32BE(this.#checkpoint.segment, 8)
     note.writeUInt32BE(this.#checkpoint.offset, 12)
-    note.writeUInt32BE(crc32(note, 0, 0, 16), 16)
+    note.writeUInt32BE(crc32c(note.subarray(0, 16)), 16)
     try {
       this.#descriptor ??= openSync(this.#path, constants.O_WRONLY | constants.O_CREAT, PRIVATE_FILE_MODE)
     } catch {
