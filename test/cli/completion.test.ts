@@ -11,7 +11,7 @@ import { expect, skipped, suite } from '../harness.js'
  * project.
  */
 const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
-  ['sc', ['scan', 'scale']],
+  ['sc', ['scan', 'scrub', 'scale']],
   ['set k --if-a', ['--if-absent']],
   ['watch --since s', ['start']],
   ['--d', ['--data', '--drain']],
