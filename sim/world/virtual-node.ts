@@ -155,7 +155,13 @@ export class VirtualNode implements Machine {
       this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
       const disk = this.disk.open()
       const loaded = loadBoot(disk.entries(metaRange()), this.knownClusterVersion)
-      const figures = { ...defaultTuning, valueCacheBytes: 0, scrubIntervalMs: 0, ...tuning }
+      const figures = {
+        ...defaultTuning,
+        valueCacheBytes: 0,
+        scrubIntervalMs: 0,
+        scrubBytesPerSecond: 8 << 20,
+        ...tuning
+      }
       const { boot, operations } = claimDisk(
         loaded,
         { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' },

@@ -213,7 +213,12 @@ const FIXED_TUNING = {
    * Maximum number of entries in one append. A higher value means fewer messages while a slave catches up; with a lower
    * one, other messages wait less behind an append.
    */
-  appendEntriesMax: 256
+  appendEntriesMax: 256,
+  /**
+   * The pace of the background scrub while the node has clients (`src/node/scrub/DESIGN.md`, "The pace"). A higher
+   * value lets a node with much data keep its period; a lower one takes less from the clients.
+   */
+  scrubBytesPerSecond: 1024 * 1024
 }
 
 /**

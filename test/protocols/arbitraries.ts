@@ -342,6 +342,10 @@ export const commandEntry: fc.Arbitrary<CommandEntry> = fc.record(
     origins: originCommands,
     timeMs,
     aheadMs: timeMs,
+    compare: fc.record({
+      range: anyBucket.map((last) => ({ first: toBucket(last >> 1), last })),
+      isHurried: fc.boolean()
+    }),
     removals: fc.array(fc.record({ bucket: anyBucket, record: anyKey }), { minLength: 1, maxLength: 3 })
   },
   { requiredKeys: ['origins'] }
@@ -858,6 +862,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
       { maxLength: 3 }
     )
   }),
+  fc.record({ kind: fc.constant('scrub-request' as const), id: count, run: count, ageMs: count }),
   fc.record({ kind: fc.constant('activity-request' as const), id: count }),
   fc.record({
     kind: fc.constant('activity-reply' as const),

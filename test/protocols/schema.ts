@@ -282,8 +282,9 @@ export function originCommandsPlain(origins: readonly OriginCommands[]): Plain {
   )
 }
 
-export const commandEntryPlain = ({ origins, removals = [], ...times }: CommandEntry): Plain => ({
+export const commandEntryPlain = ({ origins, removals = [], compare, ...times }: CommandEntry): Plain => ({
   ...originCommandsPlain(origins),
   ...times,
+  ...(compare && { compare: { ...compare.range, isHurried: compare.isHurried } }),
   ...repeated('removals', removals)
 })

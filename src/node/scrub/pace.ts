@@ -1,19 +1,17 @@
 import { TokenBucket } from '../../base/index.js'
 
 const KIB = 1024
-const MIB = 1024 * KIB
 
 /**
- * Work is counted in bytes that are read, checked and hashed, some 3 ns each. A record, a read of a range and a log
+ * Work is counted in bytes that are read, checked and hashed. A record, a read of a range and a log
  * entry count as the bytes that take as long.
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
-/** The work of one step, which is done in one turn. A larger value makes its step longer. */
+/** The work of one step, which is done in one turn. A larger value blocks the main loop for longer. */
 export const STEP_COST = 256 * KIB
-/** In the background: about 1.5 % of a core, and 340 GB or 340 million small keys a day. */
-const BACKGROUND_PER_SECOND = 4 * MIB
-/** For hurried work while clients use the node. Without clients it has no limit. */
-const BESIDE_CLIENTS_PER_SECOND = 32 * MIB
+/** The pace as multiples of `NodeTuning.scrubBytesPerSecond`. Hurried work on a node without clients has no limit. */
+const WITHOUT_CLIENTS_FACTOR = 4
+const HURRIED_FACTOR = 32
 
 /** Reading that is done in steps. */
 export interface Stepping {
@@ -30,10 +28,17 @@ export class Pace {
   isHurried = false
   hasClients = false
   #readings: Stepping[] = []
-  readonly #background = new TokenBucket({ perSecond: BACKGROUND_PER_SECOND, burst: STEP_COST })
-  readonly #besideClients = new TokenBucket({ perSecond: BESIDE_CLIENTS_PER_SECOND, burst: 2 * STEP_COST })
+  readonly #besideClients: TokenBucket
+  readonly #withoutClients: TokenBucket
+  readonly #hurried: TokenBucket
   #isStepping = false
   #stepAtMs = -Infinity
+
+  constructor(perSecond: number) {
+    this.#besideClients = new TokenBucket({ perSecond, burst: STEP_COST })
+    this.#withoutClients = new TokenBucket({ perSecond: WITHOUT_CLIENTS_FACTOR * perSecond, burst: STEP_COST })
+    this.#hurried = new TokenBucket({ perSecond: HURRIED_FACTOR * perSecond, burst: 2 * STEP_COST })
+  }
 
   get count(): number {
     return this.#readings.length
@@ -54,7 +59,8 @@ export class Pace {
     const reading = this.#readings.find(({ isHurried }) => isHurried) ?? this.#readings[0]
     if (reading === undefined) return
     const isHurried = reading.isHurried || this.isHurried
-    const limit = !isHurried ? this.#background : this.hasClients ? this.#besideClients : undefined
+    const [busy, quiet] = isHurried ? [this.#hurried, undefined] : [this.#besideClients, this.#withoutClients]
+    const limit = this.hasClients ? busy : quiet
     this.#stepAtMs = nowMs + Math.max(0, Math.ceil(1000 * (limit?.waitSeconds(0, nowMs) ?? 0)))
     if (this.#stepAtMs > nowMs) return
     this.#isStepping = true

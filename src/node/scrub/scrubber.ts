@@ -63,7 +63,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   readonly #node: ClusterContext
   readonly #host: ScrubHost
   readonly #ledger: Ledger
-  readonly #pace = new Pace()
+  readonly #pace: Pace
   readonly #passes: Passes
   readonly #planner: Planner
   readonly #findings: Findings
@@ -83,6 +83,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   constructor(node: ClusterContext, calls: Calls, host: ScrubHost) {
     this.#node = node
     this.#host = host
+    this.#pace = new Pace(node.options.tuning.scrubBytesPerSecond)
     this.#ledger = new Ledger(node)
     this.#passes = new Passes(node, calls, this.#pace, this)
     this.#planner = new Planner(node, this.#ledger, this.#passes)
@@ -236,7 +237,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       this.#ownDamage = undefined
       this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
     }
-    this.#pace.hasClients = (this.#pace.count > 0 || this.#pace.isHurried) && this.#host.hasClients(nowMs)
+    if (this.#pace.count > 0 || this.#pace.isHurried) this.#pace.hasClients = this.#host.hasClients(nowMs)
   }
 
   /** Notes the copies that have arrived or gone, and the damage that others have found. */

@@ -1,0 +1,65 @@
+import { scrubCluster } from '../../src/cli/commands/scrub.js'
+import { progressText, resultLines } from '../../src/cli/output/scrub.js'
+import type { MemberProgress, ScrubResult } from '../../src/cli/output/scrub.js'
+import { expect, suite } from '../harness.js'
+
+const DONE: MemberProgress = {
+  totalBytes: 0,
+  leftBytes: 0,
+  readBytes: 0,
+  leftCount: 0,
+  waitingCount: 0,
+  uncomparedCount: 0,
+  damagedCount: 0,
+  differingCount: 0,
+  findings: [],
+  omittedCount: 0
+}
+
+/** Runs the command against members a, b, … that always give the same answers. */
+function scrubbed(...answers: Array<Partial<MemberProgress> | 'silent' | 'absent'>): Promise<ScrubResult> {
+  let nowMs = 0
+  const members = answers.map((answer, at) => ({
+    name: 'abcde'.charAt(at),
+    ...(typeof answer === 'string' ? { answer } : { answer: 'given', progress: { ...DONE, ...answer } })
+  }))
+  const ask = (path: string): Promise<{ status: number; body: object }> => {
+    expect.is(path, nowMs === 0 ? '/v1/cluster/scrub' : '/v1/cluster/scrub?run=7')
+    return Promise.resolve({ status: 200, body: { run: 7, members } })
+  }
+  const wait = (ms: number): Promise<void> => Promise.resolve(void (nowMs += ms))
+  return scrubCluster({ ask }, { say() {}, nowMs: () => nowMs, wait, redraw: undefined })
+}
+
+suite('gokeydb scrub', ({ test }) => {
+  test('counts repaired damage as whole', async () => {
+    const finding = { kind: 'damaged', state: 'repaired', reason: 'a bad checksum', db: 0, key: 'k' } as const
+    expect.equal(resultLines(await scrubbed({}, { findings: [finding] })), [
+      'repaired on b: database 0, key k (a bad checksum)',
+      'Scrubbed 2 members, 0 B in 0.0 s: 1 repaired. All copies are whole.'
+    ])
+  })
+
+  test('names a lost key once, and escapes it', async () => {
+    const findings = [{ kind: 'damaged', state: 'lost', reason: '', db: 3, key: 'a\nb' }] as const
+    const result = await scrubbed({ findings, damagedCount: 1 }, { findings, damagedCount: 1 })
+    expect.equal([result.outcome, result.lost.length], ['faulty', 1])
+    expect.is(resultLines(result)[0], 'lost: database 3, key a\\nb')
+  })
+
+  test('gives up members that do not finish, and says why', async () => {
+    const result = await scrubbed({}, 'absent', 'silent', { leftCount: 2, waitingCount: 2 }, { uncomparedCount: 1 })
+    expect.is(result.outcome, 'incomplete')
+    expect.equal(resultLines(result).slice(0, -1), [
+      'not scrubbed: b is down',
+      'not scrubbed: c does not answer',
+      'not scrubbed: d waits for a new copy of 2 buckets',
+      'not scrubbed: e was read, but too few other copies answered to compare 1 bucket'
+    ])
+  })
+
+  test('shows the rate and the time left', () => {
+    const progress = { totalBytes: 4096, leftBytes: 3072, readBytes: 1024 }
+    expect.is(progressText(progress, 2000, false), '25 % of 4.0 KiB, 512 B/s, 6s left')
+  })
+})
