@@ -264,6 +264,9 @@ function indexAt(key: Uint8Array): number {
  */
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
+/** In a state record, the varint fields from this one on describe the replica's own log, which may differ. */
+const FIRST_LOG_FIELD = 12
+
 /**
  * Reads the varint fields 1 to 8 of a record, after its checksum.
  * @returns the position where other fields begin, or the record's end
@@ -272,8 +275,9 @@ function readNumbers(value: Uint8Array): number {
   numbers.fill(0)
   const reader = new Reader(value, CHECKSUM_BYTES)
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field >= numbers.length) return value.length - reader.remaining
-    numbers[field] = reader.uint()
+    if (field >= FIRST_LOG_FIELD) reader.uint()
+    else if (field >= numbers.length) return value.length - reader.remaining
+    else numbers[field] = reader.uint()
   }
   return value.length
 }
