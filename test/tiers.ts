@@ -25,6 +25,7 @@ const SLOW: readonly string[] = [
   'node/map-watch.',
   'node/newcomer.',
   'node/other-clusters.',
+  'node/repair/clusters.',
   'node/scrub/clusters.',
   'node/survey.',
   'node/hostile-members.',

@@ -105,6 +105,13 @@ function sideMessageSizeGuess(message: SideMessage): number {
       return 4 + 8 * message.ids.length
     case 'pulled':
       return 16 + spanBytes(message.span)
+    case 'records-request':
+      return message.records.reduce((sum, { key }) => sum + 16 + key.length, 16)
+    case 'records-reply':
+      return message.copies.reduce(
+        (sum, { key, record, older }) => sum + 64 + key.length + (record?.length ?? 0) + (older?.length ?? 0),
+        16
+      )
     case 'keep-history':
       return 16 * message.watched.length
     default:

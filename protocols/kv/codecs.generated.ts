@@ -1,6 +1,7 @@
 // Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
 import { BUCKET_COUNT } from '../types/index.js'
 import type {
+  CopyPosition,
   CountQuery,
   CountResult,
   EncodedHoldResult,
@@ -18,6 +19,9 @@ import type {
   PullRefused,
   PullRequest,
   Pulled,
+  RecordCopy,
+  RecordsReply,
+  RecordsRequest,
   ReplicaTrace,
   RequestIds,
   SideMessage,
@@ -25,6 +29,7 @@ import type {
   SliceCommand,
   SliceSeal,
   SliceSplit,
+  WantedRecord,
   WatchedRange
 } from './types.generated.js'
 import {
@@ -32,6 +37,9 @@ import {
   HELD_CURSOR_BYTES_MAX,
   INQUIRY_ID_COUNT_MAX,
   KEY_SIZE_BYTES_MAX,
+  RECORD_KEY_SIZE_BYTES_MAX,
+  RECORD_SIZE_BYTES_MAX,
+  REPAIR_RECORD_COUNT_MAX,
   SCAN_BYTES_MAX
 } from './limits.js'
 import { FORMATS } from '../formats.js'
@@ -92,13 +100,57 @@ export const requestIdsCodec = message<RequestIds>('request ids', {
   fields: [{ number: 1, name: 'ids', codec: uint(), list: 'packed', countMax: INQUIRY_ID_COUNT_MAX, absent: 'zero' }]
 })
 
+export const wantedRecordCodec = message<WantedRecord>('wanted record', {
+  fields: [
+    { number: 1, name: 'bucket', codec: uint(FORMATS.Bucket) },
+    { number: 2, name: 'key', codec: bytes({ max: RECORD_KEY_SIZE_BYTES_MAX }) }
+  ]
+})
+
+export const recordsRequestCodec = message<RecordsRequest>('records request', {
+  kind: 'records-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'records', codec: wantedRecordCodec, list: 'repeated', countMax: REPAIR_RECORD_COUNT_MAX }
+  ]
+})
+
+export const copyPositionCodec = message<CopyPosition>('copy position', {
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'index', codec: uint() },
+    { number: 3, name: 'term', codec: uint() }
+  ]
+})
+
+export const recordCopyCodec = message<RecordCopy>('record copy', {
+  fields: [
+    { number: 1, name: 'bucket', codec: uint(FORMATS.Bucket) },
+    { number: 2, name: 'key', codec: bytes({ max: RECORD_KEY_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'record', codec: bytes({ max: RECORD_SIZE_BYTES_MAX, view: true }), absent: 'undefined' },
+    { number: 4, name: 'isAbsent', codec: bool, absent: 'zero' },
+    { number: 5, name: 'older', codec: bytes({ max: RECORD_SIZE_BYTES_MAX, view: true }), absent: 'undefined' },
+    { number: 6, name: 'position', codec: copyPositionCodec, absent: 'undefined' }
+  ]
+})
+
+export const recordsReplyCodec = message<RecordsReply>('records reply', {
+  kind: 'records-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'copies', codec: recordCopyCodec, list: 'repeated', countMax: REPAIR_RECORD_COUNT_MAX }
+  ]
+})
+
 export const sideMessageCodec = oneof<SideMessage>('side message', [
   { number: 12, kind: 'pull', codec: pullRequestCodec },
   { number: 13, kind: 'pulled', codec: pulledCodec },
   { number: 14, kind: 'pull-refused', codec: pullRefusedCodec },
   { number: 15, kind: 'keep-history', codec: keepHistoryCodec },
   { number: 16, kind: 'inquiry', codec: requestIdsCodec },
-  { number: 17, kind: 'inquiry-reply', codec: requestIdsCodec }
+  { number: 17, kind: 'inquiry-reply', codec: requestIdsCodec },
+  { number: 18, kind: 'records-request', codec: recordsRequestCodec },
+  { number: 19, kind: 'records-reply', codec: recordsReplyCodec }
 ])
 
 export const replicaTraceCodec = message<ReplicaTrace>('replica trace', {

@@ -38,6 +38,10 @@ export const ENTRY_COMMAND_COUNT_MAX = 16_384
 export const ENTRY_REMOVAL_COUNT_MAX = 1000
 /** Maximum bytes of the key of such a record: a client's key, with its database and generation. */
 export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
+/** Bytes of a record as it is stored: a value, or the first result of a transaction, with its head. */
+export const RECORD_SIZE_BYTES_MAX = 2 * MIB
+/** Records in one request for good copies. The receiver reads them without a pause. */
+export const REPAIR_RECORD_COUNT_MAX = 128
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
 /** Upper bound of the bytes of one origin in a log entry, without its commands. */

@@ -7,7 +7,8 @@ import type { Pulled, PullRefused, ReplicaTrace, SideMessage } from './types.gen
 export type * from './types.generated.js'
 
 export type InquiryMessage = Extract<SideMessage, { readonly kind: 'inquiry' | 'inquiry-reply' }>
-export type WatchMessage = Exclude<SideMessage, InquiryMessage>
+export type RepairMessage = Extract<SideMessage, { readonly kind: 'records-request' | 'records-reply' }>
+export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage>
 export type PullAnswer = Pulled | PullRefused
 
 /** The state machine's answer to a command. */
@@ -74,6 +75,8 @@ export type KvFailureCode =
   | 'overloaded'
   | 'disk_full'
   | 'storage_failed'
+  /** Nothing was changed. The reason is the key, in readable form. */
+  | 'value_lost'
   | 'read_timeout'
   | 'stopping'
 

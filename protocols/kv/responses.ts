@@ -29,7 +29,8 @@ const numberByFailure = {
   disk_full: 5,
   storage_failed: 6,
   read_timeout: 8,
-  stopping: 9
+  stopping: 9,
+  value_lost: 10
 } as const satisfies Record<KvFailureCode, number>
 const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 

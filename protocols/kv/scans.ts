@@ -39,6 +39,7 @@ export interface ScanQuery {
 export interface FoundKey {
   readonly key: Uint8Array
   readonly revision: Revision
+  /** Absent if the query did not ask for values, or if this one is lost. */
   readonly value?: Uint8Array
   readonly expiresAtMs?: number
 }

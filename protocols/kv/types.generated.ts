@@ -58,6 +58,47 @@ export interface RequestIds {
   readonly ids: readonly number[]
 }
 
+export interface WantedRecord {
+  readonly bucket: Bucket
+  readonly key: Uint8Array
+}
+
+/** Asks a member for its copies of records that are damaged at the sender (`src/node/repair/DESIGN.md`). */
+export interface RecordsRequest {
+  readonly kind: 'records-request'
+  readonly id: number
+  readonly records: readonly WantedRecord[]
+}
+
+/** The last log entry that a replica has applied. */
+export interface CopyPosition {
+  readonly partition: PartitionId
+  readonly index: LogIndex
+  readonly term: Term
+}
+
+/** What a node has of one record. Records are encoded as on the disk. */
+export interface RecordCopy {
+  readonly bucket: Bucket
+  readonly key: Uint8Array
+  /** The newest record, or a hole if only its head is known. Undefined if there is none, or nothing of it is known. */
+  readonly record: Uint8Array | undefined
+  readonly isAbsent: boolean
+  /**
+   * The record on the disk, if a write has replaced it in memory. Or else its hole, if the sender has found it lost.
+   */
+  readonly older: Uint8Array | undefined
+  /** Undefined unless the record belongs to a usable state. */
+  readonly position: CopyPosition | undefined
+}
+
+/** It leaves out records for which the sender has no time, or which it cannot read at the moment. */
+export interface RecordsReply {
+  readonly kind: 'records-reply'
+  readonly id: number
+  readonly copies: readonly RecordCopy[]
+}
+
 /** Some kinds of `KvMessage`. */
 export type SideMessage =
   | PullRequest
@@ -71,6 +112,8 @@ export type SideMessage =
    * there are any, the reply is sent on both streams, behind their answers.
    */
   | ({ readonly kind: 'inquiry-reply' } & RequestIds)
+  | RecordsRequest
+  | RecordsReply
 
 /**
  * How a replica's answer came about, for the HTTP header Server-Timing. It is sent if the request has `isTraced`.

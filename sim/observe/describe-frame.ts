@@ -132,6 +132,8 @@ function describeKv(message: KvMessage): string {
     return `${write.op} ${place} ${what} sequence ${request.generation}/${sequence} within ${request.timeoutMs} ms`
   }
   if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') return [message.kind, ...message.ids].join(' #')
+  if (message.kind === 'records-request') return `${message.kind} #${message.id} for ${message.records.length}`
+  if (message.kind === 'records-reply') return `${message.kind} #${message.id} with ${message.copies.length}`
   if (message.kind !== 'response') return describeWatch(message)
   const { response } = message
   switch (response.kind) {

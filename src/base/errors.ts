@@ -50,8 +50,8 @@ export type KvErrorDetail =
   | { readonly code: 'change_unknown'; readonly reason: string }
   | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
   | { readonly code: 'storage_failed'; readonly reason: string }
-  /** No copy of this key's value can be read. `key` is in readable form. */
-  | { readonly code: 'value_lost'; readonly key: string }
+  /** No copy of this key's value can be read. `key` is in readable form. With `cursor`, a scan goes on behind it. */
+  | { readonly code: 'value_lost'; readonly key: string; readonly cursor?: string }
   /** `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_refused'; readonly origin: string | undefined }
   | { readonly code: 'host_unknown'; readonly host: string }

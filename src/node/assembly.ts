@@ -202,6 +202,7 @@ export class NodeParts implements StoreContext {
       this.otherClusters,
       this.rebalancer,
       this.calls,
+      this.repairs,
       this.activity,
       this.copyProgress,
       this.integrity,

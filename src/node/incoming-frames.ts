@@ -77,6 +77,8 @@ export class IncomingFrames {
             } else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
             else if (message.kind === 'inquiry-reply')
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
+            else if (message.kind === 'records-request' || message.kind === 'records-reply')
+              this.#parts.repairs.step(peer, message, nowMs)
             else this.#parts.watches.step(peer, message)
           }
       }

@@ -109,7 +109,10 @@ export interface ScannedKey {
   readonly expiresAtMs?: number
 }
 
-/** `cursor` is safe in a URL. It is undefined if this is the last page. */
+/**
+ * `cursor` is safe in a URL. It is undefined if this is the last page. With values, a page ends before a key whose
+ * value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
+ */
 export type ScanAnswer =
   | { readonly kind: 'page'; readonly keys: readonly ScannedKey[]; readonly cursor: string | undefined }
   | Failed

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { INVALID_REASONS, operationOf } from '../../protocols/kv/index.js'
 import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
-import { toRevision, unreachable } from '../base/index.js'
+import { describeKvError, toRevision, unreachable } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type * as Host from '../client/database/index.js'
 import type { Call } from '../embedded/index.js'
@@ -53,8 +53,11 @@ export function askNode(
       const { prefix, lower, upper } = call.request
       const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
       api.store.scan(request, options, (found) => {
-        if (found.kind === 'failed') fail(found.detail)
-        else answer({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
+        if (found.kind === 'page')
+          answer({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
+        else if (found.detail.code !== 'value_lost') fail(found.detail)
+        else
+          answer({ entries: [], cursor: found.detail.cursor, lost: describeKvError(found.detail) } satisfies Host.Page)
       })
       return
     }

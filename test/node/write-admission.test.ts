@@ -17,7 +17,7 @@ const TROUBLES = [
   ['revocation', 'misrouted: the node that was asked'],
   ['full disk', 'disk_full: '],
   ['full log', 'overloaded: a slave that the quorum needs'],
-  ['unreadable', 'storage_failed: '],
+  ['unreadable', 'unreadable'],
   ['short of memory', 'overloaded: the master is short of memory']
 ] as const
 type Trouble = (typeof TROUBLES)[number][0] | 'no time' | 'no such key'
@@ -47,7 +47,7 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
   }
   const admission = new WriteAdmission(queue, limits, { has: () => has('proposed before') })
   const found = admission.decide({ operation, epoch: 1, sequence: 1 } as PendingWrite, admission.beginEntry(), 0)
-  if (found.kind === 'admit' || found.kind === 'forgotten') return found.kind
+  if (found.kind === 'admit' || found.kind === 'forgotten' || found.kind === 'unreadable') return found.kind
   if (found.kind === 'repeat') return `repeat: ${found.result?.kind}`
   return `${found.kind === 'wait' ? 'wait' : found.code}: ${found.reason}`
 }

@@ -215,7 +215,8 @@ const failureNumber = {
   disk_full: 5,
   storage_failed: 6,
   read_timeout: 8,
-  stopping: 9
+  stopping: 9,
+  value_lost: 10
 }
 
 export function kvPlain(messages: readonly KvMessage[]): Plain {
@@ -233,6 +234,14 @@ export function kvPlain(messages: readonly KvMessage[]): Plain {
       }
       if (message.kind === 'inquiry') return { inquiry: repeated('ids', message.ids) }
       if (message.kind === 'inquiry-reply') return { inquiryReply: repeated('ids', message.ids) }
+      if (message.kind === 'records-request')
+        return { recordsRequest: { id: message.id, ...repeated('records', message.records) } }
+      if (message.kind === 'records-reply') {
+        const copies = message.copies.map((copy) =>
+          Object.fromEntries(Object.entries(copy).filter(([, value]) => value !== undefined && value !== false))
+        )
+        return { recordsReply: { id: message.id, ...repeated('copies', copies) } }
+      }
       if (message.kind !== 'response') return watchPlain(message)
       const { response } = message
       const { id } = response

@@ -156,10 +156,10 @@ export const storageMutants: readonly Mutant[] = [
     about: 'A key that cannot be read is answered as missing.',
     breaks: 'a failed read never means "missing"',
     file: 'src/node/replicas/request-queue.ts',
-    find: lines('failUnreadable(work, error, this.replica)', '    }'),
+    find: 'awaitRepair(work, error, this.replica, () => {',
     replace: lines(
       "work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })",
-      '    }'
+      '      if (work.deadlineMs < 0) awaitRepair(work, error, this.replica, () => {'
     ),
     scenario: 'read-error',
     seedsMax: 50

@@ -14,7 +14,7 @@ export const scanCommand = defineDataCommand({
   usage: 'scan [PREFIX]',
   summary: 'lists keys with their values, in the order of their bytes',
   details: `A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has
-them whole.`,
+them whole. A key whose value is lost is named on stderr instead, and the exit code is then 1.`,
   flags: {
     prefix: { value: 'PREFIX', repeatable: true, help: 'the same as the argument PREFIX' },
     from: { value: 'KEY', help: 'only this key and greater ones' },
@@ -70,14 +70,19 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
     )
   }
   let isEmpty = true
-  for await (const page of new Handle(backend).pages({ ...request, database }, {})) {
+  let lostCount = 0
+  const onLost = ({ message }: Error): void => {
+    lostCount++
+    streams.tell(message)
+  }
+  for await (const page of new Handle(backend).pages({ ...request, database }, {}, onLost)) {
     if (page.length === 0) continue
     isEmpty = false
     if (!(await streams.print(textOf(page)))) break
   }
   if (isEmpty && request.prefix?.toString().includes('*') === true)
     streams.tell('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
-  return EXIT.done
+  return lostCount === 0 ? EXIT.done : EXIT.failed
 }
 
 const timeCell = (ms: number | undefined): string =>

@@ -94,6 +94,8 @@ export interface StoredEntry {
 export interface Page {
   readonly entries: readonly StoredEntry[]
   readonly cursor: string | undefined
+  /** Present if the next key's value is lost: the error's message. There are no entries, and `cursor` leads past it. */
+  readonly lost?: string
 }
 
 export interface WatchRequest {

@@ -50,7 +50,7 @@ const READ = [...CALL, 'consistency'] as const
 const WRITE = [...CALL, 'fence', 'ifAbsent', 'ifRevision'] as const
 const EXPIRY = ['ttl', 'expiresAt'] as const
 const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
-const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order'] as const
+const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order', 'onLost'] as const
 
 /** Of many keys, so many are on their way at once. */
 const ROUND_KEY_COUNT = 1000
@@ -493,6 +493,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const [lower, upper] = [boundOf(given, 'gte', 'gt'), boundOf(given, 'lte', 'lt')]
     const limit =
       given.limit === undefined || given.limit === Infinity ? Infinity : checkWhole('options.limit', given.limit, 0)
+    if (given.onLost !== undefined) checkFunction('options.onLost', given.onLost)
     return handle.pages(
       {
         database,
@@ -506,7 +507,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         limit:
           upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
       },
-      requestOptionsOf(given)
+      requestOptionsOf(given),
+      given.onLost
     )
   }
 }

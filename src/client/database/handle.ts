@@ -1,7 +1,7 @@
 import { isWrite } from './backend.js'
 import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionAnswer } from './backend.js'
-import { abortError, closedError } from './errors.js'
-import type { Outcome } from './errors.js'
+import { abortError, closedError, refusal } from './errors.js'
+import type { GoKeyDbError, Outcome } from './errors.js'
 import { abortable } from './time.js'
 
 /** The most keys that a listing asks for at once. */
@@ -52,13 +52,25 @@ export class Handle {
     return this.request(options, outcome, () => this.backend.transact(transaction, options))
   }
 
-  /** The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page. */
-  async *pages(request: ScanRequest, options: RequestOptions): AsyncGenerator<readonly StoredEntry[], void> {
+  /**
+   * The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page.
+   * @param onLost gets the error for each lost value, and the scan goes on. Without it, the first is thrown
+   */
+  async *pages(
+    request: ScanRequest,
+    options: RequestOptions,
+    onLost?: (error: GoKeyDbError) => void
+  ): AsyncGenerator<readonly StoredEntry[], void> {
     const limit = Math.min(request.limit, PAGE_KEY_COUNT)
     let cursor: string | undefined
     for (let left = request.limit; left > 0;) {
       const next = { ...request, limit, cursor }
       const page = await this.call(() => this.request(options, 'unchanged', () => this.backend.scan(next, options)))
+      if (page.lost !== undefined) {
+        const error = refusal('value_lost', page.lost)
+        if (onLost === undefined) throw error
+        onLost(error)
+      }
       yield page.entries.slice(0, left)
       left = page.cursor === undefined ? 0 : left - page.entries.length
       cursor = page.cursor

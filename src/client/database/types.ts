@@ -1,3 +1,5 @@
+import type { GoKeyDbError } from './errors.js'
+
 /** The options and results of the calls of a `Database`. Durations are in ms, and times in ms since 1970. */
 
 /** A key: 1 to 1,024 bytes. A string stands for its UTF-8. */
@@ -78,6 +80,11 @@ export interface ListOptions extends ReadOptions {
   readonly limit?: number | undefined
   /** `any` gives up the order, and is much faster in database 0. Default: `bytes`. */
   readonly order?: 'bytes' | 'any' | undefined
+  /**
+   * Called for each key whose value is damaged on every node, with the error `value_lost`, and the listing goes on.
+   * Default: the listing fails at the first such key. Listings of keys alone include them.
+   */
+  readonly onLost?: ((error: GoKeyDbError) => void) | undefined
 }
 
 /** A condition of a transaction. An `Entry` is one: its key must still be at its revision. */

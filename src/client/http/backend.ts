@@ -1,4 +1,4 @@
-import { onAbort, refusal } from '../database/index.js'
+import { GoKeyDbError, onAbort, refusal } from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -13,7 +13,7 @@ import type {
 } from '../database/index.js'
 import { Nodes } from './nodes.js'
 import type { NodesOptions, Request } from './nodes.js'
-import { errorIn } from './failures.js'
+import { errorIn, isObject } from './failures.js'
 import type { JsonObject } from './failures.js'
 import { Joiner } from './joiner.js'
 import { changeIn, entryIn, numberIn, objectsIn, parseObject, queryOf } from './json.js'
@@ -67,7 +67,15 @@ export class HttpBackend implements Backend {
       ['limit', request.limit],
       ['cursor', request.cursor]
     ])
-    const page = await this.#ask({ method: 'GET', path: `/v1/kv?${query}`, effect: 'read' }, options)
+    let page: JsonObject | undefined
+    try {
+      page = await this.#ask({ method: 'GET', path: `/v1/kv?${query}`, effect: 'read' }, options)
+    } catch (error) {
+      if (!(error instanceof GoKeyDbError) || error.code !== 'value_lost') throw error
+      const behind = isObject(error.cause) ? error.cause['cursor'] : undefined
+      if (typeof behind !== 'string') throw error
+      return { entries: [], cursor: behind, lost: error.message }
+    }
     const cursor = page?.['cursor']
     return { entries: objectsIn(page, 'keys').map(entryIn), cursor: typeof cursor === 'string' ? cursor : undefined }
   }

@@ -83,7 +83,8 @@ export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined 
   if (typeof code !== 'string' || typeof message !== 'string') return undefined
   return new GoKeyDbError(message, {
     code: code as ErrorCode,
-    outcome: outcome === 'unchanged' ? 'unchanged' : 'unknown'
+    outcome: outcome === 'unchanged' ? 'unchanged' : 'unknown',
+    cause: code === 'value_lost' && body?.['cursor'] !== undefined ? { cursor: body['cursor'] } : undefined
   })
 }
 

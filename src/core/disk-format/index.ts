@@ -84,7 +84,7 @@ export {
 } from './replica-records.js'
 export { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT } from './scrub-record.js'
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
-export { verifiedPayload, withChecksum } from './checksum.js'
+export { checksumOf, verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
 export {
   decodeRecordHead,

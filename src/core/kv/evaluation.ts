@@ -124,7 +124,7 @@ export class Evaluation {
 
   #evaluate({ checks, operations, onFailure }: Transaction): TransactionResult {
     for (const [at, check] of checks.entries()) {
-      const found = this.#touch(check.key).visible
+      const found = withRevision(this.#touch(check.key).visible)
       if (!holds(check, found)) return { kind: 'conflict', check: at, revision: found?.revision ?? toRevision(0) }
     }
     const results: OperationResult[] = []
@@ -158,7 +158,7 @@ export class Evaluation {
 
   #run(operation: Operation, touched: TouchedKey): OperationResult {
     const definition = definitionOf(operation.op)
-    const found = touched.visible
+    const found = definition.foundBytes === 'ignored' ? touched.visible : withRevision(touched.visible)
     if (definition.foundBytes === 'returned') {
       if (this.#totals.returnedBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX)
         return { kind: 'invalid', reason: 'answer_too_large' }
@@ -166,6 +166,15 @@ export class Evaluation {
     }
     return definition.evaluate(operation, found, touched)
   }
+}
+
+/**
+ * No key has revision 0, except a hole whose revision is lost too. Other replicas may know it.
+ * @throws what reading the hole's value throws
+ */
+function withRevision(found: StoredValue | undefined): StoredValue | undefined {
+  if (found?.revision === 0) void found.value
+  return found
 }
 
 function holds(check: Check, found: StoredValue | undefined): boolean {

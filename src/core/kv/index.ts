@@ -12,12 +12,14 @@ export {
   expiryRecordKey,
   generationRange,
   idempotencyRecordKey,
+  isExpiryRecord,
   isValueRecord,
   parseRecordKey,
   recordText,
   valueRecordKey,
   valueRecordRange,
   VALUE_RECORDS_END,
+  type ParsedRecordKey,
   type RecordRange
 } from './record-keys.js'
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'

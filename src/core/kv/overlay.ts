@@ -128,6 +128,11 @@ export class ValueOverlay {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
+  /** Whether the record with this `recordText` has a write that the database may not have yet. */
+  isWritten(text: string): boolean {
+    return this.#writes.has(text)
+  }
+
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
   /**

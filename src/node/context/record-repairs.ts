@@ -20,6 +20,11 @@ export type Fetched =
   /** Not known yet, for example because a member is silent. The repair goes on, and the reader may try again later. */
   | { readonly kind: 'unknown'; readonly reason: string }
 
+/** `changed`: the record was repaired or replaced, or has become a hole, so the reader tries again. */
+export type RepairOutcome =
+  | { readonly kind: 'changed' | 'lost' }
+  | { readonly kind: 'unknown'; readonly reason: string }
+
 /** Since the process started. */
 export interface RepairCounts {
   /** Damaged records that were found. */
@@ -42,7 +47,11 @@ export interface RecordRepairs {
    * never before this call returns. May be called between turns. Calls that are made together share their messages.
    * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
    */
-  fetch(damage: Damage, finder: Finder, done: (fetched: Fetched) => void): void
+  readonly fetch: (damage: Damage, finder: Finder, done: (fetched: Fetched) => void) => void
+  /** Like `fetch`, for a reader of the present state. */
+  repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void
+  /** Whether any record is being repaired. */
+  readonly isBusy: boolean
   /** The buckets in the range with damage that is neither repaired nor known to be lost, in ascending order. */
   openIn(buckets: BucketRange): Bucket[]
   /** The records in the range that this process has found to be lost, and that have not been replaced since. */

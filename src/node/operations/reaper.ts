@@ -5,6 +5,7 @@ import { DiskError, sessionKeptMsOf } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { BucketResult, RangeOutcome } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import { UnreadableRecord } from '../replicas/stored-values.js'
 import { DeadRecords } from './dead-records.js'
 import type { Round } from './dead-records.js'
 
@@ -171,7 +172,7 @@ export class Reaper {
     job.isReading = true
     job.beganMs = this.#node.turn.nowMs
     this.#node.ranges.read(
-      () => (isCurrent(job) ? round.reads : []),
+      () => (isCurrent(job) ? round.reads.map((read) => ({ ...read, givesDamage: true })) : []),
       (outcome) => {
         job.isReading = false
         if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
@@ -181,17 +182,20 @@ export class Reaper {
   }
 
   #found(job: Job, round: Round, outcome: RangeOutcome<BucketResult>): void {
-    const { replica, machine } = job.queue
+    const { replica } = job.queue
     if (outcome.kind === 'failed') {
       this.#end(job)
       if (outcome.isDamage) replica.readFailed(outcome.reason)
       return
     }
     try {
-      const removals = round.removals(outcome.results)
-      // No other replica could repair the only voter, so it logs nothing that it may be unable to apply.
-      if (replica.voterCount === 1) for (const { bucket, record } of removals) machine.peekRecord(bucket, record)
+      for (const [at, { bucket }] of round.reads.entries())
+        for (const { key, damage, isHole } of outcome.results[at]?.records ?? [])
+          if (damage !== undefined && isHole !== true) replica.repairs.found(bucket, key, damage.reason, 'read')
+      const dead = round.removals(outcome.results)
+      const removals = dead.filter((removal) => hasHead(job.queue, removal))
       if (removals.length > 0) this.#propose(job, removals, this.#node.turn.nowMs)
+      if (removals.length < dead.length) this.#end(job)
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
       this.#end(job)
@@ -216,6 +220,21 @@ export class Reaper {
   #end(job: Job): void {
     this.#active.delete(job)
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
+  }
+}
+
+/**
+ * A removal needs the record's head. Without one, it waits until the record is repaired or a hole.
+ * @throws {DiskError}
+ */
+function hasHead({ machine, replica }: RequestQueue, { bucket, record }: Removal): boolean {
+  try {
+    machine.peekRecord(bucket, record)
+    return true
+  } catch (error) {
+    if (!(error instanceof UnreadableRecord)) throw error
+    replica.repairs.found(bucket, record, error.message, 'write')
+    return false
   }
 }
 

@@ -1,10 +1,11 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { hasEnded, valueRecordRange } from '../../core/kv/index.js'
+import { hasEnded, recordText, valueRecordRange } from '../../core/kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { Damage } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
+import type { BucketRead, BucketRecord, BucketResult } from '../persistence/range-reader.js'
 import { failed, MOVED } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
@@ -42,6 +43,14 @@ const AHEAD_COUNT_MAX = 10_000
  * of other requests.
  */
 const LARGE_PAGE_BYTES = 256 * 1024
+
+/** A scan waits for the repair of this many records at a time. */
+const REPAIRS_MAX = 1024
+
+type DamagedRecord = BucketRecord & { readonly bucket: Bucket; readonly damage: Damage }
+
+const isDamaged = (record: BucketRecord): record is BucketRecord & { readonly damage: Damage } =>
+  record.damage !== undefined
 
 /** A query that has reached a replica. */
 interface Asked {
@@ -117,6 +126,8 @@ class ReplicaScan {
   #pauseAtMs: number
   #hasResult = false
   readonly #endedCounts = new Map<Bucket, number>()
+  /** The `recordText` of the records that have turned out to be lost. */
+  readonly #lost = new Set<string>()
   #roundCount = 0
 
   constructor(
@@ -248,7 +259,8 @@ class ReplicaScan {
       reverse,
       countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)),
       bytesMax,
-      headsSuffice: !withValues
+      headsSuffice: !withValues,
+      givesDamage: true
     }
   }
 
@@ -267,8 +279,14 @@ class ReplicaScan {
         return planned
       },
       (outcome) => {
-        const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
-        if (listing !== undefined) this.#listings.end(listing, parts[0])
+        const results = outcome.kind === 'read' ? outcome.results : []
+        const damaged = results.flatMap(({ records }, at) =>
+          records.filter(isDamaged).map((record) => ({ ...record, bucket: (reads[at] as RunRead<Bucket>).run.source }))
+        )
+        const needed = damaged.filter((record) => this.#needsRepair(record, timeMs))
+        const parts = needed.length > 0 ? [] : results.map((result) => partOf(result, withValues))
+        if (listing !== undefined) this.#listings.end(listing, damaged.length > 0 ? undefined : parts[0])
+        if (needed.length > 0 && this.#isValid) return this.#repair(needed.slice(0, REPAIRS_MAX))
         for (const [at, part] of parts.entries())
           if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
         if (outcome.kind === 'read' || !this.#isValid) {
@@ -279,6 +297,25 @@ class ReplicaScan {
         this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
       }
     )
+  }
+
+  #needsRepair({ bucket, key, stored, damage, isHole }: DamagedRecord, timeMs: number): boolean {
+    if (isHole !== true && damage.head === undefined) return true
+    return this.#asked.query.withValues && !hasEnded(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
+  }
+
+  /** Makes the round again once these records are repaired, or known to be lost. */
+  #repair(records: readonly DamagedRecord[]): void {
+    let openCount = records.length
+    let problem: string | undefined
+    for (const record of records)
+      this.#node.repairs.repair(record, record.damage.reason, 'read', (outcome) => {
+        if (outcome.kind === 'lost') this.#lost.add(recordText(record.bucket, record.key))
+        if (outcome.kind === 'unknown') problem = outcome.reason
+        if (--openCount > 0) return
+        if (problem === undefined) this.next()
+        else this.#done(failed('storage_failed', problem))
+      })
   }
 
   #add(run: Run<Bucket>, part: PagePart, timeMs: number): void {
@@ -310,8 +347,13 @@ function withoutEnded(keys: readonly FoundKey[], timeMs: number): readonly Found
 /** Undefined if the disk has left the read out, to limit its memory. */
 function partOf({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
   if (rest !== undefined && last === undefined) return undefined
-  const keys = records.map(({ key, stored }) =>
-    foundKey(clientKeyOf(key), stored.revision, withValues ? stored.value : undefined, stored.expiresAtMs)
+  const keys = records.map(({ key, stored, damage }) =>
+    foundKey(
+      clientKeyOf(key),
+      stored.revision,
+      withValues && damage === undefined ? stored.value : undefined,
+      stored.expiresAtMs
+    )
   )
   return { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) }
 }

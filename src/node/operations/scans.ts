@@ -1,5 +1,7 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { databaseProblem, SCAN_LIMIT_MAX } from '../../ports/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import type { FoundKey } from '../../../protocols/kv/index.js'
+import { databaseProblem, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
 import type { ScanAnswer, ScanRequest, StoreOptions } from '../../ports/index.js'
 import { boundProblem, bucketsOf, Deadline, failure, mapProblem } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
@@ -39,9 +41,14 @@ export class Scans {
         : encodeCursor(clusterId, subject, next)
     const continueAt = (place: ScanPlace): void => {
       this.page({ ...first, place }, deadline, (page) => {
-        answer(
-          page.kind === 'failed' ? page : { kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) }
-        )
+        if (page.kind === 'failed') return answer(page)
+        // A page ends before a lost value. The next one fails, and tells how to go on behind it.
+        const lostAt = request.withValues ? page.keys.findIndex(({ value }) => value === undefined) : -1
+        if (lostAt < 0) return answer({ kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) })
+        const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
+        const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
+        if (lostAt > 0) answer({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
+        else answer(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))
       })
     }
     if (cursor === undefined || (hasNumericCursor && cursor === '0')) {

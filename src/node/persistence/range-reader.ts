@@ -1,6 +1,12 @@
 import { assert, DecodeError, Semaphore } from '../../base/index.js'
 import type { Bucket, BucketRange, Revision } from '../../base/index.js'
-import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../core/disk-format/index.js'
+import {
+  DATA_KEY_OVERHEAD_BYTES,
+  dataKey,
+  decodeRecordHead,
+  decodeValueHead,
+  decodeValueRecord
+} from '../../core/disk-format/index.js'
 import { STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
 import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
 import type {
@@ -37,6 +43,8 @@ export interface BucketRecord {
   readonly stored: StoredValue
   /** Only with `givesDamage`. `stored` is then the head with an empty value, or meaningless if there is no head. */
   readonly damage?: Damage
+  /** Present if `damage.bytes` is an intact hole, which has a head. */
+  readonly isHole?: true
 }
 
 export interface BucketResult {
@@ -281,7 +289,21 @@ function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRea
     return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHead(entry.key, damage.head.head), damage }
   } catch (error) {
     if (givesDamage !== true || !(error instanceof DecodeError)) throw error
-    return { key, stored: NO_HEAD, damage: { key: entry.key, reason: error.message, bytes: entry.value } }
+    const hole = holeHeadOf(entry)
+    const found = { key: entry.key, reason: error.message, bytes: entry.value }
+    return hole === undefined
+      ? { key, stored: NO_HEAD, damage: found }
+      : { key, stored: hole, damage: found, isHole: true }
+  }
+}
+
+function holeHeadOf({ key, value }: RangeEntry): StoredValue | undefined {
+  try {
+    const { revision, expiresAtMs, typeTag } = decodeRecordHead(key, value)
+    return storedValue(NO_HEAD.value, revision, expiresAtMs, typeTag)
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
   }
 }
 

@@ -1,41 +1,520 @@
-import type { Bucket, BucketRange } from '../../base/index.js'
-import { parseDataKey } from '../../core/disk-format/index.js'
-import type { Damage } from '../../ports/index.js'
-import type { Fetched, Finder, RecordName, RecordRepairs } from '../context/record-repairs.js'
+import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import {
+  describeKey,
+  dividedValueRecord,
+  isHole,
+  LARGE_VALUE_BYTES,
+  parseDataKey
+} from '../../core/disk-format/index.js'
+import { recordText } from '../../core/kv/index.js'
+import { RECORD_KEY_SIZE_BYTES_MAX, REPAIR_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { RecordCopy, RepairMessage } from '../../../protocols/kv/index.js'
+import type { Fetched, Finder, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import { answerFor, holderOf, meaningOf } from './answers.js'
+import type { Meaning, PresentDamage } from './answers.js'
+import { copyInMemory, headOf, holeFor, isWhole, readCopy, remainsOf, restored } from './copies.js'
+import type { Remains } from './copies.js'
+import { LostRecords } from './lost-records.js'
+import { makeStandIns } from './stand-ins.js'
 
-/** Takes the reports of damaged records. So far, each costs its replica a refill. */
+const MIB = 1024 * 1024
+/** Records that are being repaired while nothing waits for them. Of further ones, only the buckets are marked. */
+const OPEN_MAX = 4096
+/**
+ * A step begins attempts for `REPAIR_RECORD_COUNT_MAX` records or this many bytes: 6,400 records or 50 MiB a second.
+ */
+const STEP_EVERY_MS = 20
+const STEP_BYTES = MIB
+/** No attempt begins while this many bytes are asked for, or kept in answers. It is half of a stream's queue. */
+const AWAITED_BYTES_MAX = 8 * MIB
+/** A node answers with about this many bytes in one reply, and four times as many in the time of a step. */
+const REPLY_BYTES = 2 * MIB
+/** The time between two attempts doubles from the first to the second value. */
+const RETRY_MS = { min: 250, max: 30_000 }
+/** How long requests and replicas wait for a repair, and how long the readers of frozen states do, in ms. */
+const WAIT_MS = { present: 2000, frozen: 5000 }
+/** For this many ms after the members have answered, a lost record is not asked for again. */
+const LOST_FRESH_MS = 5000
+/** For this many ms, a member in the middle of a split or merge keeps a record from counting as lost. */
+const UNCLEAR_MS = 10_000
+/** At most one message of a kind is logged in this many ms. A missing file has thousands of values. */
+const LOG_EVERY_MS = 10_000
+
+/** With `remains`, it reads a frozen state. Otherwise it reads the present record again, unless that is lost. */
+interface Waiter {
+  readonly remains: Remains | undefined
+  readonly done: (fetched: Fetched) => void
+  /** Set in the next step, because the time of a call between turns is not known. */
+  untilMs: number | undefined
+}
+
+/** The repair of one record. */
+interface Job extends RecordName {
+  readonly text: string
+  readonly reason: string
+  readonly finder: Finder
+  waiters: Waiter[]
+  /** As of the last look at the disk. Undefined if the present record needs no repair. */
+  damage: PresentDamage | undefined
+  stage: 'asking' | 'needs-stand-in' | 'writing'
+  readonly beganMs: number
+  dueMs: number
+  attempt: Attempt | undefined
+  attemptCount: number
+  /** An answer that can be judged once this replica has caught up with its sender, by member. */
+  readonly ahead: Map<MemberId, RecordCopy>
+}
+
+interface Attempt {
+  readonly id: number
+  readonly atMs: number
+  /** Whether all members were asked whose answers count. The first attempt asks only one. */
+  readonly isComplete: boolean
+  readonly silent: Set<MemberId>
+  /** Those that have answered, and may have or get a good copy. */
+  readonly undecided: Set<MemberId>
+  /** A member's hole with the head that the record here lacks. */
+  hole: Uint8Array | undefined
+}
+
+const OVERWRITTEN: Fetched = { kind: 'overwritten' }
+
+/** Replaces damaged records with good copies from the other members of their groups (`DESIGN.md`). */
 export class Repairs implements RecordRepairs {
   readonly counts = { found: 0, repaired: 0, fetchedBytes: 0, lost: 0 }
   readonly overflowed = new Set<Bucket>()
+  nextDeadlineMs = Infinity
   readonly #node: ClusterContext
+  /** By `recordText`, oldest first. */
+  readonly #jobs = new Map<string, Job>()
+  readonly #lost: LostRecords
+  readonly #loggedMs = new Map<string, number>()
+  #stepAtMs = 0
+  #nextId: number
+  #isMakingStandIns = false
+  #answered = { untilMs: 0, bytes: 0 }
 
   constructor(node: ClusterContext) {
     this.#node = node
+    this.#lost = new LostRecords(node)
+    this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // so that no answer to an earlier process counts
   }
 
-  found(bucket: Bucket, _key: Uint8Array, reason: string, _finder: Finder): void {
-    this.counts.found++
-    this.#node.replicas.queueAt(bucket)?.replica.readFailed(reason)
+  get isBusy(): boolean {
+    return this.#jobs.size > 0
   }
 
-  fetch({ key: storageKey, reason }: Damage, finder: Finder, done: (fetched: Fetched) => void): void {
-    const { bucket, key } = parseDataKey(storageKey)
-    this.#node.commit.afterUrgentFlush(() => {
-      this.found(bucket, key, reason, finder)
-      done({ kind: 'unknown', reason })
+  found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void {
+    if (this.#jobs.size < OPEN_MAX || this.#jobs.has(recordText(bucket, key)))
+      this.#open({ bucket, key }, reason, finder)
+    else this.overflowed.add(bucket)
+  }
+
+  readonly fetch: RecordRepairs['fetch'] = (damage, finder, done) => {
+    this.#wait(this.#open(parseDataKey(damage.key), damage.reason, finder), remainsOf(damage), done)
+  }
+
+  repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void {
+    this.#wait(this.#open(record, reason, finder), undefined, (fetched) => {
+      done(fetched.kind === 'lost' || fetched.kind === 'unknown' ? fetched : { kind: 'changed' })
     })
   }
 
-  openIn(_buckets: BucketRange): Bucket[] {
-    return []
+  openIn({ first, last }: BucketRange): Bucket[] {
+    const buckets = new Set(this.overflowed)
+    for (const { bucket, text } of this.#jobs.values()) if (this.#lost.get(text) === undefined) buckets.add(bucket)
+    return [...buckets].filter((bucket) => bucket >= first && bucket <= last).sort((one, other) => one - other)
   }
 
-  lostIn(_buckets: BucketRange): RecordName[] {
-    return []
+  lostIn(buckets: BucketRange): RecordName[] {
+    return this.#lost.list(buckets)
   }
 
   rescanned(bucket: Bucket): void {
     this.overflowed.delete(bucket)
+    // A file may have been put back.
+    for (const { key } of this.#lost.list({ first: bucket, last: bucket }))
+      this.#open({ bucket, key }, 'it was lost', 'scrub')
+  }
+
+  #open({ bucket, key }: RecordName, reason: string, finder: Finder): Job {
+    const text = recordText(bucket, key)
+    let job = this.#jobs.get(text)
+    if (job !== undefined) return job
+    job = {
+      bucket,
+      key: Buffer.from(key),
+      text,
+      reason,
+      finder,
+      waiters: [],
+      damage: undefined,
+      stage: 'asking',
+      beganMs: this.#node.turn.nowMs,
+      dueMs: 0,
+      attempt: undefined,
+      attemptCount: 0,
+      ahead: new Map()
+    }
+    this.#jobs.set(text, job)
+    this.#wake()
+    return job
+  }
+
+  #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
+    job.waiters.push({ remains, done, untilMs: undefined })
+    // A replica that has stopped since the last attempt judges the answers differently.
+    if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
+    job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + 4 * RETRY_MS.min)
+    this.#wake()
+  }
+
+  #wake(): void {
+    if (this.nextDeadlineMs <= this.#stepAtMs) return
+    this.nextDeadlineMs = this.#stepAtMs
+    this.#node.scheduler.requestTurn()
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    this.#stepAtMs = nowMs + STEP_EVERY_MS
+    let awaitedBytes = 0
+    const due: Job[] = []
+    for (const job of Array.from(this.#jobs.values())) {
+      if (job.waiters.length > 0) this.#endWaits(job, nowMs)
+      for (const [member, answer] of job.ahead) {
+        awaitedBytes += answer.record?.length ?? 0
+        if ((job.damage?.replica.group.appliedIndex ?? Infinity) < (answer.position?.index ?? 0)) continue
+        job.ahead.delete(member)
+        this.#judge(job, member, answer, job.attempt)
+      }
+      if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) continue
+      if (nowMs >= job.dueMs) due.push(job)
+      else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + 4 * RETRY_MS.min)
+        awaitedBytes += sizeOf(job)
+    }
+    if (awaitedBytes < AWAITED_BYTES_MAX) this.#begin(due, nowMs)
+    this.#makeStandIns()
+    let nextMs = Infinity
+    for (const { stage, dueMs, waiters, ahead } of this.#jobs.values()) {
+      if (stage === 'asking') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
+      for (const { untilMs = 0 } of waiters) nextMs = Math.min(nextMs, untilMs)
+    }
+    this.nextDeadlineMs = Math.max(nextMs, this.#stepAtMs)
+  }
+
+  #endWaits(job: Job, nowMs: number): void {
+    const reason = `${job.reason}; no other node has sent a good copy yet`
+    this.#tell(job, (waiter) => {
+      waiter.untilMs ??= nowMs + (waiter.remains === undefined ? WAIT_MS.present : WAIT_MS.frozen)
+      return nowMs >= waiter.untilMs ? { kind: 'unknown', reason } : undefined
+    })
+    if (job.waiters.length > 0 || job.stage !== 'asking' || this.#jobs.size <= OPEN_MAX) return
+    this.#jobs.delete(job.text)
+    this.overflowed.add(job.bucket)
+  }
+
+  /** Begins the attempts of one step, first for the records that something waits for. */
+  #begin(due: readonly Job[], nowMs: number): void {
+    const id = this.#nextId++
+    const requests = new Map<PeerId, RecordName[]>()
+    let bytes = 0
+    const ordered = [
+      ...due.filter(({ waiters }) => waiters.length > 0),
+      ...due.filter(({ waiters }) => waiters.length === 0)
+    ]
+    for (const job of ordered.slice(0, REPAIR_RECORD_COUNT_MAX)) {
+      if (bytes >= STEP_BYTES) break
+      const needsMembers = this.#tryHere(job, nowMs)
+      bytes += sizeOf(job)
+      if (needsMembers)
+        for (const peer of this.#attempt(job, id, nowMs))
+          requests.set(peer, [...(requests.get(peer) ?? []), { bucket: job.bucket, key: job.key }])
+    }
+    for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
+  }
+
+  /** Tries what this node has in memory and on its disk. @returns whether the members have to be asked */
+  #tryHere(job: Job, nowMs: number): boolean {
+    const node = this.#node
+    const onDisk = readCopy(node, job)
+    if (onDisk.kind === 'failed') return this.#giveUp(job, onDisk.reason)
+    const isKnown = job.damage !== undefined
+    this.#look(job, onDisk.kind === 'damaged' ? onDisk.remains : undefined)
+    const { damage } = job
+    const lost = this.#lost.get(job.text)
+    const isLost = damage !== undefined && lost?.ids.includes(damage.remains.id) === true
+    if (!isLost) this.#lost.delete(job.text)
+    if (damage !== undefined && !isKnown && !isLost && damage.remains.hole === undefined) {
+      this.counts.found++
+      this.#log('warn', 'a record is damaged, and is fetched from another node', job)
+    }
+    const own = [copyInMemory(node, job), onDisk].map((copy) => (copy?.kind === 'record' ? copy.record : undefined))
+    if (this.#take(job, own)) return false
+    if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#tellLost(job, lost.ids, lost.hole)
+    else if (job.key.length > RECORD_KEY_SIZE_BYTES_MAX) return this.#giveUp(job, job.reason)
+    else return true
+    return false
+  }
+
+  /** Notes what the disk has now. A record that an applied write has replaced needs no repair. */
+  #look(job: Job, remains: Remains | undefined): void {
+    const replica = holderOf(this.#node, job.bucket)
+    if (remains === undefined || replica?.isRepairable !== true || this.#node.overlay.isWritten(job.text)) {
+      job.damage = undefined
+      return
+    }
+    const { sliceVersion } = replica.machine
+    const before = job.damage
+    const isSame =
+      before?.replica === replica && before.sliceVersion === sliceVersion && before.remains.id === remains.id
+    const sinceIndex = replica.serves
+      ? ((isSame ? before.sinceIndex : undefined) ?? replica.group.appliedIndex)
+      : undefined
+    // The answers so far were about something else.
+    if (!isSame || sinceIndex !== before.sinceIndex) job.attempt = undefined
+    job.damage = { remains, replica, sliceVersion, sinceIndex }
+  }
+
+  /** Looks again, without reading a large value. @returns the damage if it is still the same */
+  #confirmed(job: Job): PresentDamage | undefined {
+    const before = job.damage
+    if (before === undefined) return undefined
+    const copy = readCopy(this.#node, job, true)
+    const remains = copy.kind === 'damaged' && copy.remains.id === before.remains.id ? before.remains : undefined
+    this.#look(job, remains)
+    if (remains === undefined) job.attempt = undefined
+    if (job.attempt === undefined) this.#hurry(job)
+    return job.damage
+  }
+
+  #hurry(job: Job): void {
+    job.dueMs = 0
+    this.#wake()
+  }
+
+  /** @returns the peers to ask */
+  #attempt(job: Job, id: number, nowMs: number): PeerId[] {
+    const { cluster, health } = this.#node
+    const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
+    const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
+    // A member that is dead is waited for until the map gives it up.
+    const members = [
+      ...new Set([...placed, ...[...voters, ...learners].filter((each) => health.isPresent(each))])
+    ].filter((member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined)
+    const present = members.filter((member) => health.isPresent(member))
+    // One member is nearly always enough. A replica that has stopped cannot wait for a second attempt.
+    const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
+    const asked = isFirst ? [present[id % present.length] as MemberId] : present
+    const silent = new Set(isFirst ? asked : members)
+    job.attempt = { id, atMs: nowMs, isComplete: !isFirst, silent, undecided: new Set(), hole: undefined }
+    job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
+    this.#conclude(job)
+    return asked.map((member) => cluster.peerOf(member) as PeerId)
+  }
+
+  /** Handles a message of a peer. Only members get answers, and only theirs are believed. */
+  step(from: PeerId, message: RepairMessage, nowMs: number): void {
+    const member = this.#node.cluster.memberOf(from)
+    if (member === undefined) return
+    if (message.kind === 'records-request') return this.#answer(from, message, nowMs)
+    for (const answer of message.copies) {
+      this.counts.fetchedBytes += bytesOf(answer)
+      const job = this.#jobs.get(recordText(answer.bucket, answer.key))
+      if (job?.bucket === answer.bucket)
+        this.#judge(job, member, answer, job.attempt?.id === message.id ? job.attempt : undefined)
+    }
+  }
+
+  /** Records that are left out of the reply are asked for again. */
+  #answer(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
+    if (nowMs >= this.#answered.untilMs) this.#answered = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
+    const bytesMax = Math.min(this.#answered.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
+    const copies: RecordCopy[] = []
+    for (const name of records) {
+      if (this.#answered.bytes >= bytesMax) break
+      // While a good copy is on its way to the disk, the disk would tell something wrong.
+      const text = recordText(name.bucket, name.key)
+      const answer =
+        this.#jobs.get(text)?.stage === 'writing' ? undefined : answerFor(this.#node, name, this.#lost.holeOf(text))
+      this.#answered.bytes += LARGE_VALUE_BYTES + (answer === undefined ? 0 : bytesOf(answer))
+      if (answer !== undefined) copies.push(answer)
+    }
+    if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, copies }, 'values')
+  }
+
+  /** @param attempt undefined for a late answer, which may bring a good copy, but does not show that there is none */
+  #judge(job: Job, member: MemberId, answer: RecordCopy, attempt: Attempt | undefined): void {
+    if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) return
+    const damage = this.#confirmed(job)
+    const { record, older, isAbsent } = answer
+    if (this.#take(job, [record, older])) return
+    const storageKey = this.#storageKey(job)
+    const meaning: Meaning = damage === undefined ? 'none' : meaningOf(storageKey, answer, damage)
+    if (meaning === 'same' && isAbsent) {
+      this.#giveUp(job, `${job.reason}; another replica has no such key, so the key itself is damaged`)
+      return
+    }
+    if (meaning === 'same' && record !== undefined && isWhole(storageKey, record))
+      return this.#write(job, Buffer.from(record))
+    // Copies, so that they do not keep the frame in memory.
+    if (meaning === 'ahead' && !job.ahead.has(member)) {
+      job.ahead.set(member, { ...answer, key: job.key, record: record && Buffer.from(record), older: undefined })
+      this.#wake()
+    }
+    if (attempt === undefined || attempt !== job.attempt) return
+    attempt.silent.delete(member)
+    if (meaning === 'same' && record !== undefined && headOf(storageKey, record) !== undefined)
+      attempt.hole = Buffer.from(record)
+    const isUnclear = meaning === 'unclear' && this.#node.turn.nowMs < job.beganMs + UNCLEAR_MS
+    if (meaning === 'ahead' || meaning === 'later' || isUnclear) attempt.undecided.add(member)
+    else attempt.undecided.delete(member)
+    this.#conclude(job)
+  }
+
+  /** Uses copies whose bytes fit. @returns whether nothing more has to be asked for */
+  #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
+    const storageKey = this.#storageKey(job)
+    const present = job.damage && restored(storageKey, job.damage.remains, copies)
+    this.#tell(job, ({ remains }) => {
+      if (remains === undefined) return job.damage === undefined ? OVERWRITTEN : undefined
+      const record = remains.id === job.damage?.remains.id ? undefined : restored(storageKey, remains, copies)
+      return record && { kind: 'record', record }
+    })
+    if (present !== undefined) this.#write(job, present)
+    else if (job.damage === undefined && job.waiters.length === 0) this.#jobs.delete(job.text)
+    else return false
+    return true
+  }
+
+  /** Decides once all that were asked have answered without a good copy. */
+  #conclude(job: Job): void {
+    const { attempt, damage } = job
+    if (attempt === undefined || attempt.silent.size > 0) return
+    if (!attempt.isComplete) return this.#hurry(job)
+    if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
+    if (attempt.undecided.size > 0) {
+      // A replica that has stopped cannot catch up, so it should not wait for that.
+      const unknown = { kind: 'unknown', reason: job.reason } as const
+      if (damage.sinceIndex === undefined)
+        this.#tell(job, ({ remains }) => (remains === undefined ? unknown : undefined))
+      return
+    }
+    const { remains } = damage
+    const hole = holeFor(this.#storageKey(job), remains)
+    if (remains.head === undefined && attempt.hole !== undefined) this.#write(job, attempt.hole)
+    // A record with a head stays as it is, so that a missing file can be put back.
+    else if (hole !== undefined) {
+      const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
+      this.#noteLost(job, ids, hole)
+      this.#tellLost(job, ids, hole)
+    } else {
+      job.stage = 'needs-stand-in'
+      this.#wake()
+    }
+  }
+
+  /** For one bucket at a time. */
+  #makeStandIns(): void {
+    if (this.#isMakingStandIns) return
+    const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
+    const bucket = waiting[0]?.bucket
+    if (bucket === undefined) return
+    const jobs = waiting.filter((job) => job.bucket === bucket)
+    this.#isMakingStandIns = true
+    const keys = jobs.map(({ key }) => key)
+    makeStandIns(this.#node, bucket, keys, (records) => {
+      this.#isMakingStandIns = false
+      for (const [at, job] of jobs.entries()) {
+        job.stage = 'asking'
+        const record = records?.[at]
+        if (record !== undefined && this.#confirmed(job) !== undefined && job.attempt !== undefined)
+          this.#write(job, record)
+      }
+      this.#wake()
+      this.#makeStandIns()
+    })
+  }
+
+  /** The caller has looked at the disk in this turn. Any later write of the key comes after this one in the batches. */
+  #write(job: Job, record: Uint8Array): void {
+    const { commit } = this.#node
+    const storageKey = this.#storageKey(job)
+    const { id } = (job.damage as PresentDamage).remains
+    job.stage = 'writing'
+    job.ahead.clear()
+    commit.putParts(storageKey, isHole(record) ? [record] : dividedValueRecord(storageKey, record, LARGE_VALUE_BYTES))
+    commit.afterUrgentFlush(() => {
+      const copy = readCopy(this.#node, job)
+      if (copy.kind === 'damaged' && copy.remains.id === id && copy.remains.hole === undefined)
+        return void this.#giveUp(job, `${job.reason}; it is still damaged after it was written again`)
+      if (isHole(record))
+        this.#noteLost(job, [remainsOf({ key: storageKey, bytes: record, reason: '' }).id, id], record)
+      else {
+        this.counts.repaired++
+        this.#lost.delete(job.text)
+        this.#log('info', 'a damaged record was repaired', job)
+      }
+      const fetched: Fetched = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
+      // A write can replace a hole, so it tries again.
+      this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
+    })
+  }
+
+  #noteLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
+    if (this.#lost.get(job.text) === undefined) {
+      this.counts.lost++
+      this.#log('error', 'a value is damaged on every node that has a copy; "gokeydb scrub" lists such keys', job)
+    }
+    this.#lost.set(job.text, { bucket: job.bucket, key: job.key, ids, hole, atMs: this.#node.turn.nowMs })
+  }
+
+  #tellLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
+    this.#close(job, ({ remains }) =>
+      remains === undefined || ids.includes(remains.id) ? { kind: 'lost', hole } : OVERWRITTEN
+    )
+  }
+
+  /** The damage is not that of one record, so the replica needs a refill. */
+  #giveUp(job: Job, reason: string): false {
+    holderOf(this.#node, job.bucket)?.readFailed(reason)
+    this.#close(job, () => ({ kind: 'unknown', reason }))
+    return false
+  }
+
+  #close(job: Job, resultFor: (waiter: Waiter) => Fetched): void {
+    this.#jobs.delete(job.text)
+    this.#tell(job, resultFor)
+  }
+
+  /** Answers the waiters for which there is a result. They may call this class again. */
+  #tell(job: Job, resultFor: (waiter: Waiter) => Fetched | undefined): void {
+    const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
+    job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))
+    for (const { waiter, result } of results) if (result !== undefined) waiter.done(result)
+  }
+
+  #storageKey({ bucket, key }: RecordName): Uint8Array {
+    return this.#node.sides.dataKey(bucket, key)
+  }
+
+  #log(level: 'info' | 'warn' | 'error', message: string, job: Job): void {
+    const { log, turn } = this.#node
+    if (turn.nowMs < (this.#loggedMs.get(message) ?? -Infinity) + LOG_EVERY_MS) return
+    this.#loggedMs.set(message, turn.nowMs)
+    log[level](message, {
+      record: describeKey(this.#storageKey(job)),
+      foundBy: job.finder,
+      reason: job.reason,
+      ...this.counts
+    })
   }
 }
+
+/** The bytes that an attempt is expected to fetch. */
+const sizeOf = ({ damage, waiters }: Job): number =>
+  (damage?.remains ?? waiters[0]?.remains)?.head?.sizeBytes ?? LARGE_VALUE_BYTES
+
+const bytesOf = ({ record, older }: RecordCopy): number => (record?.length ?? 0) + (older?.length ?? 0)

@@ -69,7 +69,7 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
-import { peekStored, readStored } from './stored-values.js'
+import { peekStored, readOrPeekStored, readStored } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
 import type { DiskReader } from '../../ports/index.js'
 
@@ -272,7 +272,8 @@ export class KvMachine implements Machine {
     const { record, text } = placeOf(this.counts, bucket, database, key)
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return this.#unlessEnded(known.value)
-    const stored = readStored(this.#parts, bucket, record)
+    let stored = readOrPeekStored(this.#parts, bucket, record)
+    if (stored instanceof UnloadedValue) stored = this.#unlessEnded(stored) && readStored(this.#parts, bucket, record)
     if (stored !== undefined) this.#parts.overlay.found(record, stored, text)
     return this.#unlessEnded(stored)
   }
@@ -289,7 +290,7 @@ export class KvMachine implements Machine {
     bucket: Bucket,
     record: Uint8Array,
     text = recordText(bucket, record),
-    read = readStored
+    read = readOrPeekStored
   ): StoredValue | undefined => {
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return known.value
@@ -318,7 +319,7 @@ export class KvMachine implements Machine {
           bucket,
           record,
           text,
-          readBytes < TRANSACTION_SIZE_BYTES_MAX ? readStored : peekStored
+          readBytes < TRANSACTION_SIZE_BYTES_MAX ? readOrPeekStored : peekStored
         )
         readBytes += valueBytesOf(stored)
         return stored
@@ -348,12 +349,18 @@ export class KvMachine implements Machine {
       this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
     if (write.op !== 'transaction') return
     const { database, checks, operations } = write.transaction
-    for (const step of [...checks, ...operations]) {
-      const { record, text } = placeOf(this.counts, bucket, database, step.key)
-      const needsBytes = 'op' in step ? definitionOf(step.op).foundBytes !== 'ignored' : step.kind === 'value'
-      this.#readRecord(bucket, record, text, needsBytes ? readStored : peekStored)
+    let replaced: Set<string> | undefined
+    const need = (key: Uint8Array, what: 'head' | 'revision' | 'bytes'): void => {
+      const { record, text } = placeOf(this.counts, bucket, database, key)
+      const stored = this.#readRecord(bucket, record, text, what === 'bytes' ? readOrPeekStored : peekStored)
+      if (!(stored instanceof UnloadedValue) || hasEnded(stored, this.counts.timeMs) || replaced?.has(text) === true)
+        return
+      if (what === 'head') (replaced ??= new Set()).add(text)
+      else if (what === 'bytes' || stored.revision === 0) readStored(this.#parts, bucket, record)
     }
-    this.idempotencyRecord(bucket, write.transaction)
+    for (const { key, kind } of checks) need(key, kind === 'value' ? 'bytes' : 'revision')
+    for (const { key, op } of operations) need(key, definitionOf(op).foundBytes === 'ignored' ? 'head' : 'bytes')
+    void this.#unlessEnded(this.idempotencyRecord(bucket, write.transaction))?.value
   }
 
   /** The result of a command that was applied before, if it is still remembered. */

@@ -1,9 +1,12 @@
 import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
-import { DiskError } from '../../ports/index.js'
+import { parseRecordKey } from '../../core/kv/index.js'
+import { DiskError, readableKey } from '../../ports/index.js'
 import type { TimeEstimate } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
+import type { Replica } from './replica.js'
+import { UnreadableRecord } from './stored-values.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
@@ -88,17 +91,35 @@ export function failed(code: KvFailureCode, reason: string, master?: MemberId): 
 export const MOVED = 'the key has moved to another partition, or is about to move'
 
 /**
- * Fails a request whose key cannot be read from the disk, and reports the damage to the replica.
+ * Handles a request whose key cannot be read from the disk. It waits for the repair of a single record. After any other
+ * failure the replica needs a refill.
+ * @param again judges the request anew, in a later turn
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
-export function failUnreadable(
+export function awaitRepair(
   work: PendingWrite | PendingRead,
   error: unknown,
-  replica: { readFailed(reason: string): void }
+  replica: Replica,
+  again: () => void
 ): void {
   if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-  work.settle(failed('storage_failed', error.message))
-  replica.readFailed(error.message)
+  if (!(error instanceof UnreadableRecord)) {
+    work.settle(failed('storage_failed', error.message))
+    replica.readFailed(error.message)
+    return
+  }
+  replica.repairs.repair(error, error.message, 'operation' in work ? 'write' : 'read', (outcome) => {
+    if (outcome.kind === 'unknown') work.settle(failed('storage_failed', outcome.reason))
+    else if (outcome.kind === 'lost') work.settle(failed('value_lost', readableRecordKey(error.key)))
+    else if (replica.failure === undefined) again()
+    else work.settle(failed('misrouted', replica.failure))
+  })
+}
+
+/** The client's key of a record that a request has named. */
+function readableRecordKey(record: Uint8Array): string {
+  const parsed = parseRecordKey(record)
+  return parsed.kind === 'value' ? readableKey(parsed.key) : "this request's idempotency key"
 }
 
 /** How a read is answered. A local one may be stale by `ageMsMax`, in ms. */

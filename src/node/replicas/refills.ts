@@ -1,5 +1,7 @@
 import { Backoff } from '../../base/index.js'
+import { recordText } from '../../core/kv/index.js'
 import type { ReplicationGroup } from '../../core/replication/index.js'
+import type { RecordName } from '../context/record-repairs.js'
 
 /**
  * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a refill. These are the
@@ -21,6 +23,14 @@ const FORGET_MS = 60 * 60_000
 export class Refills {
   readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1] as number)
   #failedMs = -Infinity
+  #repaired = { text: '', atMs: -Infinity }
+
+  /** False if the replica has just gone on after a repair of the same record. Then repairs do not help. */
+  mayGoOnAfter({ bucket, key }: RecordName, nowMs: number): boolean {
+    const before = this.#repaired
+    this.#repaired = { text: recordText(bucket, key), atMs: nowMs }
+    return this.#repaired.text !== before.text || nowMs >= before.atMs + REREAD_EVERY_MS
+  }
 
   /** Called when the state could not be read: sets the time of the refill. */
   begin(nowMs: number): void {

@@ -136,6 +136,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#freeSpaceReports = new FreeSpaceReports(commit, log)
     this.#replicaParts = {
       replicas: this,
+      node,
       events,
       liveness: this.#schedule.liveness,
       windows: this.windows,

@@ -15,6 +15,8 @@ import type {
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError, type FreeSpace } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { RecordRepairs } from '../context/record-repairs.js'
 import type { NodeEvents } from '../context/node-events.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ApplyPace } from './apply-pace.js'
@@ -28,6 +30,7 @@ import { UndecodableEntry } from './undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { ReplicaWarnings } from './replica-warnings.js'
+import { UnreadableRecord } from './stored-values.js'
 import { UnstoredState } from './unstored-state.js'
 
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
@@ -49,6 +52,7 @@ export interface ReplicaOwner {
 /** The parts of the node that its replicas share. */
 export interface ReplicaParts {
   readonly replicas: ReplicaOwner
+  readonly node: Pick<NodeContext, 'repairs' | 'turn'>
   readonly events: NodeEvents
   readonly liveness: NodeLiveness
   readonly windows: SendWindows
@@ -95,6 +99,8 @@ export class Replica {
    * replace it.
    */
   #rereadAtMs = Infinity
+  /** Set while the replica has stopped at a damaged record, and expects to go on from its own disk. */
+  #repair: 'awaited' | 'done' | undefined
   /**
    * While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry.
    * Normally undefined.
@@ -194,6 +200,17 @@ export class Replica {
    */
   get isReadable(): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
+  }
+
+  /** Whether the disk has the replica's state, so that a record of it may be replaced by a good copy. */
+  get isRepairable(): boolean {
+    if (this.#failure !== undefined) return false
+    // The overlay no longer tells which keys the last stored state has changed.
+    return !this.#group.isInstalling || (this.hasState && this.#stateBatch <= this.#parts.commit.durable)
+  }
+
+  get repairs(): RecordRepairs {
+    return this.#parts.node.repairs
   }
 
   get nextDeadlineMs(): number {
@@ -341,6 +358,7 @@ export class Replica {
   offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
     return (
       this.#failure === undefined &&
+      this.#repair === undefined &&
       this.#refills.accepts(nowMs, this.#retention.isFull) &&
       this.#touch().offerSnapshot(from, header, nowMs, keepsState)
     )
@@ -360,6 +378,7 @@ export class Replica {
   forgetState(): void {
     this.#unstored.forget()
     this.#rereadAtMs = Infinity
+    this.#repair = undefined
     this.#heldIndex = undefined
   }
 
@@ -483,6 +502,7 @@ export class Replica {
       work()
     } catch (error) {
       if (error instanceof UndecodableEntry) this.#stopBefore(error)
+      else if (error instanceof UnreadableRecord) this.#stopAt(error)
       else if (error instanceof DiskError || error instanceof DecodeError) this.#failState(error.message)
       else throw error
     }
@@ -596,8 +616,8 @@ export class Replica {
   }
 
   /**
-   * A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests
-   * for the value fail.
+   * The disk fails, or more than single records are damaged. This replica waits for a snapshot if another replica can
+   * be the master. Otherwise the requests that meet the damage fail.
    */
   readFailed(reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
@@ -615,11 +635,42 @@ export class Replica {
    */
   #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
+    this.#wantRefill(reason)
+    this.#discardState()
+  }
+
+  #wantRefill(reason: string): void {
+    this.#repair = undefined
     this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', {
       partition: this.partition,
       reason
     })
     this.#refills.begin(this.#nowMs)
+  }
+
+  /**
+   * An entry needs a damaged record, and is half applied. Once the record is repaired, the replica applies its log
+   * again, from the stored state on.
+   */
+  #stopAt(record: UnreadableRecord): void {
+    if (this.#failure !== undefined || this.#group.isInstalling) return
+    if (this.isReceiving) return this.#failState(record.message)
+    this.#repair = 'awaited'
+    this.#discardState()
+    this.#parts.commit.afterBatch(this.#stateBatch, () => {
+      this.repairs.repair(record, record.message, 'write', ({ kind }) => {
+        if (this.#failure !== undefined || this.#repair !== 'awaited') return
+        this.#nowMs = this.#parts.node.turn.nowMs
+        if (kind !== 'changed' || !this.#refills.mayGoOnAfter(record, this.#nowMs))
+          return this.#wantRefill(record.message)
+        this.#repair = 'done'
+        this.#rereadAtMs = this.#nowMs
+        this.#touch()
+      })
+    })
+  }
+
+  #discardState(): void {
     this.#unapplied = undefined
     this.#unstored.forget()
     this.machine.discard()
@@ -630,7 +681,10 @@ export class Replica {
   #reread(): void {
     this.#rereadAtMs = this.#nowMs + REREAD_EVERY_MS
     const isLed = this.#nowMs - this.#group.lastLeaderContactMs < this.#silenceMsMax
-    if (isLed || this.#stateBatch > this.#parts.commit.durable || !this.#refills.mayReread(this.#nowMs)) return
+    const isRepaired = this.#repair === 'done'
+    if (this.#repair === 'awaited' || this.#stateBatch > this.#parts.commit.durable) return
+    this.#repair = undefined
+    if (!isRepaired && (isLed || !this.#refills.mayReread(this.#nowMs))) return
     let appliedIndex: LogIndex
     try {
       appliedIndex = this.machine.reread()
@@ -639,10 +693,12 @@ export class Replica {
       return
     }
     if (appliedIndex < this.#durableApplied) return // the disk has lost a newer state that was durable
-    this.#parts.log.info('a replica has read its state from its own disk again, since no master sent one', {
-      partition: this.partition,
-      index: appliedIndex
-    })
+    this.#parts.log.info(
+      isRepaired
+        ? 'a replica goes on after a repair'
+        : 'a replica has read its state from its own disk again, since no master sent one',
+      { partition: this.partition, index: appliedIndex }
+    )
     this.#rereadAtMs = Infinity
     this.#touch().restoreState(appliedIndex, this.#nowMs)
     this.apply()

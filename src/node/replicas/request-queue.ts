@@ -7,7 +7,7 @@ import { LateReads } from './late-reads.js'
 import { PartitionClock } from './partition-clock.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
-import { failed, failUnreadable, MOVED } from './pending-request.js'
+import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResult } from './pending-request.js'
 import { WriteProposer } from './write-proposer.js'
 
@@ -398,7 +398,12 @@ export class RequestQueue implements ReplicaListener {
       else if (work.query === undefined) this.#get(work, moment)
       else this.#owner.services.answerQuery(this.machine.partition, work, work.query, moment)
     } catch (error) {
-      failUnreadable(work, error, this.replica)
+      awaitRepair(work, error, this.replica, () => {
+        const { nowMs } = this.#owner.services
+        if (work.deadlineMs <= nowMs) work.settle(failed('read_timeout', 'a damaged record was being repaired'))
+        else if (moment.isLocal) this.readLocal(work, nowMs)
+        else this.read(work)
+      })
     }
   }
 

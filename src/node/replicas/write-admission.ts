@@ -12,6 +12,7 @@ import type { PartitionClock, Stamp } from './partition-clock.js'
 import { MOVED } from './pending-request.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
 import type { Replica } from './replica.js'
+import { UnreadableRecord } from './stored-values.js'
 import { hasIdempotencyKey, needsFreeSpace, needsTime } from './write-needs.js'
 
 /**
@@ -31,7 +32,9 @@ export type Admission =
   | { readonly kind: 'admit' }
   /** It is judged again for a later entry. */
   | { readonly kind: 'wait'; readonly reason: string }
-  /** It has changed nothing. With `storage_failed`, the replica could not read its own state. */
+  /** The replica cannot read something that the write needs. */
+  | { readonly kind: 'unreadable'; readonly error: Error }
+  /** It has changed nothing. */
   | { readonly kind: 'refuse'; readonly code: KvFailureCode; readonly reason: string }
   /** It began so long ago that it may have been applied in a session that is forgotten. */
   | { readonly kind: 'forgotten'; readonly forgottenMs: number }
@@ -161,8 +164,9 @@ export class WriteAdmission {
         'overloaded',
         'a slave that the quorum needs is waiting for a snapshot, and its log is full'
       )
-    const damage = replica.voterCount === 1 ? this.#readProblem(work) : undefined
-    if (damage !== undefined) return refuse('storage_failed', damage)
+    const isPrepared = write.op === 'transaction' || replica.voterCount === 1 || replica.repairs.isBusy
+    const error = isPrepared ? this.#readProblem(work) : undefined
+    if (error !== undefined) return this.#repeatOf(work) ?? { kind: 'unreadable', error }
 
     const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
     if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs))
@@ -269,7 +273,11 @@ export class WriteAdmission {
   }
 
   /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
-  #refuseIfNew({ bucket, operation }: PendingWrite, code: KvFailureCode, reason: string): Admission {
+  #refuseIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
+    return this.#repeatOf(work) ?? refuse(code, reason)
+  }
+
+  #repeatOf({ bucket, operation }: PendingWrite): Admission | undefined {
     try {
       const result =
         operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
@@ -277,7 +285,7 @@ export class WriteAdmission {
     } catch (error) {
       if (!isDamage(error)) throw error
     }
-    return refuse(code, reason)
+    return undefined
   }
 
   /**
@@ -297,22 +305,22 @@ export class WriteAdmission {
       )
     } catch (error) {
       if (!isDamage(error)) throw error
-      return false
+      return error instanceof UnreadableRecord
     }
   }
 
   /**
-   * Reads the old value before a write is proposed, and says why the disk cannot. Called only if this replica is the
-   * only voter. No other replica could then repair it with a snapshot, so a logged write that cannot be applied would
-   * stop the whole partition.
+   * Reads what a write needs before it is proposed: an entry that needs lost bytes would stop every replica. A plain
+   * write needs only a head, which even a lost record has. So it is read only if a repair may be under way, or if the
+   * only voter's disk may fail.
    */
-  #readProblem({ bucket, operation }: PendingWrite): string | undefined {
+  #readProblem({ bucket, operation }: PendingWrite): Error | undefined {
     try {
       this.#queue.machine.prepare(bucket, operation)
       return undefined
     } catch (error) {
       if (!isDamage(error)) throw error
-      return error.message
+      return error
     }
   }
 }

@@ -4,7 +4,7 @@ import type { AppliedCommand } from '../../core/kv/index.js'
 import { commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../protocols/kv/index.js'
 import { AwaitedResults } from './awaited-results.js'
-import { failed, MOVED } from './pending-request.js'
+import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
 import { WriteAdmission } from './write-admission.js'
@@ -18,6 +18,8 @@ const ENTRY_COMMANDS_MAX = 1024
  */
 const ENTRY_BYTES_MAX = 256 * 1024
 
+type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
+
 const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
 /**
@@ -25,14 +27,14 @@ const FORGOTTEN = 'the partition has forgotten the writes of that time'
  * proposes them, many in one entry. They then wait in `AwaitedResults` until the entry is applied.
  */
 export class WriteProposer {
-  readonly #queue: ProposingQueue
+  readonly #queue: WritingQueue
   readonly #admission: WriteAdmission
   #writes: PendingWrite[] = []
   readonly #proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
 
-  constructor(queue: ProposingQueue, limits: WriteLimits) {
+  constructor(queue: WritingQueue, limits: WriteLimits) {
     this.#queue = queue
     this.#admission = new WriteAdmission(queue, limits, this.#proposed)
   }
@@ -139,11 +141,16 @@ export class WriteProposer {
   }
 
   /** Answers a write that gets no place in the entry, or lets it wait for the result of its earlier place. */
-  #keepOut(work: PendingWrite, admission: Admission & { kind: 'refuse' | 'repeat' | 'forgotten' }): void {
-    if (admission.kind === 'refuse') {
-      work.settle(failed(admission.code, admission.reason))
-      if (admission.code === 'storage_failed') this.#queue.replica.readFailed(admission.reason)
-    } else if (admission.kind === 'forgotten') {
+  #keepOut(
+    work: PendingWrite,
+    admission: Admission & { kind: 'refuse' | 'unreadable' | 'repeat' | 'forgotten' }
+  ): void {
+    if (admission.kind === 'refuse') work.settle(failed(admission.code, admission.reason))
+    else if (admission.kind === 'unreadable')
+      awaitRepair(work, admission.error, this.#queue.replica, () => {
+        this.#queue.write(work)
+      })
+    else if (admission.kind === 'forgotten') {
       const { forgottenMs } = admission
       work.settle({ kind: 'failed', code: 'misrouted', master: undefined, reason: FORGOTTEN, forgottenMs })
     } else if (admission.result === undefined) this.#proposed.add(work)

@@ -600,6 +600,10 @@ export class Gateway implements RequestOwner {
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
       }
+      case 'value_lost':
+        if (mayAnswer || !isWrite) this.#finish(request, { kind: 'failed', detail: { code, key: reason } })
+        else this.#again(request, `the value of ${reason} is lost`, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
+        return
       case 'read_timeout':
         this.#again(request, reason)
     }

@@ -82,5 +82,6 @@ function text(detail: KvErrorDetail): string {
   const error = errorObject(detail)
   if (detail.code === 'condition_failed')
     return JSON.stringify({ error, check: detail.check, revision: detail.revision })
+  if (detail.code === 'value_lost') return JSON.stringify({ error, cursor: detail.cursor })
   return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
 }

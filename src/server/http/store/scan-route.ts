@@ -210,7 +210,8 @@ class ScanStream implements StreamOwner {
   }
 
   onFail(detail: KvErrorDetail): void {
-    this.#end({ error: errorObject(detail), cursor: this.#cursor }, 'broken')
+    const cursor = (detail.code === 'value_lost' ? detail.cursor : undefined) ?? this.#cursor
+    this.#end({ error: errorObject(detail), cursor }, 'broken')
   }
 
   #onPage(answer: ScanAnswer): void {

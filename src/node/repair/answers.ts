@@ -1,0 +1,93 @@
+/** What a member answers when it is asked for records, and what such an answer means (`DESIGN.md`, "Which copy"). */
+import type { Bucket, LogIndex } from '../../base/index.js'
+import { isHole } from '../../core/disk-format/index.js'
+import type { RecordCopy } from '../../../protocols/kv/index.js'
+import type { RecordName } from '../context/record-repairs.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica.js'
+import { copyInMemory, headOf, holeFor, isWhole, readCopy } from './copies.js'
+import type { Remains } from './copies.js'
+
+/** The replica whose state has this bucket, even if it is sealed or waits for a refill. */
+export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica | undefined {
+  const queue = replicas.queueAt(bucket)
+  return queue?.machine.counts.holds(bucket) === true ? queue.replica : undefined
+}
+
+/**
+ * What this node has of a record, whatever state its replica is in. Reports damage that it meets.
+ * @param hole what stood for the record when this node found it lost, if it did
+ * @returns undefined if the disk cannot tell at the moment
+ */
+export function answerFor(
+  node: ClusterContext,
+  { bucket, key }: RecordName,
+  hole: Uint8Array | undefined
+): RecordCopy | undefined {
+  const onDisk = readCopy(node, { bucket, key })
+  const newest = copyInMemory(node, { bucket, key }) ?? onDisk
+  if (onDisk.kind === 'damaged') node.repairs.found(bucket, key, onDisk.reason, 'read')
+  if (newest.kind === 'failed' && newest.isPassing) return undefined
+  const record =
+    newest.kind === 'record'
+      ? newest.record
+      : newest.kind === 'damaged'
+        ? holeFor(node.sides.dataKey(bucket, key), newest.remains)
+        : undefined
+  const hasOlder = onDisk.kind === 'record' && (record === undefined || Buffer.compare(record, onDisk.record) !== 0)
+  const replica = holderOf(node, bucket)
+  const term = replica?.serves === true ? replica.group.termAt(replica.group.appliedIndex) : undefined
+  return {
+    bucket,
+    key,
+    record,
+    isAbsent: newest.kind === 'absent',
+    older: hasOlder ? onDisk.record : onDisk.kind === 'damaged' ? (onDisk.remains.hole ?? hole) : hole,
+    position:
+      replica === undefined || term === undefined
+        ? undefined
+        : { partition: replica.partition, index: replica.group.appliedIndex, term }
+  }
+}
+
+/** A damaged record that is the present one of a replica. */
+export interface PresentDamage {
+  readonly remains: Remains
+  readonly replica: Replica
+  readonly sliceVersion: number
+  /** From this applied index on, the record was in place. Undefined while the replica applies nothing. */
+  readonly sinceIndex: LogIndex | undefined
+}
+
+/**
+ * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
+ * - `ahead`: that may be so once this replica has caught up.
+ * - `later`: the member may get the record from the log, or has a newer one.
+ * - `unclear`: it has a record, in another partition: a split or merge is under way.
+ * - `none`: it has no good copy.
+ */
+export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
+
+/** The meaning of an answer whose bytes do not fit the remains. */
+export function meaningOf(storageKey: Uint8Array, answer: RecordCopy, damage: PresentDamage): Meaning {
+  const { position, record, older, isAbsent } = answer
+  const { replica, sinceIndex, remains } = damage
+  const { group } = replica
+  const hasRecord = record !== undefined && isWhole(storageKey, record)
+  if (position?.partition === replica.partition) {
+    const isInLog = group.termAt(position.index) === position.term
+    // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
+    const wasLost = older !== undefined && isHole(older)
+    if (sinceIndex === undefined) return (hasRecord || isAbsent) && !wasLost ? 'later' : 'none'
+    if (position.index > group.appliedIndex) return 'ahead'
+    if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
+    // The log no longer reaches back to a member that has kept up. The next answer will be from a later index.
+    if (position.index >= sinceIndex && group.termAt(position.index) === undefined) return 'later'
+  }
+  if (!hasRecord) return 'none'
+  if (remains.head !== undefined)
+    return (headOf(storageKey, record)?.revision ?? 0) > remains.head.revision && position !== undefined
+      ? 'unclear'
+      : 'none'
+  return position === undefined || position.partition === replica.partition ? 'none' : 'unclear'
+}

@@ -1,0 +1,134 @@
+/** What this node has of a record, and whether a copy from elsewhere is the same record. */
+import { DecodeError, keyText } from '../../base/index.js'
+import {
+  checksumOf,
+  decodeRecordHead,
+  decodeValueRecord,
+  encodeHole,
+  encodeValueRecord,
+  isHole
+} from '../../core/disk-format/index.js'
+import type { RecordHead } from '../../core/disk-format/index.js'
+import { recordText } from '../../core/kv/index.js'
+import { storedValue } from '../../../protocols/kv/index.js'
+import { DamageError, DiskError } from '../../ports/index.js'
+import type { Damage } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { RecordName } from '../context/record-repairs.js'
+
+/** What is left of a damaged record. */
+export interface Remains {
+  /** Undefined if nothing can be trusted. */
+  readonly head: RecordHead | undefined
+  /** Without a head: the checksum that is stored, and the one of the stored bytes. One of them may be intact. */
+  readonly checksums: readonly number[]
+  /** Set if the record is a hole. */
+  readonly hole: Uint8Array | undefined
+  /** The same for the same damaged record. */
+  readonly id: string
+}
+
+export type StoredCopy =
+  | { readonly kind: 'record'; readonly record: Uint8Array }
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'damaged'; readonly remains: Remains; readonly reason: string }
+  /** The failure is not one of this record alone. With `isPassing`, the next read may work. */
+  | { readonly kind: 'failed'; readonly reason: string; readonly isPassing: boolean }
+
+/** Undefined if `decode` throws a `DecodeError`. */
+function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
+  try {
+    return decode()
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
+  }
+}
+
+/** The head of an intact record or hole. Undefined for anything else, and for a hole that was made without a head. */
+export function headOf(storageKey: Uint8Array, record: Uint8Array): RecordHead | undefined {
+  const head = unlessUndecodable(() => decodeRecordHead(storageKey, record))
+  return isHole(record) && head?.checksum === 0 && head.revision === 0 ? undefined : head
+}
+
+const storedChecksum = (bytes: Uint8Array): number => Buffer.from(bytes.subarray(0, 4)).readUInt32BE(0)
+
+const isIntact = (storageKey: Uint8Array, bytes: Uint8Array): boolean =>
+  bytes.length > 4 && storedChecksum(bytes) === checksumOf(storageKey, bytes)
+
+export const isWhole = (storageKey: Uint8Array, record: Uint8Array): boolean =>
+  !isHole(record) && headOf(storageKey, record) !== undefined
+
+export function remainsOf({ key, head: first, bytes }: Damage): Remains {
+  const hole = bytes !== undefined && isHole(bytes) && isIntact(key, bytes) ? Buffer.from(bytes) : undefined
+  const head =
+    first === undefined
+      ? hole && headOf(key, hole)
+      : unlessUndecodable(() => decodeRecordHead(key, first.head, first.restBytes))
+  if (head !== undefined) return { head, checksums: [], hole, id: `head ${head.revision} ${head.checksum}` }
+  if (hole !== undefined) return { head, checksums: [], hole, id: `hole ${keyText(hole)}` }
+  const checksums = bytes === undefined || bytes.length < 4 ? [] : [storedChecksum(bytes), checksumOf(key, bytes)]
+  return { head, checksums, hole, id: `bytes ${checksums.join()}` }
+}
+
+/** The hole that stands for a damaged record, if one can be made from its remains. */
+export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8Array | undefined =>
+  hole ?? (head && encodeHole(storageKey, head))
+
+/**
+ * Reads a record from the disk, whichever replica it belongs to.
+ * @param headSuffices if true, a large value is not read, and counts as damaged
+ */
+export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuffices = false): StoredCopy {
+  const key = sides.dataKey(name.bucket, name.key)
+  const damaged = (damage: Damage): StoredCopy => ({
+    kind: 'damaged',
+    remains: remainsOf(damage),
+    reason: damage.reason
+  })
+  try {
+    const bytes = headSuffices && disk.peek !== undefined ? disk.peek(key) : disk.get(key)
+    if (bytes === undefined) return { kind: 'absent' }
+    if (!(bytes instanceof Uint8Array)) return damaged({ key, head: bytes, reason: 'not read' })
+    if (!isIntact(key, bytes)) return damaged({ key, bytes, reason: 'the checksum is wrong' })
+    decodeRecordHead(key, bytes) // a newer version's record is not damaged, and must stay
+    return isHole(bytes) ? damaged({ key, bytes, reason: 'the record is a hole' }) : { kind: 'record', record: bytes }
+  } catch (error) {
+    if (error instanceof DamageError) return damaged(error.damage)
+    if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+    return { kind: 'failed', reason: error.message, isPassing: error instanceof DiskError && error.code !== 'corrupt' }
+  }
+}
+
+/** The record as the overlay or the cache has it. Undefined if they do not know it. */
+export function copyInMemory({ overlay, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
+  const known = overlay.get(key, recordText(bucket, key))
+  if (known === undefined) return undefined
+  if (known.value === undefined) return { kind: 'absent' }
+  return { kind: 'record', record: encodeValueRecord(sides.dataKey(bucket, key), known.value) }
+}
+
+/**
+ * The damaged record, restored from the first of `copies` that has its bytes. They may be of any age, or no records.
+ */
+export function restored(
+  storageKey: Uint8Array,
+  { head, checksums }: Remains,
+  copies: ReadonlyArray<Uint8Array | undefined>
+): Uint8Array | undefined {
+  for (const copy of copies) {
+    const stored = copy && unlessUndecodable(() => decodeValueRecord(storageKey, copy))
+    if (copy === undefined || stored === undefined) continue
+    if (head === undefined) {
+      if (checksums.includes(storedChecksum(copy))) return Buffer.from(copy)
+    } else if (stored.revision === head.revision) {
+      // A change of expiry keeps the revision.
+      const record = encodeValueRecord(
+        storageKey,
+        storedValue(stored.value, head.revision, head.expiresAtMs, head.typeTag)
+      )
+      if (storedChecksum(record) === head.checksum) return record
+    }
+  }
+  return undefined
+}

@@ -1,0 +1,74 @@
+/** What takes the place of a lost record that has no head. Every replica comes to the same bytes. */
+import { DecodeError, keyText, toRevision } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'
+import { EXPIRY_ORDER_END, expiryRecordKey, isExpiryRecord, parseRecordKey } from '../../core/kv/index.js'
+import type { ParsedRecordKey } from '../../core/kv/index.js'
+import { withExpiry } from '../../../protocols/kv/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import { copyInMemory, headOf, readCopy } from './copies.js'
+
+/** Records of the order by expiry in one read. */
+const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
+
+/**
+ * Makes a stand-in for each of these records of one bucket. The order by expiry still tells when a record expires, so
+ * its hole is removed in time, and together with its entry there.
+ * @param done gets them in the order of `keys`, in a later turn, or undefined if the order cannot be read
+ */
+export function makeStandIns(
+  node: NodeContext,
+  bucket: Bucket,
+  keys: readonly Uint8Array[],
+  done: (records: readonly Uint8Array[] | undefined) => void
+): void {
+  const expiries = new Map<string, number | undefined>(keys.map((key) => [keyText(key), undefined]))
+  const readFrom = (from: Uint8Array): void => {
+    node.ranges.read(
+      () => [{ bucket, from, to: EXPIRY_ORDER_END, reverse: false, givesDamage: true, ...PAGE }],
+      (outcome) => {
+        const result = outcome.kind === 'read' ? outcome.results[0] : undefined
+        if (result === undefined) return done(undefined)
+        for (const { key } of result.records) {
+          const entry = orderEntryOf(key)
+          if (entry !== undefined && expiries.has(keyText(entry.record)))
+            expiries.set(keyText(entry.record), entry.expiresAtMs)
+        }
+        if (result.rest !== undefined) readFrom(result.rest.from)
+        else done(keys.map((key) => standIn(node, bucket, key, expiries.get(keyText(key)))))
+      }
+    )
+  }
+  readFrom(expiryRecordKey(0))
+}
+
+function standIn(node: NodeContext, bucket: Bucket, key: Uint8Array, expiresAtMs: number | undefined): Uint8Array {
+  const storageKey = node.sides.dataKey(bucket, key)
+  const revision = toRevision(0)
+  const entry = orderEntryOf(key)
+  if (entry === undefined)
+    return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
+  // An entry of the order holds only the size of another record, so it can be written anew.
+  const name = { bucket, key: entry.record }
+  const other = copyInMemory(node, name) ?? readCopy(node, name, true)
+  const head =
+    other.kind === 'record'
+      ? headOf(node.sides.dataKey(bucket, entry.record), other.record)
+      : other.kind === 'damaged'
+        ? other.remains.head
+        : undefined
+  const value = Buffer.allocUnsafe(4)
+  value.writeUInt32BE(head?.sizeBytes ?? 0)
+  return encodeValueRecord(storageKey, { value, revision })
+}
+
+/** Undefined for any other key, also a damaged one. */
+function orderEntryOf(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
+  try {
+    const parsed = isExpiryRecord(key) ? parseRecordKey(key) : undefined
+    return parsed?.kind === 'expiry' ? parsed : undefined
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
+  }
+}
