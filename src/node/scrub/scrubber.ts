@@ -235,6 +235,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     }
     if (this.#ownWalk === undefined && this.#planner.isOld(OWN_RECORDS)) {
       this.#ownDamage = undefined
+      this.#node.disk.verifyFiles?.()
       this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
     }
     if (this.#pace.count > 0 || this.#pace.isHurried) this.#pace.hasClients = this.#host.hasClients(nowMs)

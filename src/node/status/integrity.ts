@@ -94,13 +94,17 @@ export class Integrity {
   }
 
   #gather(): { scrub: ScrubHealth; damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
-    const { repairs } = this.#node
+    const { disk, repairs, replicas } = this.#node
     const scrub = this.#scrubber.health()
     const lost = repairs.lostIn(ALL_BUCKETS)
     // The scrubber also marks the buckets of lost values, for which no repair will come.
     const damaged = new Set(scrub.damagedBuckets)
     for (const { bucket } of lost) damaged.delete(bucket)
     for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
+    // A file of the disk is missing, and it may have had values of any bucket.
+    if (disk.hasUnreportedDamage === true)
+      for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
+        if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)
     return { scrub, damaged, lost }
   }
 }
