@@ -70,6 +70,7 @@ const LONG: readonly string[] = [
   'core/cluster-map/gathering-exploration.',
   'embedded/host.',
   'embedded/members.',
+  'node/scrub/background.',
   'embedded/in-memory.',
   'node/full-disks.',
   'node/overlay.',

@@ -1,15 +1,18 @@
 import { describeKey, isDataKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
-import type { IntegrityReport } from '../../../src/ports/index.js'
-import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { ask, isReady } from '../scaling-world.js'
-import { filled, findingsOf, forge, KEYS, nodeWith, recordOn, recordsOn, scrub, valueOn } from './scrub-world.js'
-
-function integrityOf(world: World, name: string): IntegrityReport {
-  const report = world.node(name).driver?.status().integrity
-  expect.ok(report)
-  return report
-}
+import { isReady } from '../scaling-world.js'
+import {
+  filled,
+  findingsOf,
+  forge,
+  integrityOf,
+  KEYS,
+  nodeWith,
+  recordOn,
+  recordsOn,
+  scrub,
+  valueOn
+} from './scrub-world.js'
 
 suite('a scrub that is asked for', ({ test }) => {
   test('repairs a damaged value by itself, and compares its bucket afterwards', async () => {
@@ -19,6 +22,16 @@ suite('a scrub that is asked for', ({ test }) => {
     expect.equal(findingsOf(members), ['b damaged repaired x'])
     for (const { progress } of members) expect.equal([progress?.damagedCount, progress?.uncomparedCount], [0, 0])
     expect.is(valueOn(world, 'b', 'x'), 'good')
+  })
+
+  test('lists a value without a good copy as lost, until it is set again', async () => {
+    const world = await filled('abc')
+    for (const name of 'abc') world.node(name).disk.corrupt(recordOn(world, name, 'x').key, 70)
+    expect.equal(findingsOf(await scrub(world)), ['a damaged lost x', 'b damaged lost x', 'c damaged lost x'])
+    expect.is((await world.set('a', 'x', 'new')).kind, 'set')
+    await world.run(1000)
+    const members = await scrub(world)
+    expect.equal([findingsOf(members), members.map(({ progress }) => progress?.damagedCount)], [[], [0, 0, 0]])
   })
 
   for (const [role, value] of [
@@ -92,34 +105,5 @@ suite('a scrub that is asked for', ({ test }) => {
     world.start('b')
     await isReady(world, 'b')
     expect.is((await world.set('b', 'x', 'later', 20_000)).kind, 'set')
-  })
-})
-
-suite('the background scrub', ({ test }) => {
-  test('comes round on a node that restarts more often than its period', async () => {
-    const world = await filled('a', 30_000)
-    expect.is(integrityOf(world, 'a').readBytes, 0, 'a new copy is not due')
-    world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
-    for (let count = 0; count < 6 && integrityOf(world, 'a').found === 0; count++) {
-      world.crash('a')
-      world.start('a')
-      await world.run(8000)
-    }
-    expect.is(integrityOf(world, 'a').found, 1)
-  })
-
-  test('finds no difference while keys change, and partitions split and merge', async () => {
-    const world = await filled('abc', 300, 2)
-    for (const partitions of [4, 1]) {
-      expect.is(await ask(world, 'a', partitions), undefined)
-      for (let at = 0; at < 20 || world.node('a').driver?.partitions().length !== partitions; at++) {
-        await world.set('b', `key ${at % 50}`, `value ${at}`)
-        await world.run(200)
-      }
-    }
-    for (const name of 'abc') {
-      const { differences, readBytes } = integrityOf(world, name)
-      expect.equal([differences, readBytes > 0], [0, true])
-    }
   })
 })

@@ -1,5 +1,5 @@
 import { decodeValueRecord, encodeValueRecord, isDataKey, parseDataKey } from '../../../src/core/disk-format/index.js'
-import type { DiskEntry, ScrubAnswer, ScrubbedMember } from '../../../src/ports/index.js'
+import type { DiskEntry, IntegrityReport, ScrubAnswer, ScrubbedMember } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
 import { grown } from '../scaling-world.js'
@@ -12,6 +12,12 @@ export async function filled(names: string, scrubIntervalMs = 0, partitions = 1)
   for (const key of KEYS) expect.is((await world.set('a', key, 'good')).kind, 'set')
   await world.run(1500)
   return world
+}
+
+export function integrityOf(world: World, name: string): IntegrityReport {
+  const report = world.node(name).driver?.status().integrity
+  expect.ok(report)
+  return report
 }
 
 export const recordsOn = (world: World, name: string): DiskEntry[] =>
