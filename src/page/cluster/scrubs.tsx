@@ -11,7 +11,7 @@ const alarming = (count: number): JSX.Element | string =>
 const COLUMNS: Array<Column<Row>> = [
   { title: 'Node', cell: ({ name }) => name },
   {
-    title: 'All read within',
+    title: 'Scrubbed within',
     cell: ({ ageMs, intervalMs }) => `${formatDuration(ageMs + 60_000)}${intervalMs === 0 ? ' (scrub is off)' : ''}`
   },
   { title: 'Found', cell: ({ found }) => formatCount(found), isNumber: true },
