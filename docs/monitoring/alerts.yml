@@ -135,12 +135,12 @@ groups:
           action: Run `gokeydb check`. Without a majority nothing is overwritten, and you have to choose the copy to keep. See docs/how-to/damage.md.
 
       - alert: GoKeyDBDamageNotRepaired
-        expr: gokeydb_damaged_buckets > 0
+        expr: gokeydb_damaged_buckets > 0 or gokeydb_own_records_damaged == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} buckets on {{ $labels.instance }} have damage that is not repaired.'
-          action: Stop no node. Start those that are missing, since one of them may have the last good copy. See docs/how-to/damage.md.
+          summary: '{{ $labels.instance }} has damage that is not repaired.'
+          action: Stop no node. Run `gokeydb check`, and start the nodes that are missing, since one of them may have the last good copy. See docs/how-to/damage.md.
 
       # Not increase(), which misses what a node finds at its start, before the first scrape.
       - alert: GoKeyDBDamageFound

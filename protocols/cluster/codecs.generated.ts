@@ -1107,7 +1107,8 @@ export const scrubSummaryCodec = message<ScrubSummary>('scrub summary', {
     { number: 3, name: 'found', codec: uint() },
     { number: 4, name: 'repaired', codec: uint() },
     { number: 5, name: 'lostValues', codec: uint() },
-    { number: 6, name: 'differingBuckets', codec: uint() }
+    { number: 6, name: 'differingBuckets', codec: uint() },
+    { number: 7, name: 'hasOwnDamage', codec: bool, absent: 'zero' }
   ]
 })
 

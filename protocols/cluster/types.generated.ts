@@ -1052,6 +1052,7 @@ export interface ScrubSummary {
   readonly repaired: number
   readonly lostValues: number
   readonly differingBuckets: number
+  readonly hasOwnDamage: boolean
 }
 
 /**

@@ -71,6 +71,15 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       next: `The data are fetched from other nodes. Until then, those copies do not count towards the failure tolerance, so stop no node ${GUIDE}.`
     }
   }
+  const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
+  if (unmended.length > 0) {
+    yield {
+      code: 'records_damaged',
+      severity: 'warning',
+      what: `${listed(unmended)} cannot repair some of ${agreeing(unmended, 'its', 'their')} own records, and may not start again.`,
+      next: `"gokeydb scrub" says which. Add a new node, and let the damaged one leave while it runs ${GUIDE}.`
+    }
+  }
   const overdue = told.filter(
     ({ scrub }) => scrub !== undefined && scrub.intervalMs > 0 && scrub.ageMs > 2 * scrub.intervalMs + OVERDUE_SLACK_MS
   )

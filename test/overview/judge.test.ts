@@ -29,7 +29,7 @@ const copying = (name: string, isIdle: boolean): Facts['surveyed'][number] =>
   told(name, { ready: false, isNew: true, copying: { done: 1, total: 2, isIdle } })
 const faulty = (name: string, kind: 'damaged' | 'lost' | 'differing'): Facts['surveyed'][number] =>
   told(name, { faults: { damaged: [], lost: [], differing: [], [kind]: [toPartitionId(0)] } })
-const scrubbed = (ageDays: number, intervalDays: number): Facts['surveyed'][number] =>
+const scrubbed = (ageDays: number, intervalDays: number, hasOwnDamage = false): Facts['surveyed'][number] =>
   told('n1', {
     scrub: {
       ageMs: ageDays * 86_400_000,
@@ -37,6 +37,7 @@ const scrubbed = (ageDays: number, intervalDays: number): Facts['surveyed'][numb
       found: 2,
       repaired: 2,
       lostValues: 0,
+      hasOwnDamage,
       differingBuckets: 0
     }
   })
@@ -155,6 +156,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ],
   ['damage was repaired, and the scrub is a little late', surveyed(scrubbed(2, 1)), 'ok'],
   ['the scrub is long overdue', surveyed(scrubbed(3, 1)), 'warning scrub_overdue'],
+  ['a record outside the buckets cannot be written again', surveyed(scrubbed(0, 1, true)), 'warning records_damaged'],
   ['the scrub is turned off', surveyed(scrubbed(3, 0)), 'ok'],
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
   [

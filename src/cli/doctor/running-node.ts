@@ -54,6 +54,7 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   copies_differ: 'disk',
   copies_outvoted: 'disk',
   copies_damaged: 'disk',
+  records_damaged: 'disk',
   scrub_overdue: 'disk',
   clock_skew: 'clock',
   members_separated: 'reachability',

@@ -11,6 +11,7 @@ import type { Scrubber } from '../scrub/scrubber.js'
 /** While a copy here is not whole, the other members are told this often, in ms. */
 const REPORT_EVERY_MS = 1000
 const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 
 export const hasFaults = ({ damaged, lost, differing }: CopyFaults): boolean =>
   damaged.length + lost.length + differing.length > 0
@@ -53,7 +54,9 @@ export class Integrity {
     const { map } = this.#node.cluster
     const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
       map === undefined ? [] : [...new Set([...buckets].map((bucket) => partitionAt(map, toBucket(bucket)).id))]
-    const { scrub, damaged, lost } = this.#gather()
+    // This is called every second and for each /readyz, and the scrubber's full report looks at every replica.
+    const scrub = this.#scrubber.hasFaultIn(ALL_BUCKETS) ? this.#scrubber.health() : NO_MARKS
+    const { damaged, lost } = this.#gather(scrub)
     return {
       damaged: partitionsOf(damaged),
       lost: partitionsOf(lost.map(({ bucket }) => bucket)),
@@ -78,7 +81,8 @@ export class Integrity {
 
   report(): IntegrityReport {
     const { found, repaired, fetchedBytes } = this.#node.repairs.counts
-    const { scrub, damaged, lost } = this.#gather()
+    const scrub = this.#scrubber.health()
+    const { damaged, lost } = this.#gather(scrub)
     return {
       intervalMs: scrub.intervalMs,
       ageMs: Math.max(0, Math.round(scrub.ageMs)),
@@ -89,13 +93,13 @@ export class Integrity {
       fetchedBytes,
       damagedBuckets: damaged.size,
       lostValues: lost.length,
+      hasOwnDamage: scrub.ownDamage !== undefined,
       differingBuckets: scrub.differingBuckets.length
     }
   }
 
-  #gather(): { scrub: ScrubHealth; damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
+  #gather(scrub: Pick<ScrubHealth, 'damagedBuckets'>): { damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
     const { disk, repairs, replicas } = this.#node
-    const scrub = this.#scrubber.health()
     const lost = repairs.lostIn(ALL_BUCKETS)
     // The scrubber also marks the buckets of lost values, for which no repair will come.
     const damaged = new Set(scrub.damagedBuckets)
@@ -105,6 +109,6 @@ export class Integrity {
     if (disk.hasUnreportedDamage === true)
       for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
         if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)
-    return { scrub, damaged, lost }
+    return { damaged, lost }
   }
 }

@@ -56,7 +56,7 @@ function ownCondition(view: NodeView): NodeCondition {
   const { ready, checks } = readinessReport(view)
   const copying = view.copyProgress.report(nowMs)
   const faults = view.integrity.faultsWithRefills()
-  const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets } = view.integrity.report()
+  const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = view.integrity.report()
   return {
     version: options.version,
     isReady: ready,
@@ -65,7 +65,7 @@ function ownCondition(view: NodeView): NodeCondition {
       : {}),
     ...(copying === undefined ? {} : { copying }),
     ...(hasFaults(faults) ? { faults } : {}),
-    scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets },
+    scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
     localHealth: peerManager.localHealth,
     freeSpace: commit.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.

@@ -277,6 +277,11 @@ function scrub({ status }: Readings): Family[] {
       integrity.fetchedBytes
     ),
     gauge('damaged_buckets', 'Buckets with damage that waits for its repair.', integrity.damagedBuckets),
+    gauge(
+      'own_records_damaged',
+      'Whether a record outside the buckets is damaged, and could not be written again.',
+      integrity.hasOwnDamage
+    ),
     gauge('lost_values', 'Keys on this node of which no node has a good copy.', integrity.lostValues),
     gauge(
       'differing_buckets',

@@ -289,6 +289,7 @@ export class FakeNode implements NodeApi {
         fetchedBytes: 0,
         damagedBuckets: 0,
         lostValues: 0,
+        hasOwnDamage: false,
         differingBuckets: 0
       },
       partitions: { count: 4, replicas: 4, masters: 2, masterless: 0 },

@@ -42,6 +42,7 @@ export const scrubFields = {
   found: s.whole('Damaged records, since the node started.'),
   repaired: s.whole(),
   lostValues: s.whole('Keys of which no node has a good copy now.'),
+  hasOwnDamage: s.flag('Whether a record outside the buckets is damaged, and could not be written again.'),
   differingBuckets: s.whole('Buckets in which this copy differs from another one.')
 }
 
