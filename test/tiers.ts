@@ -78,6 +78,7 @@ const LONG: readonly string[] = [
   'node/recovery.',
   'node/succession.',
   'node/tolerance.',
+  'overview/damage.',
   'node/without-copies.',
   'overview/simulated.',
   'process/machine-lost-page.',
