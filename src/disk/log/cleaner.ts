@@ -187,7 +187,7 @@ export class Cleaner {
       const segment = this.#round.pop() as number
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
       // A quiet log's newest segment may never be settled, but lists without a file can come before it.
-      const followsGap = this.#quietTicks >= QUIET_TICKS && this.#previous + 1 < segment
+      const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
         return
