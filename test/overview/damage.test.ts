@@ -63,7 +63,7 @@ suite('the health of a damaged cluster', ({ test }) => {
     expect.ok(await world.until(() => mapOn(world, 'a').members.length === 3, 60_000))
     world.stop('c')
     expect.is((await world.set('a', 'x', 'new')).kind, 'set')
-    await world.run(8000)
+    await world.run(15_000) // until the bucket has been read again
     expect.is(await healthAt(world, 'a'), 'ok 1 1')
   })
 
