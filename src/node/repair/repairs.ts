@@ -1,5 +1,5 @@
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
-import { partitionAt } from '../../core/cluster-map/index.js'
+import { memberById, partitionAt } from '../../core/cluster-map/index.js'
 import {
   describeKey,
   dividedValueRecord,
@@ -297,13 +297,18 @@ export class Repairs implements RecordRepairs {
 
   /** @returns the peers to ask */
   #attempt(job: Job, id: number, nowMs: number): PeerId[] {
-    const { cluster, health } = this.#node
+    const { cluster, health, options } = this.#node
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
     const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
-    // A member that is dead is waited for until the map gives it up.
-    const members = [
-      ...new Set([...placed, ...[...voters, ...learners].filter((each) => health.isPresent(each))])
-    ].filter((member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined)
+    // A dead member is waited for until the map gives it up. One whose copy is only moving away may be restarting.
+    const isAwaited = (member: MemberId): boolean =>
+      health.isPresent(member) ||
+      (cluster.map !== undefined &&
+        memberById(cluster.map, member)?.leaving === false &&
+        nowMs - (health.goneSinceMs(member) ?? nowMs) < options.tuning.replaceAfterMs)
+    const members = [...new Set([...placed, ...[...voters, ...learners].filter(isAwaited)])].filter(
+      (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
+    )
     const present = members.filter((member) => health.isPresent(member))
     // One member is nearly always enough. A replica that has stopped cannot wait for a second attempt.
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
