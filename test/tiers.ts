@@ -71,6 +71,7 @@ const LONG: readonly string[] = [
   'embedded/host.',
   'embedded/members.',
   'node/scrub/background.',
+  'node/last-good-copy.',
   'embedded/in-memory.',
   'node/full-disks.',
   'node/overlay.',

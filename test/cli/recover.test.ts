@@ -51,6 +51,7 @@ suite('gokeydb recover', ({ test }) => {
     expect.equal(lines, [
       'b, c are declared lost: the cluster continues without them',
       '2 partitions had lost most copies, and continue with the newest one that is left',
+      'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node',
       '1 partition had no copy left, and is empty now',
       'every partition takes writes again'
     ])

@@ -107,7 +107,8 @@ function summaryOf(before: ReadonlyMap<unknown, Recovery>, after: ReadonlyMap<un
   return [
     ...(kept > 0
       ? [
-          `${count(kept)} had lost most copies, and ${kept > 1 ? 'continue' : 'continues'} with the newest one that is left`
+          `${count(kept)} had lost most copies, and ${kept > 1 ? 'continue' : 'continues'} with the newest one that is left`,
+          'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
         ]
       : []),
     ...(empty > 0 ? [`${count(empty)} had no copy left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])

@@ -90,7 +90,12 @@ export class Recovery {
         lastIndex: group.lastIndex,
         hasState: hasState && (group.lastIndex > 0 || keyCount > 0),
         isMaster: isMaster && !hasStuckVoter(group),
-        isBarred: failure !== undefined || (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote,
+        isBarred:
+          failure !== undefined ||
+          (isReadable && group.isInstalling && group.lastIndex > 0) ||
+          !group.mayVote ||
+          // It has stopped at an entry that needs a lost value.
+          (hasState && !isReadable && slice !== undefined && this.#node.repairs.lostIn(slice.range).length > 0),
         voters: group.configuration.voters,
         range: slice?.range,
         mapEpoch: slice?.mapEpoch

@@ -22,7 +22,8 @@ import {
   recordText,
   repeatedResult,
   UnloadedValue,
-  valueBytesOf
+  valueBytesOf,
+  writeBucket
 } from '../../core/kv/index.js'
 import type {
   AppliedCommand,
@@ -69,7 +70,7 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
-import { peekStored, readOrPeekStored, readStored } from './stored-values.js'
+import { peekStored, readOrPeekStored, readStored, UnreadableRecord } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
 import type { DiskReader } from '../../ports/index.js'
 
@@ -174,6 +175,11 @@ export class KvMachine implements Machine {
    * would give up its state and wait for a snapshot, which no other node could send.
    */
   isLastCopy = false
+  /**
+   * Set while a recovery waits for this copy. Decides whether a transaction that needs an unreadable record is left
+   * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
+   */
+  leavesOut: ((needed: UnreadableRecord, transaction: Transaction) => boolean) | undefined
   #state: KvState
   /**
    * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
@@ -372,7 +378,8 @@ export class KvMachine implements Machine {
     switch (entry.kind) {
       case 'commands': {
         const commands = decodeEntry(entry, decodeCommandEntry)
-        this.#applyCommands(commands)
+        if (this.leavesOut === undefined) this.#applyCommands(commands)
+        else this.#applyOneByOne(commands)
         if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
       }
@@ -380,6 +387,29 @@ export class KvMachine implements Machine {
         return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
       default:
         return true
+    }
+  }
+
+  /** One at a time, because an earlier command of the entry may replace a value that a later one needs. */
+  #applyOneByOne(entry: CommandEntry): void {
+    const { aheadMs = 0 } = entry
+    this.#applyCommands({ ...entry, origins: [] })
+    for (const origin of entry.origins)
+      for (const command of origin.commands) {
+        const commands = this.#isLeftOut(command.write) ? [] : [command]
+        this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
+      }
+  }
+
+  #isLeftOut(write: LoggedWrite): boolean {
+    const bucket = writeBucket(write, bucketOf)
+    if (write.op !== 'transaction' || bucket === undefined || !this.owns(bucket)) return false
+    try {
+      this.prepare(bucket, write)
+      return false
+    } catch (error) {
+      if (error instanceof UnreadableRecord && this.leavesOut?.(error, write.transaction) === true) return true
+      throw error
     }
   }
 
@@ -683,6 +713,7 @@ export class KvMachine implements Machine {
     } = this
     this.discard()
     this.#arriving = undefined
+    this.leavesOut = undefined
     this.#state = state
     // `store` deletes the sessions that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)

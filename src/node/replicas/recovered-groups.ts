@@ -1,12 +1,13 @@
 import { emptySlice, toBucket, toRevision } from '../../base/index.js'
 import type { BucketRange, MemberId, PartitionId } from '../../base/index.js'
 import { isMergedAway, partitionById, rolesOf } from '../../core/cluster-map/index.js'
-import { installingKey } from '../../core/disk-format/index.js'
+import { dataKey, describeKey, installingKey } from '../../core/disk-format/index.js'
 import { KvState } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isRecoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupRecovery, MapPartition } from '../../../protocols/cluster/index.js'
 import { restartedKeys } from './group-restart.js'
+import type { KvMachine } from './kv-machine.js'
 import type { Replica } from './replica.js'
 import type { SplitAndMergeParts } from './split-and-merge.js'
 
@@ -30,6 +31,8 @@ export class RecoveredGroups {
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #givers: Replica[] = []
+  /** The machines whose `leavesOut` is set. */
+  readonly #leavingOut = new Map<Replica, KvMachine>()
 
   constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
@@ -41,6 +44,7 @@ export class RecoveredGroups {
     for (const replica of this.#outdated)
       if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
     const pending = map.partitions.filter((placed) => this.isPending(placed, self))
+    this.#endLeavingOut(() => true)
     if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
     // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come
     // first: a merge entry needs the right-hand partition to be still sealed (closed for the merge), and `#recover`
@@ -48,6 +52,7 @@ export class RecoveredGroups {
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
+      else if (replica !== undefined) this.#leaveOutLost(replica)
     }
     // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions.
     // When one partition takes its buckets, that replica also loses all higher buckets. So the partitions with the
@@ -59,6 +64,36 @@ export class RecoveredGroups {
     for (const giver of this.#givers)
       if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
     this.#givers = []
+    this.#endLeavingOut(({ isReadable }) => isReadable)
+  }
+
+  /**
+   * Lets a copy get past the logged transactions that need a lost value. It stops at such a transaction until the value
+   * is known to be lost, and then applies its log again. So this has to last beyond the present turn.
+   */
+  #leaveOutLost(replica: Replica): void {
+    const machine = this.#parts.replicas.queue(replica.partition)?.machine
+    if (machine === undefined) return
+    this.#leavingOut.set(replica, machine)
+    machine.leavesOut = ({ bucket, key }, { database, operations }) => {
+      const lost = replica.repairs.lostIn({ first: bucket, last: bucket })
+      if (!lost.some((each) => Buffer.compare(each.key, key) === 0)) return false
+      this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
+        partition: replica.partition,
+        lost: describeKey(dataKey(bucket, key)),
+        database,
+        keys: operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
+      })
+      return true
+    }
+  }
+
+  #endLeavingOut(isOver: (replica: Replica) => boolean): void {
+    for (const [replica, machine] of this.#leavingOut) {
+      if (!isOver(replica)) continue
+      machine.leavesOut = undefined
+      this.#leavingOut.delete(replica)
+    }
   }
 
   /**
@@ -127,6 +162,7 @@ export class RecoveredGroups {
   #settle(replica: Replica): boolean {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
     if (machine !== undefined) machine.isLastCopy = true
+    this.#leaveOutLost(replica)
     replica.settle()
     if (machine !== undefined) machine.isLastCopy = false
     return replica.isReadable
@@ -185,6 +221,7 @@ export class RecoveredGroups {
       if (source === undefined || !(this.#outdated.has(source) || isSuperseded(map, source))) return undefined
       if (!source.isReadable) {
         if (!source.hasState) this.#delete(source)
+        else if (!this.#outdated.has(source)) this.#leaveOutLost(source)
         return undefined
       }
       // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have

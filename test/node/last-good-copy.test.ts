@@ -1,0 +1,201 @@
+/** Copies are made, moved and deleted while values are damaged (`src/node/snapshots/DESIGN.md`). */
+import { silentLogger, toBucket, toPartitionId } from '../../src/base/index.js'
+import { dataKey, hardStateKey, isHole } from '../../src/core/disk-format/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
+import type { ExportAnswer, ExportRequest } from '../../src/ports/index.js'
+import { decodeSavedKeys } from '../../protocols/kv/index.js'
+import { namedOrigin } from '../../sim/world/identities.js'
+import { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { leave, recover, takesWrites } from './recovery-life.js'
+import { complete, filled, isReady } from './scaling-world.js'
+import { called, transact, valueAt } from './store-world.js'
+
+const NAMES = ['n1', 'n2', 'n3']
+const KEY_COUNT = 3
+const VERIFIES = 'a master verifies its copy before another one is deleted'
+
+const keyOf = (at: number): Buffer => Buffer.from(`key ${at}`)
+const storageKey = (at: number, isBack = false): Buffer => dataKey(bucketOf(keyOf(at), 0), keyOf(at), isBack)
+
+/** Three nodes with one partition, whose logs are too short to fill a new copy. */
+class Nodes {
+  readonly logged: string[] = []
+  readonly world: World
+
+  constructor(seed: string) {
+    const add = (message: string): void => void this.logged.push(message)
+    this.world = new World({
+      seed,
+      tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1, smallPartitionBytes: 1 },
+      log: () => ({ ...silentLogger, info: add, warn: add, error: add })
+    })
+  }
+
+  async found(): Promise<this> {
+    const { world } = this
+    for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1 }))
+    for (const name of NAMES) world.start(name)
+    for (const name of NAMES) await isReady(world, name)
+    await filled(world, KEY_COUNT, 'n1')
+    await this.outgrowLog('n1')
+    this.logged.length = 0
+    return this
+  }
+
+  async outgrowLog(through: string): Promise<void> {
+    for (let count = 0; count < 20; count++) await this.world.set(through, 'often', `value ${count}`)
+    await this.world.run(1000)
+  }
+
+  record(name: string, at: number): Uint8Array | undefined {
+    const { disk } = this.world.node(name)
+    return disk.get(storageKey(at)) ?? disk.get(storageKey(at, true))
+  }
+
+  /** Flips a bit in the last byte of a value: another one on each node. */
+  damage(at: number, ...names: string[]): void {
+    for (const name of names) {
+      const bit = 8 * ((this.record(name, at)?.length ?? 0) - 1) + NAMES.indexOf(name)
+      expect.ok(this.world.node(name).disk.corrupt(storageKey(at), bit))
+    }
+  }
+
+  /** Leaves each node with the only good copy of one key. */
+  damageAllButOne(): void {
+    for (const [at, good] of NAMES.entries()) this.damage(at, ...NAMES.filter((name) => name !== good))
+  }
+
+  /** Afterwards no value is in memory. */
+  async restart(...names: string[]): Promise<void> {
+    for (const name of names) this.world.crash(name, 'nothing')
+    for (const name of names) this.world.start(name)
+    await this.until(() => names.every((name) => this.world.node(name).driver !== undefined))
+  }
+
+  withRole(role: string): string[] {
+    return this.world.running().flatMap(({ name, driver }) => (driver?.partitions()[0]?.role === role ? [name] : []))
+  }
+
+  async until(condition: () => boolean): Promise<void> {
+    expect.ok(await this.world.until(condition, 60_000), this.logged.slice(-20).join('\n'))
+  }
+
+  get copyCount(): number {
+    return this.world.running().reduce((sum, { driver }) => sum + (driver?.status().partitions.replicas ?? 0), 0)
+  }
+
+  /** Moves the copy of a member to the new member n4. */
+  async replace(name: string): Promise<void> {
+    const { world } = this
+    world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
+    world.start('n4')
+    await isReady(world, 'n4')
+    expect.is(await leave(world, 'n4', name), undefined)
+    await this.until(() => this.record(name, 0) === undefined && this.record('n4', 0) !== undefined)
+  }
+
+  /** Each key of an export with its value. */
+  async exported(): Promise<string[]> {
+    const ask = (request: ExportRequest): Promise<ExportAnswer> =>
+      called(this.world, 'n1', (store, answer) => store.export(request, { timeoutMs: 20_000 }, answer))
+    const held = await ask({ step: 'hold', bucket: toBucket(0) })
+    const page = held.kind === 'held' ? await ask({ step: 'read', id: held.id, cursor: undefined }) : held
+    if (page.kind !== 'page') return [JSON.stringify(page)]
+    const text = (bytes: Uint8Array | undefined): string => (bytes ? Buffer.from(bytes).toString() : 'lost')
+    return decodeSavedKeys(page.keys)
+      .map(({ key, value }) => `${text(key)}: ${text(value)}`)
+      .sort()
+  }
+}
+
+suite('the last good copy of a value', ({ test }) => {
+  for (const role of ['master', 'slave'])
+    test(`outlives the move of a ${role}, which reads nothing twice`, async () => {
+      const nodes = await new Nodes(role).found()
+      nodes.damageAllButOne()
+      await nodes.replace(nodes.withRole(role)[0] ?? '')
+      await nodes.restart(...nodes.world.running().map(({ name }) => name))
+      await complete(nodes.world, 'n4', KEY_COUNT)
+      expect.not.ok(nodes.logged.includes(VERIFIES))
+    })
+
+  test('outlives a lower replication factor', async () => {
+    const nodes = await new Nodes('lower').found()
+    nodes.damageAllButOne()
+    nodes.world.node('n1').origin = namedOrigin(NAMES, { partitions: 1, replicas: 1 })
+    await nodes.restart(...NAMES)
+    await nodes.until(() => NAMES.filter((name) => nodes.record(name, 0) !== undefined).length === 1)
+    await complete(nodes.world, 'n1', KEY_COUNT)
+  })
+
+  test('outlives the damaged log of its replica', async () => {
+    const nodes = await new Nodes('log').found()
+    nodes.damageAllButOne()
+    expect.ok(nodes.world.node('n3').disk.corrupt(hardStateKey(toPartitionId(0))))
+    await nodes.restart(...NAMES)
+    await nodes.until(() => nodes.logged.includes('installed a snapshot'))
+    await complete(nodes.world, 'n1', KEY_COUNT)
+  })
+
+  test('outlives a snapshot that has no space beside it', async () => {
+    const nodes = await new Nodes('in place').found()
+    const { world } = nodes
+    world.crash('n3', 'nothing')
+    await nodes.outgrowLog('n1')
+    nodes.damage(0, 'n1', 'n2')
+    await nodes.restart('n1', 'n2')
+    await nodes.outgrowLog('n1')
+    world.node('n3').disk.availableBytes = 40
+    world.start('n3')
+    await nodes.until(() => nodes.logged.some((line) => line.includes('the old one is deleted first')))
+    world.node('n3').disk.availableBytes = world.node('n1').disk.availableBytes
+    await nodes.until(() => nodes.logged.includes('installed a snapshot'))
+    await complete(world, 'n1', KEY_COUNT)
+  })
+})
+
+suite('damage in a state that is copied', ({ test }) => {
+  test('an export repairs values, and names lost ones; a move takes those along as holes', async () => {
+    const nodes = await new Nodes('lost').found()
+    nodes.damage(0, ...NAMES)
+    nodes.damage(1, ...nodes.withRole('master'))
+    expect.equal(await nodes.exported(), ['key 0: lost', 'key 1: value 1', 'key 2: value 2', 'often: value 19'])
+    await nodes.replace('n3')
+    expect.ok(isHole(nodes.record('n4', 0) ?? Buffer.of()))
+  })
+
+  test('a master that has silently lost a key gets it back from the next master', async () => {
+    const nodes = await new Nodes('silently').found()
+    const [master = ''] = nodes.withRole('master')
+    nodes.world.node(master).disk.write([{ kind: 'delete', key: storageKey(1) }], () => {})
+    await nodes.replace(nodes.withRole('slave')[0] ?? '')
+    await nodes.until(() => [master, 'n4'].every((name) => nodes.record(name, 1) !== undefined))
+  })
+
+  test('a recovery continues from a damaged copy, without the logged writes that need its lost values', async () => {
+    const nodes = await new Nodes('recover').found()
+    const { world } = nodes
+    const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
+    nodes.damage(0, survivor)
+    nodes.damage(1, survivor)
+    await nodes.restart(survivor)
+    await world.run(3000)
+    world.crash(slave, 'nothing')
+    // The master is lost before the survivor can fetch the value from it.
+    const checks = [{ kind: 'value', key: keyOf(0), value: Buffer.from('value 0') }] as const
+    const changed = await transact(world, master, [{ op: 'delete', key: keyOf(0) }], { checks })
+    expect.is(changed.kind, 'committed')
+    for (const name of [master, slave]) world.lose(name)
+    expect.is(await recover(world, survivor, [master, slave]), undefined)
+    await takesWrites(world, [survivor])
+    for (const at of [0, 1]) expect.match(await valueAt(world, survivor, `key ${at}`), 'value_lost')
+    expect.is(await valueAt(world, survivor, 'key 2'), 'value 2')
+    expect.ok(
+      nodes.logged.some((line) => line.includes('leaves out a logged transaction')),
+      nodes.logged.join('\n')
+    )
+    await transact(world, survivor, [{ op: 'set', key: keyOf(0), value: Buffer.from('new') }])
+    expect.is(await valueAt(world, survivor, 'key 0'), 'new')
+  })
+})
