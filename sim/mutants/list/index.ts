@@ -6,6 +6,7 @@ import { determinismMutants } from './determinism.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
 import { fitnessMutants } from './fitness.js'
+import { lastCopyMutants } from './last-copy.js'
 import { leaseMutants } from './leases.js'
 import { logMutants } from './log.js'
 import { foundingMutants } from './founding.js'
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...sessionMutants,
   ...withoutCopiesMutants,
   ...snapshotMutants,
+  ...lastCopyMutants,
   ...membershipMutants,
   ...nameMutants,
   ...routingMutants,

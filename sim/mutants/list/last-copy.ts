@@ -1,0 +1,38 @@
+import type { Mutant } from '../mutant.js'
+
+const mutant = (id: string, about: string, file: string, find: string, replace: string): Mutant => ({
+  id,
+  area: 'snapshots',
+  segments: true,
+  seedsMax: 200,
+  about,
+  breaks: 'a copy is never deleted while it has the last good copy of a value',
+  file: `src/node/${file}.ts`,
+  find,
+  replace
+})
+
+/** Each needs damage in the same value on several replicas. */
+export const lastCopyMutants: readonly Mutant[] = [
+  mutant(
+    'removal-without-a-whole-copy',
+    'A master removes a member although no new copy was written, and without reading its own.',
+    'coordinator/removals',
+    '(hasNewCopy && repairs',
+    '(hasNewCopy || repairs'
+  ),
+  mutant(
+    'damaged-log-removed-at-once',
+    'A master removes a replica with a damaged log without reading its own copy.',
+    'coordinator/removals',
+    'if (leaver.hasLostLog) return this.#verified.ensure(replica)',
+    'if (leaver.hasLostLog) return true'
+  ),
+  mutant(
+    'replaced-in-place-unverified',
+    'A replica deletes its old copy to make space for a snapshot whose sender has not read its own.',
+    'snapshots/snapshot-receiver',
+    'header.isVerified !== true &&',
+    'header.isVerified === false &&'
+  )
+]
