@@ -41,6 +41,7 @@ const SEED_COUNTS = {
   '--edits': 8,
   '--expect': 10,
   '--no-copies': 8,
+  '--damage': 8,
   '--store': 10,
   '--revocations': 8,
   '--relays': 8,

@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import {
   accessScenario,
+  damagingScenario,
   drawScenario,
   editingScenario,
   expectingScenario,
@@ -42,6 +43,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `zones`: nodes in zones, which fail.
  * - `edits`: configuration files and commands disagree.
  * - `no-copies`: members without copies come and go.
+ * - `damage`: records are damaged on every node.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
  * - `relays`: nodes behind NAT.
@@ -62,6 +64,7 @@ export type ScenarioKind =
   | 'edits'
   | 'expect'
   | 'no-copies'
+  | 'damage'
   | 'access'
   | 'revocations'
   | 'relays'
@@ -139,6 +142,8 @@ function loadOrDraw(job: Job): Scenario {
         operationsPerSecond: job.operationsPerSecond,
         nodes: job.nodes
       })
+    case 'damage':
+      return damagingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

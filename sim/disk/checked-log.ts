@@ -32,6 +32,8 @@ export interface Batch {
 export interface LogHost {
   /** What readers must get. */
   readonly model: ByteMap
+  /** Whether a record in this range was altered in the database, so that a reader may get anything for it. */
+  isAltered(range: KeyRange): boolean
   /** Reads a range of the log without taking virtual time. @throws {DiskError} */
   scan(range: KeyRange): DiskEntry[]
   acknowledged(batch: Batch): void
@@ -43,6 +45,8 @@ export interface LogHost {
 
 const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
   one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
+
+const only = (key: Uint8Array): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
 const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): DiskEntry => ({
   key,
@@ -100,7 +104,7 @@ export class CheckedLog implements OpenDisk {
 
   entries(range: KeyRange): DiskEntry[] {
     const found = this.#read(() => this.#host.scan(range))
-    this.#compare('a start', found, this.#host.model.entries(range))
+    this.#compare('a start', range, found, this.#host.model.entries(range))
     return found
   }
 
@@ -140,7 +144,7 @@ export class CheckedLog implements OpenDisk {
   clear(range: KeyRange, done: DiskDone): void {
     this.#log.clear(range, (error) => {
       if (error !== undefined) this.#host.failed(error)
-      else this.#compare('a clear', this.#host.model.entries(range), [])
+      else this.#compare('a clear', range, this.#host.model.entries(range), [])
       done(error)
     })
   }
@@ -155,7 +159,7 @@ export class CheckedLog implements OpenDisk {
           model
         ),
       range: (range, chunkBytes, givesDamage) =>
-        this.#chunks(real.range(range, chunkBytes, givesDamage), model.entries(range)),
+        this.#chunks(real.range(range, chunkBytes, givesDamage), range, model.entries(range)),
       // The network closes a stream after its process has ended. That must not remove files of the next process.
       close: () => {
         if (this.#ended === undefined) real.close()
@@ -168,13 +172,14 @@ export class CheckedLog implements OpenDisk {
 
   async *#chunks(
     chunks: AsyncIterator<readonly RangeEntry[], void>,
+    range: KeyRange,
     expected: DiskEntry[]
   ): AsyncGenerator<readonly RangeEntry[], void, undefined> {
     for (let next = await this.#next(chunks); next.done !== true; next = await this.#next(chunks)) {
-      this.#compare('a read view', next.value, expected.splice(0, next.value.length))
+      this.#compare('a read view', range, next.value, expected.splice(0, next.value.length))
       yield next.value
     }
-    this.#compare('a read view', [], expected)
+    this.#compare('a read view', range, [], expected)
   }
 
   /**
@@ -219,6 +224,7 @@ export class CheckedLog implements OpenDisk {
             // Heads are small, so more of them may fit into a read.
             this.#compare(
               'a range read',
+reads[at] as RangeRead,
               given,
               unlimited
                 ?.slice(0, Math.max(given.length, entries.length))
@@ -256,18 +262,18 @@ export class CheckedLog implements OpenDisk {
   }
 
   #checked(key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
-    if (!isSame(found, model.get(key))) this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
+    if (!isSame(found, model.get(key)) && !this.#host.isAltered(only(key))) this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
     return found
   }
 
   /** A damaged entry has no value to compare. The host decides whether there may be damage. */
-  #compare(what: string, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
+  #compare(what: string, range: KeyRange, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
     const known = found.map((entry, at) => {
       if (entry.damage === undefined) return entry
       this.#host.failed(new DamageError(entry.damage))
       return { key: entry.key, value: expected[at]?.value ?? entry.value }
     })
     const wrong = difference(known, expected)
-    if (wrong !== undefined) this.#host.broken(`${what} gives ${wrong}`)
+    if (wrong !== undefined && !this.#host.isAltered(range)) this.#host.broken(`${what} gives ${wrong}`)
   }
 }

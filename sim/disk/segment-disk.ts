@@ -1,14 +1,18 @@
 import { assert, silentLogger } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskEntry, KeyRange, RangeResult } from '../../src/ports/index.js'
-import { SegmentLog, segmentLogOptions } from '../../src/disk/log/index.js'
+import type { DiskDone, DiskEntry, KeyRange, RangeEntry, RangeResult } from '../../src/ports/index.js'
+import { isDataKey, isHole } from '../../src/core/disk-format/index.js'
+import { attempt, isReference, SegmentLog, segmentLogOptions } from '../../src/disk/log/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import type { SegmentSetup } from '../scenario/scenario.js'
+import { idOf } from './byte-map.js'
 import type { ByteMap } from './byte-map.js'
 import { CheckedLog, difference } from './checked-log.js'
 import type { Batch } from './checked-log.js'
+import { doHarm } from './harms.js'
+import type { Harm } from './harms.js'
 import type { MediumHooks } from './medium.js'
 import { EVERYTHING } from './record-class.js'
 import type { DeferStep, StepKind } from './step-timer.js'
@@ -35,10 +39,12 @@ export interface SegmentDiskOptions extends MediumHooks {
 
 /**
  * A disk on which processes run the real `SegmentLog`. What it inherits is that log's database, beside which it has the
- * files. The hooks, `contents` and `image` show a model of what the node has stored, without references. `lie`, and
- * damage to records, are not supported.
+ * files. The hooks, `contents` and `image` show a model of what the node has stored, without references or damage.
+ * Records are damaged by `harm` only, and `lie` is not supported.
  */
 export class SegmentDisk extends VirtualDisk {
+  /** What `contents` shows for a record. */
+  asWritten: ((key: Uint8Array, value: Uint8Array) => Uint8Array) | undefined
   readonly #options: SegmentDiskOptions
   readonly #files: VirtualFiles
   readonly #counts: Record<string, number> = {}
@@ -47,6 +53,12 @@ export class SegmentDisk extends VirtualDisk {
   /** Undefined until a log has opened the database. */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
+  /** The log of `#process`. */
+  #log: SegmentLog | undefined
+  /** Once this is true, reads may fail as `corrupt`. */
+  #isHarmed = false
+  /** The keys whose records were ever altered in the database, by `idOf`. */
+  readonly #altered = new Set<string>()
   /** The steps of the files that wait for the end of a stall; undefined if there is no stall. */
   #stalled: Array<() => void> | undefined
   /** While true, reads call back at once. */
@@ -85,17 +97,19 @@ export class SegmentDisk extends VirtualDisk {
 
   override open(): OpenDisk {
     const { events, setup, broken } = this.#options
-    const log = this.#openLog()
+    const log = (this.#log = this.#openLog())
     const process = (this.#process = new CheckedLog(log, {
       model: (this.#model ??= super.image().fork()),
       broken,
       count: this.#count,
+      isAltered: (range) => this.#alteredIn(range).length > 0,
       scan: (range) => this.#scan(log, range),
       acknowledged: (batch) => {
         this.#store(batch, false)
       },
       failed: (error) => {
-        if (error.code !== 'closed' && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`)
+        const isExpected = error.code === 'closed' || (error.code === 'corrupt' && this.#isHarmed)
+        if (!isExpected && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`)
       }
     }))
     const tick = (): void => {
@@ -132,10 +146,10 @@ export class SegmentDisk extends VirtualDisk {
     )
   }
 
-  #scan(log: SegmentLog, range: KeyRange): DiskEntry[] {
+  #scan(log: SegmentLog, range: KeyRange): RangeEntry[] {
     const outcomes: Array<readonly RangeResult[] | DiskError> = []
     this.#isScanning = true
-    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (outcome) => {
+    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT, givesDamage: this.#isHarmed }], (outcome) => {
       outcomes.push(outcome)
     })
     this.#isScanning = false
@@ -152,7 +166,49 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   override contents(range: KeyRange): DiskEntry[] {
-    return this.#model?.entries(range) ?? super.contents(range)
+    const entries = this.#model?.entries(range) ?? super.contents(range)
+    const { asWritten } = this
+    return asWritten === undefined ? entries : entries.map(({ key, value }) => ({ key, value: asWritten(key, value) }))
+  }
+
+  /** Whether the database has a reference for this key. */
+  isInSegment(key: Uint8Array): boolean {
+    const stored = this.get(key)
+    return stored !== undefined && isReference(stored)
+  }
+
+  /** @returns a function that takes the harm back, or undefined if this harm does not apply to the record */
+  harm(harm: Harm, key: Uint8Array, random: Prng): (() => void) | undefined {
+    const value = this.get(key)
+    const parts = { database: this, files: this.#files }
+    const undo = value && attempt(() => doHarm(parts, harm, { key, value }, random))
+    if (typeof undo !== 'function') return undefined
+    this.#isHarmed = true
+    if (this.get(key) !== value) this.#altered.add(idOf(key))
+    return undo
+  }
+
+  /** The holes, and the records that cannot be read as they were written. */
+  badRecords(): DiskEntry[] {
+    const log = this.#isHarmed ? (this.#log ?? this.#openLog()) : undefined
+    return (this.#model?.entries(EVERYTHING) ?? []).filter(({ key, value }) => {
+      if (isDataKey(key) && isHole(value)) return true
+      const found = log === undefined ? value : attempt(() => log.get(key))
+      return !(found instanceof Uint8Array) || Buffer.compare(found, value) !== 0
+    })
+  }
+
+  #alteredIn({ from, to }: KeyRange): string[] {
+    return [...this.#altered].filter((id) => id >= idOf(from) && id < idOf(to))
+  }
+
+  /** The database does not report the deletion of a record that it has silently lost, but the model still has it. */
+  override clear(range: KeyRange, done: DiskDone): void {
+    for (const id of this.#alteredIn(range)) {
+      const key = Buffer.from(id, 'latin1')
+      if (this.get(key) === undefined) this.alter(key, this.#model?.get(key))
+    }
+    super.clear(range, done)
   }
 
   /** A database that has all values itself, so that the start after `restore` needs no files. */
@@ -176,7 +232,7 @@ export class SegmentDisk extends VirtualDisk {
     const { random } = this.#options
     const isKilled = this.#hasCachedBatch || loses === 'nothing' || (loses !== 'everything' && random.chance(1, 4))
     const unfinished = this.#process?.end()
-    this.#process = undefined
+    this.#process = this.#log = undefined
     if (loses !== 'everything') this.#files.cacheWrite()
     this.#files.crash(isKilled ? 'killed' : 'without power')
     const outcome = super.crash(loses === 'subset' ? 'tail' : loses, random)
@@ -190,12 +246,17 @@ export class SegmentDisk extends VirtualDisk {
     this.failReads(undefined)
     try {
       const found = this.#scan(this.#openLog(), EVERYTHING)
-      let wrong = difference(found, this.contents(EVERYTHING))
+      const harmed = new Set([...this.#altered, ...found.flatMap(({ key, damage }) => (damage ? idOf(key) : []))])
+      const intact = (entries: DiskEntry[]): DiskEntry[] =>
+        harmed.size === 0 ? entries : entries.filter(({ key }) => !harmed.has(idOf(key)))
+      const compare = (): string | undefined =>
+        difference(intact(found), intact(this.#model?.entries(EVERYTHING) ?? []))
+      let wrong = compare()
       if (unfinished !== undefined)
         this.#count(wrong === undefined ? 'unfinished batches lost' : 'unfinished batches kept')
       if (unfinished !== undefined && wrong !== undefined) {
         this.#store(unfinished, isKilled)
-        wrong = difference(found, this.contents(EVERYTHING))
+        wrong = compare()
       }
       if (wrong !== undefined) this.#options.broken(`a crash leaves ${wrong}`)
     } catch (error) {

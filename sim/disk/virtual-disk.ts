@@ -302,6 +302,11 @@ export class VirtualDisk implements Disk {
     this.#reads.failure = error
   }
 
+  /** Replaces a record, or deletes it, without a write. */
+  alter(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.#medium.writePart([value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }])
+  }
+
   /** Flips one bit of a value. Returns false if the key is missing or its value is empty. */
   corrupt(key: Uint8Array, bit = 0): boolean {
     const value = this.#medium.visible.get(key)

@@ -230,6 +230,27 @@ export class VirtualFiles implements SegmentFiles {
     else this.#nextDamage = damage
   }
 
+  /**
+   * Changes a file that no write has left unsynced, or deletes it if `change` returns undefined.
+   * @param change gets a copy of the content
+   * @returns a function that takes the change back, or undefined if there is no such file
+   */
+  alter(segment: number, change: (bytes: Buffer) => Buffer | undefined): (() => void) | undefined {
+    const file = this.#files.get(segment)
+    if (file === undefined || !file.cached.equals(file.durable)) return undefined
+    const before = Buffer.from(file.cached.subarray(0, file.sizeBytes))
+    const fill = (bytes: Buffer | undefined): void => {
+      if (bytes === undefined) return void this.#files.delete(segment)
+      this.#files.set(segment, file)
+      file.put(0, bytes, true)
+      file.cut(bytes.length)
+    }
+    fill(change(Buffer.from(before)))
+    return () => {
+      fill(before)
+    }
+  }
+
   /** An earlier record lands once more, where the next one belongs. */
   #stray(): void {
     const last = this.#lastWrite

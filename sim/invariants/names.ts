@@ -141,6 +141,12 @@ export const RUN_PROMISES = {
   'counted-out': 'an idle node keeps no data of finished requests',
   /** Only with `segments`. Checked at every read and every crash, by `sim/disk/segment-disk.ts`. */
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
+  /** Only with the step `damage`, like the next two. */
+  'nothing-lost': 'no client is told that a value is lost while a good copy was left',
+  /** Values without a good copy or without a majority are healed by a set or a delete. */
+  'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
+  /** Judged only if no replica moves. This includes a verdict without a majority, and one without damage. */
+  'needless-refill': 'a copy is replaced only if it is outvoted or behind, or a repair by value cannot mend it',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',
   'client-contract': 'clients get only answers that the API allows'

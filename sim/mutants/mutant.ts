@@ -61,6 +61,7 @@ export interface Mutant extends Edit {
     | 'edits'
     | 'expect'
     | 'no-copies'
+    | 'damage'
     | 'access'
     | 'revocations'
     | 'relays'

@@ -248,6 +248,28 @@ export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
+const CHEAP_PARTITIONS_MAX = 4
+/** With frequent heartbeats and probes, the idle time of the final checks would cost more than the faults. */
+const CHEAP_TIMING = {
+  heartbeatMs: 200,
+  electionTimeoutMsMin: 400,
+  electionTimeoutMsMax: 800,
+  probeIntervalMs: 1000,
+  probeTimeoutMs: 500
+}
+
+/** The same scenario with few partitions and slow timers, so that thousands of seeds can be run. */
+export const cheapened = (base: Scenario): Scenario => ({
+  ...base,
+  partitions: Math.min(base.partitions, CHEAP_PARTITIONS_MAX),
+  tuning: { ...base.tuning, ...CHEAP_TIMING },
+  steps: base.steps.map((step) =>
+    step.action.do === 'scale'
+      ? { ...step, action: { ...step.action, partitions: Math.min(step.action.partitions, CHEAP_PARTITIONS_MAX) } }
+      : step
+  )
+})
+
 /** The scenario for measuring speed: five nodes with a steady load and no faults. */
 export function steadyScenario(durationUs: number): Scenario {
   return {
@@ -407,6 +429,6 @@ function drawClients(random: Prng, operationsPerSecond: number | undefined): Cli
   }
 }
 
-function pick<Item>(random: Prng, items: readonly Item[]): Item {
+export function pick<Item>(random: Prng, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item
 }

@@ -1,19 +1,10 @@
 import { Prng } from '../../src/base/index.js'
 import type { Scenario, Workload } from '../scenario/index.js'
-import { scalingScenario } from './draw-scenario.js'
+import { cheapened, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 
-/** A seed has the faults of at most this many µs, and at most this many partitions, so that thousands can be run. */
+/** A seed has the faults of at most this many µs, so that thousands can be run. */
 const DURATION_US_MAX = 4_000_000
-const PARTITIONS_MAX = 4
-/** With frequent heartbeats and probes, the idle time of the final checks would cost more than the faults. */
-const TIMING = {
-  heartbeatMs: 200,
-  electionTimeoutMsMin: 400,
-  electionTimeoutMsMax: 800,
-  probeIntervalMs: 1000,
-  probeTimeoutMs: 500
-}
 
 /**
  * Members without copies come and go, and take about half of the store's requests, among the faults of
@@ -23,19 +14,15 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
   const random = new Prng(`${seed}/without-copies`)
   const pick = <Item>(items: readonly Item[]): Item => items[random.below(items.length)] as Item
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const base = scalingScenario(seed, { ...options, durationUs, nodes: options.nodes ?? pick([1, 1, 2, 3, 3, 3]) })
-  const steps = base.steps.map((step) =>
-    step.action.do === 'scale'
-      ? { ...step, action: { ...step.action, partitions: Math.min(step.action.partitions, PARTITIONS_MAX) } }
-      : step
-  )
+  const nodes = options.nodes ?? pick([1, 1, 2, 3, 3, 3])
+  const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const { steps } = base
   const action = { do: 'without-copies', count: pick([2, 3]), lifeUs: pick([500_000, 2_000_000]) } as const
   return {
     ...base,
     name: `no-copies ${seed}`,
     about: 'Members without copies come and go, while partitions split and merge.',
-    partitions: Math.min(base.partitions, PARTITIONS_MAX),
-    tuning: { ...base.tuning, ...TIMING, replaceAfterMs: pick([300, 300, 1000]) },
+    tuning: { ...base.tuning, replaceAfterMs: pick([300, 300, 1000]) },
     clients: undefined,
     store: {
       workloads: ['counters', ...pick<Workload[]>([['transactions'], ['transactions', 'watches'], ['expiry']])],

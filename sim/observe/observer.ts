@@ -47,6 +47,8 @@ type ReadDisk = (range: KeyRange) => DiskEntry[]
  */
 export class Observer implements Watcher {
   readonly access: AccessChecks
+  /** What a record that is written counts as. */
+  asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
   readonly #reporter: ViolationReporter
   readonly #checks: ClusterChecks
   readonly #facts: FactReporter
@@ -181,7 +183,8 @@ export class Observer implements Watcher {
     batch.begin(atUs, model, operations)
     for (const operation of operations) {
       try {
-        scanRecord(operation.key, operation.kind === 'put' ? operation.value : undefined, batch, logs)
+        const value = operation.kind === 'put' ? this.asWritten(operation.key, operation.value) : undefined
+        scanRecord(operation.key, value, batch, logs)
       } catch (error) {
         this.#unreadable(error)
       }
@@ -333,6 +336,12 @@ export class Observer implements Watcher {
   committedTerm(partition: number, index: number): number | undefined {
     const term = this.#checks.history(partition).committed.termAt(index)
     return term === -1 ? undefined : term
+  }
+
+  /** The index after which a replica's durable log begins, and its durable commit index; both 0 without a replica. */
+  logOf(node: string, partition: number): { readonly base: number; readonly commitIndex: number } {
+    const replica = this.#checks.nodes.get(node)?.replicas.get(partition)
+    return { base: replica?.log.runs.base ?? 0, commitIndex: replica?.commitIndex ?? 0 }
   }
 
   #differences(nodes: readonly string[]): readonly ReplicaDifference[] {

@@ -23,6 +23,7 @@ import {
 } from '../../src/core/disk-format/index.js'
 import type { Sides } from '../../src/core/disk-format/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
+import type { DiskEntry } from '../../src/ports/index.js'
 import type { LogRecord } from '../invariants/durable-log.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
 import type { CommandName } from './facts.js'
@@ -418,4 +419,11 @@ export function scanSubmitted(key: Uint8Array, value: Uint8Array | undefined, vi
       return
     default: // not needed for any fact
   }
+}
+
+/** The partition and the last index of a record of a Raft log; undefined for any other record. */
+export function logRecordSpan({ key, value }: DiskEntry): { partition: number; last: number } | undefined {
+  if (key[0] !== LOG) return undefined
+  const { partition, record } = scanLog(numberAt(key), indexAt(key), value)
+  return { partition, last: record.last }
 }

@@ -11,6 +11,7 @@ import { Access } from './access.js'
 import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
+import { Damage } from './damage.js'
 import { answerText } from './history.js'
 import type { Request } from './history.js'
 import { LastingFaults } from './lasting-faults.js'
@@ -72,6 +73,7 @@ export class Actions {
    */
   readonly lost: Set<string>
   readonly access: Access
+  readonly damage: Damage
   readonly withoutCopies: WithoutCopies
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
@@ -86,6 +88,7 @@ export class Actions {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
     this.access = new Access(context, this.lost)
+    this.damage = new Damage(context)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
     this.withoutCopies = new WithoutCopies(context.world, this.#lasting, (...given) => context.violate(...given))
@@ -186,6 +189,8 @@ export class Actions {
       case 'disk':
         this.#toDisk(action, node, note)
         return
+      case 'damage':
+        return this.damage.carryOut(action, node, selection.random, note)
       case 'image':
       case 'restore':
       case 'copy':
@@ -408,6 +413,8 @@ export class Actions {
         note(`${action.count} members without copies come and go`)
         this.withoutCopies.begin(action, selection.random)
         return
+      case 'cold-keys':
+        return this.damage.writeColdKeys(action.count, selection.random)
       case 'start-all':
         note('start all')
         for (const node of world.nodes.values())

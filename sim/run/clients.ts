@@ -135,6 +135,7 @@ export class Clients {
       if (isDone && request.kind !== 'get') this.#listener.acknowledged(node.name)
       if (result.kind === 'failed' && result.detail.code === 'internal')
         this.#listener.broken(`operation ${number}: ${result.detail.reason}`)
+      if (result.kind === 'failed' && result.detail.code === 'value_lost') this.#world.onValueLost(result.detail.key)
       over(result)
     }
     const key = Buffer.from(request.key)

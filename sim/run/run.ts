@@ -235,6 +235,9 @@ class Run {
         await this.#store?.close()
         if (scenario.expect.heals) await this.#actions.access.settle()
         if (scenario.expect.heals) await this.#actions.withoutCopies.settle()
+        if (scenario.expect.heals) await this.#actions.damage.settle(this.#actions.lost)
+      }
+      if (!this.#isOver) {
         linearizations = await verify({
           world,
           scenario,
@@ -286,6 +289,7 @@ class Run {
     const totals = new Totals()
     totals.addAll(this.#store?.totals.counts ?? {})
     totals.addAll(this.#actions.withoutCopies.totals.counts)
+    totals.addAll(this.#actions.damage.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {
       if (disk instanceof SegmentDisk)
@@ -426,6 +430,7 @@ class Run {
       if (fact.partition === SYSTEM_PARTITION) this.#coordinator = fact.node
       else this.#masterChanges++
     }
+    if (fact.kind === 'installing') this.#actions.damage.installing(fact.node, fact.partition)
     if (fact.kind === 'started' && this.#departed.delete(fact.node)) this.#actions.lost.delete(fact.node)
     switch (fact.kind) {
       case 'crashed':

@@ -1,5 +1,6 @@
 import type { ChannelName } from '../../src/ports/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
+import { BREAKAGES, FORGERIES } from '../disk/harms.js'
 import { NAME_FAULTS } from '../network/name-server.js'
 import { check } from './check-forms.js'
 import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
@@ -15,6 +16,7 @@ type ActionOf<Name extends Action['do']> = Omit<Extract<Action, { readonly do: N
 
 const NODES_MAX = 16
 const STRANGERS_MAX = 100
+const COLD_KEYS_MAX = 10_000
 const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
 const VALUE_SIZE_MAX = 65_536
@@ -164,6 +166,12 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     forUs: forEver,
     factor: defaulted('factor', optional(count(1, FACTOR_MAX)), undefined),
     ifSpared: defaulted('if-spared', yesNo, false)
+  }),
+  'cold-keys': form({ count: required('count', count(1, COLD_KEYS_MAX)) }, 'count'),
+  damage: form({
+    node,
+    kind: required('kind', oneOf([...BREAKAGES, ...FORGERIES, 'every-copy', 'no-majority'])),
+    key: defaulted('key', optional(key.kind), undefined)
   }),
   image: form({ node, as: required('as', imageName) }),
   restore: form({ node, from: required('from', imageName) }),

@@ -70,6 +70,8 @@ export function findContradictions(
       )
     if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from))
       report(stepAt, `no step takes an image named ${quote(action.from)}`)
+    if (action.do === 'damage' && scenario.segments === undefined)
+      report(stepAt, 'damage needs the real log: add "segments: {}"')
     if (action.do === 'disk' && (action.fault === 'slow') !== (action.factor !== undefined)) {
       report(
         stepAt,

@@ -1,4 +1,5 @@
 import type { ChannelName } from '../../src/ports/index.js'
+import type { Harm } from '../disk/harms.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { NameFault } from '../network/name-server.js'
 
@@ -156,6 +157,19 @@ export type Fault =
       readonly forUs: number | undefined
       readonly factor: number | undefined
       /** Whether the step is skipped if a group could lose its majority of voters. */ readonly ifSpared: boolean
+    }
+  /** Sets `count` keys, cold-0, cold-1 and so on, that no other client uses. */
+  | { readonly do: 'cold-keys'; readonly count: number }
+  /**
+   * Damages a record on the real log, but leaves a good copy of each value on another node. The exceptions hit all
+   * nodes: `every-copy` leaves none, and `no-majority` gives each node but this one a different well-formed value.
+   * Without `key`, the record is drawn at random, and the step is skipped if none fits.
+   */
+  | {
+      readonly do: 'damage'
+      readonly node: NodeSelector
+      readonly kind: Harm | 'every-copy' | 'no-majority'
+      readonly key: string | undefined
     }
   /** Saves the durable content of the node's disk under a name, for `restore` and `copy`. */
   | { readonly do: 'image'; readonly node: NodeSelector; readonly as: string }

@@ -173,6 +173,7 @@ export class StoreClients {
       call.answer = answer
       call.returnedUs = events.nowUs
       if (answer.kind === 'failed') this.#lastFailed = call
+      if (answer.kind === 'failed' && answer.detail.code === 'value_lost') this.#world.onValueLost(answer.detail.key)
       if (answer.kind === 'failed' && NEVER_DESERVED.has(answer.detail.code)) this.#broken(describeCall(call))
       end()
     })

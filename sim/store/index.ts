@@ -4,3 +4,4 @@
  */
 export { StoreRun } from './store-run.js'
 export { Totals } from './totals.js'
+export { replicasOf } from './checks/disks.js'

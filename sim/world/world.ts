@@ -97,6 +97,8 @@ export class World {
   onBrokenDisk: (name: string, text: string) => void = (name, text) => {
     throw new Error(`the disk of ${name}: ${text}`)
   }
+  /** Called by clients that are told that a value is lost. */
+  onValueLost: (key: string) => void = () => {}
   readonly #options: WorldOptions
   readonly #surroundings: NodeSurroundings
   /** Node names by address and by peer id. */

@@ -41,7 +41,7 @@ interface Sample {
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
 
 /** The replicas of a disk that have a whole state, except those for which `isKnown` is true. */
-function replicasOf(
+export function replicasOf(
   { name, disk }: VirtualNode,
   atUs: number,
   isKnown: (partition: number, index: number) => boolean

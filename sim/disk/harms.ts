@@ -1,0 +1,68 @@
+/** What can happen to one record of a client on the real log. */
+import type { Prng } from '../../src/base/index.js'
+import { toRevision } from '../../src/base/index.js'
+import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'
+import { isExtent, isReference, piecesOf, readCheckpoint } from '../../src/disk/log/index.js'
+import type { DiskEntry } from '../../src/ports/index.js'
+import type { VirtualDisk } from './virtual-disk.js'
+import type { VirtualFiles } from './virtual-files.js'
+
+/** A checksum or a read notices these. All but the last need a large value, and may hit other records of its file. */
+export const BREAKAGES = ['value-bit', 'value-zeros', 'missing-segment', 'cut-segment', 'record-bit'] as const
+/** These leave a well-formed state, so only a comparison or a count notices them. They need a small value. */
+export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
+export type Harm = (typeof BREAKAGES)[number] | (typeof FORGERIES)[number]
+
+export const isForgery = (harm: string): boolean => FORGERIES.some((each) => each === harm)
+
+/** Unix ms, after the end of every run. */
+const FAR_EXPIRY_MS = 2 ** 44
+
+/**
+ * Harms a record that the database has. What a start replays is never touched: the node would refuse to start.
+ * @returns a function that takes the harm back, or undefined if this harm does not apply to the record
+ */
+export function doHarm(
+  { database, files }: { readonly database: VirtualDisk; readonly files: VirtualFiles },
+  harm: Harm,
+  { key, value }: DiskEntry,
+  random: Prng
+): (() => void) | undefined {
+  const replaceBy = (record: Uint8Array | undefined): (() => void) => {
+    database.alter(key, record)
+    return () => {
+      database.alter(key, value)
+    }
+  }
+  const flipIn = (bytes: Uint8Array, at: number): void => {
+    bytes[at] = (bytes[at] as number) ^ (1 << random.below(8))
+  }
+  if (harm === 'record-bit') {
+    const flipped = Buffer.from(value)
+    flipIn(flipped, random.below(random.chance(1, 2) ? value.length : Math.min(value.length, 8)))
+    return replaceBy(flipped)
+  }
+  if (isForgery(harm)) {
+    if (isReference(value)) return undefined
+    if (harm === 'missing-record') return replaceBy(undefined)
+    const stored = decodeValueRecord(key, value)
+    const changes = {
+      'other-value': { value: stored.value.map(() => random.below(256)) },
+      'older-value': { revision: toRevision(stored.revision - 1) },
+      'other-expiry': { expiresAtMs: FAR_EXPIRY_MS }
+    }
+    return replaceBy(encodeValueRecord(key, { ...stored, ...changes[harm as keyof typeof changes] }))
+  }
+  const extent = piecesOf({ key, value }).find(isExtent)
+  if (extent === undefined) return undefined
+  const { segment, offset, length } = extent
+  const at = offset + random.below(length)
+  const isOld = segment < (readCheckpoint(database)?.segment ?? 0)
+  if (harm === 'missing-segment') return isOld ? files.alter(segment, () => undefined) : undefined
+  if (harm === 'cut-segment') return isOld ? files.alter(segment, (bytes) => bytes.subarray(0, at)) : undefined
+  return files.alter(segment, (bytes) => {
+    if (harm === 'value-bit') flipIn(bytes, at)
+    else bytes.fill(0, Math.max(0, at - random.below(isOld ? 2 * length : at - offset + 1)), at + 1)
+    return bytes
+  })
+}

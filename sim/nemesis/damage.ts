@@ -1,0 +1,80 @@
+import { Prng } from '../../src/base/index.js'
+import { BREAKAGES, FORGERIES } from '../disk/harms.js'
+import type { Action, Scenario, Step, Workload } from '../scenario/index.js'
+import { cheapened, drawScenario, pick, scalingScenario } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { onSegments } from './segments.js'
+
+type Drawn = Omit<Step, 'id'>
+type DamageKind = Extract<Action, { readonly do: 'damage' }>['kind']
+
+const DURATION_US_MAX = 6_000_000
+/** States are stored two seconds after a write. Before that, there is nothing to damage. */
+const FIRST_DAMAGE_US = 2_200_000
+const COLD_KEY_COUNT = 16
+
+/**
+ * Records are damaged on every node, among the other faults, while the nodes scrub every few seconds. In two seeds of
+ * three, partitions split, merge and move. In the others, replicas stay in place, and half of those have forgeries: a
+ * snapshot could spread one to a majority. One seed in five destroys all copies of a few keys.
+ */
+export function damagingScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/damage`)
+  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
+  const flavour = pick(random, ['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
+  const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4, 4] : [3])
+  const base = cheapened(
+    (flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes })
+  )
+  const later = (action: Action): Drawn => ({
+    when: { kind: 'at', atUs: random.between(Math.min(FIRST_DAMAGE_US, durationUs), durationUs) },
+    action
+  })
+  const damage = (count: number, kinds: readonly DamageKind[]): Drawn[] =>
+    Array.from({ length: count }, () => later({ do: 'damage', node: 'any', kind: pick(random, kinds), key: undefined }))
+  const destroys = random.chance(1, 5)
+  const steps: Drawn[] = [
+    ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
+    { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
+    ...damage(pick(random, [6, 15, 30]), BREAKAGES),
+    ...damage(destroys ? 3 : 0, ['every-copy']),
+    ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [pick(random, FORGERIES)])
+  ]
+  const replicas = flavour === 'moving' ? pick(random, [2, 3, 3, 3]) : 0
+  if (replicas > 0 && random.chance(1, 3)) {
+    const unchanged = { like: undefined, partitions: undefined, groups: undefined }
+    steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
+  }
+  // A scan does not get past a lost key, and both kinds of readers would see a forgery.
+  const readers: Workload[] = flavour === 'forging' ? [] : destroys ? ['backups'] : ['backups', 'scans']
+  const hasOnlyColdKeys = flavour === 'forging' || (flavour === 'still' && random.chance(1, 2))
+  // A member that the cluster has given up may take the last good copy with it.
+  const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
+  const shortLogs = Object.entries({ logRetainBytes, logBytesMin, logBytesMax }).filter(([, bytes]) => bytes)
+  const scenario = onSegments(seed, {
+    ...base,
+    name: `damage ${seed}`,
+    about: 'Records are damaged on every node.',
+    replicas,
+    groups: undefined,
+    late: flavour === 'moving' ? base.late : [],
+    tuning: {
+      ...tuning,
+      ...(hasOnlyColdKeys ? {} : Object.fromEntries(shortLogs)),
+      scrubEveryMs: pick(random, [4000, 10_000])
+    },
+    clients: hasOnlyColdKeys ? undefined : base.clients && { ...base.clients, operationsPerSecond: 10, keys: 12 },
+    store: hasOnlyColdKeys
+      ? undefined
+      : {
+          workloads: ['transactions', 'expiry', ...readers],
+          operationsPerSecond: options.operationsPerSecond ?? 25,
+          timeoutUsMin: 200_000,
+          timeoutUsMax: 3_000_000
+        },
+    steps: steps.map((step, at): Step => ({ ...step, id: at + 1 }))
+  })
+  return { ...scenario, segments: scenario.segments && { ...scenario.segments, paddedOneIn: pick(random, [1, 2]) } }
+}
+
+const isLateStart = ({ late }: Scenario, action: Action): boolean => action.do === 'start' && late.includes(action.node)

@@ -1,0 +1,343 @@
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import type { Prng } from '../../src/base/index.js'
+import {
+  dataKeyOn,
+  decodeValueHead,
+  describeKey,
+  isDataKey,
+  isHole,
+  parseDataKey
+} from '../../src/core/disk-format/index.js'
+import type { DiskEntry, KvAnswer } from '../../src/ports/index.js'
+import { idOf } from '../disk/byte-map.js'
+import { BREAKAGES, isForgery } from '../disk/harms.js'
+import type { Harm } from '../disk/harms.js'
+import { SegmentDisk } from '../disk/segment-disk.js'
+import { logRecordSpan } from '../observe/index.js'
+import type { Action } from '../scenario/index.js'
+import { replicasOf, Totals } from '../store/index.js'
+import type { VirtualNode } from '../world/world.js'
+import type { ActionContext } from './actions.js'
+import type { Request } from './history.js'
+
+type DamageAction = Extract<Action, { readonly do: 'damage' }>
+
+const COLD_PREFIX = 'cold-'
+/** A step tries so many records before it gives up. */
+const TRIES_MAX = 6
+/** How long a healed cluster may take to find and repair all damage, in virtual ms. */
+const REPAIR_MS = 120_000
+const POLL_MS = 500
+/** A master's disk shows within this many µs that it has dropped a part of its log. */
+const LOG_DROP_US = 3_000_000
+
+/** A node's disk at one moment. Records are indexed by `nameOf`. */
+interface Copy {
+  readonly node: VirtualNode
+  readonly disk: SegmentDisk
+  /** The records of its whole replicas, as they were written. */
+  readonly records: ReadonlyMap<string, DiskEntry>
+  readonly appliedIndexes: ReadonlyMap<number, number>
+  /** The storage keys, by `idOf`, of all records that cannot be read as they were written. */
+  readonly bad: ReadonlySet<string>
+}
+
+/** The same on both sides of a bucket. */
+const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
+/** The key as clients know it, if it is in database 0. */
+const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
+const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHead(key, value).revision
+
+/**
+ * Damages the records of clients on the real log, and checks that the cluster repairs them (`sim/README.md`, "Damage").
+ */
+export class Damage {
+  readonly totals = new Totals()
+  readonly #context: ActionContext
+  /** The cold keys that were written exactly once. */
+  readonly #cold = new Set<string>()
+  /** The records of which every copy was damaged, by `keyOf`. */
+  readonly #destroyed = new Map<string, Uint8Array>()
+  /** Keys that are different on every node. */
+  readonly #disputed = new Set<string>()
+  /** Keys of which any copy was ever harmed, and whether by a forgery. */
+  readonly #harmed = new Map<string, boolean>()
+  /** Nodes that have had a forgery which the others outvote. */
+  readonly #outvoted = new Set<string>()
+  /** Nodes with damage to a value that clients may overwrite everywhere else, before an entry needs it here. */
+  readonly #mayNeedRefill = new Set<string>()
+  readonly #isUsed: boolean
+
+  constructor(context: ActionContext) {
+    this.#context = context
+    this.#isUsed = context.scenario.steps.some(({ action }) => action.do === 'damage')
+    if (!this.#isUsed) return
+    // A hole stands for its value, so that the other invariants need not know about losses.
+    const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array =>
+      (isDataKey(key) && isHole(value) ? this.#destroyed.get(keyOf(key)) : undefined) ?? value
+    context.observer.asWritten = asWritten
+    for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
+    context.world.onValueLost = (key) => {
+      this.totals.add('damage: answers that a value is lost')
+      if (![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
+        context.violate('nothing-lost', `a client is told that ${key} is lost, but a good copy was left`)
+    }
+  }
+
+  /** Sets keys that no client reads or writes before the final checks. */
+  writeColdKeys(count: number, random: Prng): void {
+    const { world } = this.#context
+    const write = (key: string, attempt: number): void => {
+      const running = world.running()
+      const again = (): void => {
+        world.events.after(POLL_MS * 1000, () => {
+          if (attempt < TRIES_MAX) write(key, attempt + 1)
+        })
+      }
+      if (running.length === 0) return again()
+      this.#send(pick(random, running), 'set', key, `${key}.${attempt}`, (answer) => {
+        if (answer?.kind !== 'set') again()
+        else if (attempt === 0) this.#cold.add(key)
+      })
+    }
+    for (let at = 0; at < count; at++) write(`${COLD_PREFIX}${at}`, 0)
+  }
+
+  #send(
+    node: VirtualNode,
+    kind: Request['kind'],
+    key: string,
+    value: string | undefined,
+    over: (answer: KvAnswer | undefined) => void
+  ): void {
+    const request = { kind, key, value, through: node.name, timeoutUs: 3_000_000, consistency: 'linearizable' } as const
+    this.#context.clients.send(node, request, over)
+  }
+
+  /** Does nothing if the node has no record that can take this damage within the rules. */
+  carryOut({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
+    const copies = [...this.#context.world.nodes.values()].flatMap(copyOf)
+    const own = copies.find((copy) => copy.node === node)
+    if (own === undefined) return
+    const needsCold = !BREAKAGES.some((each) => each === kind)
+    const needsLarge = !needsCold && kind !== 'record-bit'
+    const candidates = [...own.records.values()].filter(
+      (record) =>
+        !own.bad.has(idOf(record.key)) &&
+        (!needsLarge || own.disk.isInSegment(record.key)) &&
+        (key === undefined ? !needsCold || this.#cold.has(keyOf(record.key)) : key === keyOf(record.key))
+    )
+    const done = random
+      .shuffle(candidates)
+      .slice(0, TRIES_MAX)
+      .find((record) => {
+        if (kind === 'every-copy') return this.#destroy(copies, record, random)
+        if (kind === 'no-majority') return this.#dispute(copies, own, record, random)
+        return this.#harm(copies, own, kind, record, random)
+      })
+    this.totals.add(done === undefined ? 'damage: steps skipped' : `damage: ${kind}`)
+    if (done !== undefined) note(`${kind} on ${node.name}: ${describeKey(done.key)}`)
+    else if (key !== undefined) this.#context.violate('expectation', `${key} cannot take ${kind} on ${node.name}`)
+  }
+
+  #harm(copies: readonly Copy[], own: Copy, harm: Harm, record: DiskEntry, random: Prng): boolean {
+    const { name } = own.node
+    const isForged = isForgery(harm)
+    const keepersOf = (victim: DiskEntry): Copy[] => copies.filter((copy) => copy !== own && this.#keeps(copy, victim))
+    const isAllowed = (victim: DiskEntry): boolean => {
+      const key = keyOf(victim.key)
+      if (!isForged) return this.#harmed.get(key) !== true && !this.#destroyed.has(key) && keepersOf(victim).length > 0
+      const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
+      const holders = copies.filter(({ records }) => records.has(nameOf(victim.key)))
+      return !this.#harmed.has(key) && 2 * honest.length > holders.length
+    }
+    const victims = tryHarm(own, harm, record, random, isAllowed)?.victims
+    if (victims === undefined) return false
+    for (const victim of victims) {
+      this.#harmed.set(keyOf(victim.key), isForged)
+      if (!keyOf(victim.key).startsWith(COLD_PREFIX)) this.#mayNeedRefill.add(name)
+      if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
+    }
+    if (isForged) this.#outvoted.add(name)
+    this.totals.add('damage: records hit', victims.length)
+    return true
+  }
+
+  /**
+   * Whether a copy has this value or a later one, and is not on its way out. The cluster verifies the copies that stay
+   * once a removal is due, so it cannot know of damage that comes after that.
+   */
+  #keeps({ node, records, bad }: Copy, record: DiskEntry): boolean {
+    const own = records.get(nameOf(record.key))
+    if (own === undefined || bad.has(idOf(own.key)) || revisionOf(own) < revisionOf(record)) return false
+    const { bucket } = parseDataKey(record.key)
+    const placements = this.#context.world
+      .running()
+      .flatMap(({ driver }) => driver?.map()?.partitions ?? [])
+      .filter(({ buckets }) => buckets.first <= bucket && bucket <= buckets.last)
+    return placements.length > 0 && placements.every(({ replicas }) => replicas.includes(node.name))
+  }
+
+  #destroy(copies: readonly Copy[], record: DiskEntry, random: Prng): boolean {
+    const harms: Harm[] = ['value-bit', 'value-zeros', 'record-bit']
+    const isDone = this.#harmEach(copies, record, random, (disk, key) =>
+      disk.isInSegment(key) ? pick(random, harms) : 'record-bit'
+    )
+    if (isDone) this.#destroyed.set(keyOf(record.key), record.value)
+    return isDone
+  }
+
+  #dispute(copies: readonly Copy[], own: Copy, record: DiskEntry, random: Prng): boolean {
+    const others = copies.filter((copy) => copy !== own)
+    const isDone = this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
+    if (isDone) this.#disputed.add(keyOf(record.key))
+    return isDone
+  }
+
+  /** Harms a record, and no other, in all these copies that have it, or in none. */
+  #harmEach(
+    copies: readonly Copy[],
+    record: DiskEntry,
+    random: Prng,
+    harmFor: (disk: SegmentDisk, key: Uint8Array) => Harm
+  ): boolean {
+    if (this.#harmed.has(keyOf(record.key))) return false
+    const outcomes = copies.flatMap((copy) => {
+      const own = copy.records.get(nameOf(record.key))
+      return own === undefined ? [] : [tryHarm(copy, harmFor(copy.disk, own.key), own, random, (hit) => hit === own)]
+    })
+    const isDone = outcomes.length > 0 && !outcomes.includes(undefined)
+    if (isDone) this.#harmed.set(keyOf(record.key), true)
+    else for (const outcome of outcomes) outcome?.undo()
+    return isDone
+  }
+
+  /**
+   * A node begins to install a snapshot. If no replica ever moves, it must have been outvoted, be behind the logs, or
+   * have had damage that a repair by value may not mend.
+   */
+  installing(name: string, partition: number): void {
+    const { scenario, observer, world } = this.#context
+    if (!this.#isUsed || partition === SYSTEM_PARTITION) return
+    this.totals.add('damage: snapshots installed')
+    const mayMove = scenario.replicas > 0 || scenario.late.length > 0
+    if (mayMove || scenario.steps.some(({ action }) => action.do === 'scale')) return
+    if (this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
+    const { commitIndex } = observer.logOf(name, partition)
+    world.events.after(LOG_DROP_US, () => {
+      const others = [...world.nodes.keys()].filter((other) => other !== name)
+      if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
+        this.#context.violate('needless-refill', `its copy of partition ${partition} was replaced without need`, name)
+    })
+  }
+
+  /**
+   * Waits for the repairs before any client reads the cold keys. Then checks the keys that the cluster cannot heal, and
+   * overwrites them. To be called when the faults have ended.
+   */
+  async settle(lost: ReadonlySet<string>): Promise<void> {
+    if (!this.#isUsed) return
+    const { world, violate } = this.#context
+    const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
+    const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
+    if (!(await this.#settles(() => unrepaired(present(), unhealable)))) return
+    // Each of them is compared a few times meanwhile.
+    if (unhealable.length > 0) await world.run(3 * (this.#context.scenario.tuning.scrubEveryMs ?? 0))
+    for (const key of this.#disputed) {
+      if (!present().some((node) => badRecordsOf(node).some((record) => keyOf(record.key) === key)))
+        violate('needless-refill', `${key} was overwritten, although no majority had the same value`)
+    }
+    for (const [at, key] of unhealable.entries()) {
+      if (this.#destroyed.has(key))
+        for (const { name } of present()) await this.#insist(() => world.node(name), 'get', key)
+      await this.#insist(() => present()[0], this.#destroyed.has(key) && at % 2 === 1 ? 'delete' : 'set', key)
+    }
+    await this.#settles(() => unrepaired(present(), []) ?? openDamage(present()))
+  }
+
+  /** Repeats a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
+  async #insist(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
+    let problem: string | undefined = `${kind} ${key} was not answered`
+    let attempt = 0
+    let isOpen = false
+    await this.#settles(() => {
+      const node = through()
+      if (problem === undefined || isOpen) return problem
+      if (node?.driver === undefined) return kind === 'get' ? undefined : problem
+      isOpen = true
+      this.#send(node, kind, key, kind === 'set' ? `healed.${attempt++}` : undefined, (answer) => {
+        isOpen = false
+        const code = answer?.kind === 'failed' ? answer.detail.code : undefined
+        const isOver = answer !== undefined && (code === undefined || (kind === 'get' && code === 'value_lost'))
+        problem = isOver ? undefined : `${kind} ${key} through ${node.name} gives ${JSON.stringify(answer)}`
+      })
+      return problem
+    }, 20)
+  }
+
+  async #settles(problem: () => string | undefined, pollMs = POLL_MS): Promise<boolean> {
+    for (let waitedMs = 0; ; waitedMs += pollMs) {
+      const found = problem()
+      if (found === undefined) return true
+      if (waitedMs >= REPAIR_MS) {
+        this.#context.violate('damage-healed', `${REPAIR_MS / 1000} s after healing, ${found}`)
+        return false
+      }
+      await this.#context.world.run(pollMs)
+    }
+  }
+}
+
+function copyOf(node: VirtualNode): Copy[] {
+  const { disk } = node
+  if (!(disk instanceof SegmentDisk) || node.isGone || node.hasDeparted) return []
+  const replicas = replicasOf(node, 0, () => false)
+  const records = new Map(replicas.flatMap((each) => each.records).map((record) => [nameOf(record.key), record]))
+  const appliedIndexes = new Map(replicas.map(({ partition, index }) => [partition, index]))
+  return [{ node, disk, records, appliedIndexes, bad: new Set(disk.badRecords().map(({ key }) => idOf(key))) }]
+}
+
+/**
+ * Harms a record, and takes that back unless all that it hits is allowed: values of whole replicas for which
+ * `isAllowed` is true, and log entries that the stored state contains.
+ */
+function tryHarm(
+  { disk, records, appliedIndexes, bad }: Copy,
+  harm: Harm,
+  { key }: DiskEntry,
+  random: Prng,
+  isAllowed: (victim: DiskEntry) => boolean
+): { readonly victims: readonly DiskEntry[]; readonly undo: () => void } | undefined {
+  const undo = disk.harm(harm, key, random)
+  if (undo === undefined) return undefined
+  const hit = disk.badRecords().filter((record) => !bad.has(idOf(record.key)))
+  const victims = hit.flatMap((record) => {
+    const own = isDataKey(record.key) ? records.get(nameOf(record.key)) : undefined
+    return own !== undefined && idOf(own.key) === idOf(record.key) ? own : []
+  })
+  const appliedCount = hit.filter((record) => {
+    const span = logRecordSpan(record)
+    return span !== undefined && span.last <= (appliedIndexes.get(span.partition) ?? 0)
+  }).length
+  if (victims.length > 0 && victims.length + appliedCount === hit.length && victims.every(isAllowed))
+    return { victims, undo }
+  undo()
+  return undefined
+}
+
+const badRecordsOf = ({ disk }: VirtualNode): DiskEntry[] =>
+  disk instanceof SegmentDisk ? disk.badRecords().filter(({ key }) => isDataKey(key)) : []
+
+function unrepaired(nodes: readonly VirtualNode[], except: readonly string[]): string | undefined {
+  for (const node of nodes) {
+    const record = badRecordsOf(node).find(({ key }) => !except.includes(keyOf(key)))
+    if (record !== undefined) return `${describeKey(record.key)} is still damaged on ${node.name}`
+  }
+  return undefined
+}
+
+function openDamage(nodes: readonly VirtualNode[]): string | undefined {
+  return nodes.length < 0 ? '' : undefined
+}
+
+const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item
