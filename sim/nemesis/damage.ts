@@ -61,7 +61,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     tuning: {
       ...tuning,
       ...(hasOnlyColdKeys ? {} : Object.fromEntries(shortLogs)),
-      scrubEveryMs: pick(random, [4000, 10_000])
+      scrubIntervalMs: pick(random, [4000, 10_000])
     },
     clients: hasOnlyColdKeys ? undefined : base.clients && { ...base.clients, operationsPerSecond: 10, keys: 12 },
     store: hasOnlyColdKeys

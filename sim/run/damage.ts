@@ -26,7 +26,7 @@ const COLD_PREFIX = 'cold-'
 /** A step tries so many records before it gives up. */
 const TRIES_MAX = 6
 /** How long a healed cluster may take to find and repair all damage, in virtual ms. */
-const REPAIR_MS = 120_000
+const REPAIR_MS = 60_000
 const POLL_MS = 500
 /** A master's disk shows within this many µs that it has dropped a part of its log. */
 const LOG_DROP_US = 3_000_000
@@ -242,7 +242,7 @@ export class Damage {
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
     if (!(await this.#settles(() => unrepaired(present(), unhealable)))) return
     // Each of them is compared a few times meanwhile.
-    if (unhealable.length > 0) await world.run(3 * (this.#context.scenario.tuning.scrubEveryMs ?? 0))
+    if (unhealable.length > 0) await world.run(3 * (this.#context.scenario.tuning.scrubIntervalMs ?? 0))
     for (const key of this.#disputed) {
       if (!present().some((node) => badRecordsOf(node).some((record) => keyOf(record.key) === key)))
         violate('needless-refill', `${key} was overwritten, although no majority had the same value`)
