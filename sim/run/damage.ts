@@ -241,10 +241,11 @@ export class Damage {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
     if (!(await this.#settles(() => unrepaired(present(), unhealable)))) return
-    // Each of them is compared a few times meanwhile.
-    if (unhealable.length > 0) await world.run(3 * (this.#context.scenario.tuning.scrubIntervalMs ?? 0))
+    await this.#settles(() => falseTolerance(present(), unhealable), POLL_MS, 'status')
+    // A wrong verdict gets the time to overwrite something.
+    if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
-      if (!present().some((node) => badRecordsOf(node).some((record) => keyOf(record.key) === key)))
+      if (!present().some((node) => hasBad(node, key)))
         violate('needless-refill', `${key} was overwritten, although no majority had the same value`)
     }
     for (const [at, key] of unhealable.entries()) {
@@ -275,12 +276,12 @@ export class Damage {
     }, 20)
   }
 
-  async #settles(problem: () => string | undefined, pollMs = POLL_MS): Promise<boolean> {
+  async #settles(problem: () => string | undefined, pollMs = POLL_MS, promise = 'damage-healed'): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += pollMs) {
       const found = problem()
       if (found === undefined) return true
       if (waitedMs >= REPAIR_MS) {
-        this.#context.violate('damage-healed', `${REPAIR_MS / 1000} s after healing, ${found}`)
+        this.#context.violate(promise, `${REPAIR_MS / 1000} s after healing, ${found}`)
         return false
       }
       await this.#context.world.run(pollMs)
@@ -328,6 +329,9 @@ function tryHarm(
 const badRecordsOf = ({ disk }: VirtualNode): DiskEntry[] =>
   disk instanceof SegmentDisk ? disk.badRecords().filter(({ key }) => isDataKey(key)) : []
 
+const hasBad = (node: VirtualNode, key: string): boolean =>
+  badRecordsOf(node).some((record) => keyOf(record.key) === key)
+
 function unrepaired(nodes: readonly VirtualNode[], except: readonly string[]): string | undefined {
   for (const node of nodes) {
     const record = badRecordsOf(node).find(({ key }) => !except.includes(keyOf(key)))
@@ -337,7 +341,19 @@ function unrepaired(nodes: readonly VirtualNode[], except: readonly string[]): s
 }
 
 function openDamage(nodes: readonly VirtualNode[]): string | undefined {
-  return nodes.length < 0 ? '' : undefined
+  for (const { name, driver } of nodes) {
+    const { damagedBuckets = 0, differingBuckets = 0, lostValues = 0 } = driver?.status().integrity ?? {}
+    if (damagedBuckets + differingBuckets + lostValues > 0)
+      return `all is repaired, but ${name} reports ${JSON.stringify({ damagedBuckets, differingBuckets, lostValues })}`
+  }
+  return undefined
+}
+
+/** Finds a node that says that another may fail, although no two copies of one of these keys are good. */
+function falseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
+  const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)
+  const node = nodes.find(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)
+  return key === undefined || node === undefined ? undefined : `${node.name} counts the bad copies of ${key} as whole`
 }
 
 const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item
