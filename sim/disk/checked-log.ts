@@ -14,6 +14,7 @@ import type {
   ValueHead
 } from '../../src/ports/index.js'
 import type { SegmentLog } from '../../src/disk/log/index.js'
+import { only } from './byte-map.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
 import { ReadFaults } from './read-faults.js'
@@ -45,8 +46,6 @@ export interface LogHost {
 
 const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
   one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
-
-const only = (key: Uint8Array): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
 const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): DiskEntry => ({
   key,

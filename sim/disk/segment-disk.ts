@@ -53,7 +53,7 @@ export class SegmentDisk extends VirtualDisk {
   /** Undefined until a log has opened the database. */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
-  /** The log of `#process`. */
+  /** The log of `#process`. While there is none, one that only `badRecords` reads. */
   #log: SegmentLog | undefined
   /** Once this is true, reads may fail as `corrupt`. */
   #isHarmed = false
@@ -189,9 +189,9 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /** The holes, and the records that cannot be read as they were written. */
-  badRecords(): DiskEntry[] {
-    const log = this.#isHarmed ? (this.#log ?? this.#openLog()) : undefined
-    return (this.#model?.entries(EVERYTHING) ?? []).filter(({ key, value }) => {
+  badRecords(range = EVERYTHING): DiskEntry[] {
+    const log = this.#isHarmed ? (this.#log ??= this.#openLog()) : undefined
+    return (this.#model?.entries(range) ?? []).filter(({ key, value }) => {
       if (isDataKey(key) && isHole(value)) return true
       const found = log === undefined ? value : attempt(() => log.get(key))
       return !(found instanceof Uint8Array) || Buffer.compare(found, value) !== 0

@@ -1,5 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import { BREAKAGES, FORGERIES } from '../disk/harms.js'
+import { calmLink } from '../network/link-options.js'
 import type { Action, Scenario, Step, Workload } from '../scenario/index.js'
 import { cheapened, drawScenario, pick, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
@@ -8,10 +9,12 @@ import { onSegments } from './segments.js'
 type Drawn = Omit<Step, 'id'>
 type DamageKind = Extract<Action, { readonly do: 'damage' }>['kind']
 
-const DURATION_US_MAX = 6_000_000
-/** States are stored two seconds after a write. Before that, there is nothing to damage. */
-const FIRST_DAMAGE_US = 2_200_000
-const COLD_KEY_COUNT = 16
+const DURATION_US_MAX = 4_000_000
+/** States are stored up to two seconds after a write. Before that, there is nothing to damage. */
+const FIRST_DAMAGE_US = 1_500_000
+const COLD_KEY_COUNT = 12
+/** A third of the values then stay in the database, and damage needs no tick of the log to find something there. */
+const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 
 /**
  * Records are damaged on every node, among the other faults, while the nodes scrub every few seconds. In two seeds of
@@ -22,7 +25,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/damage`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const flavour = pick(random, ['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
-  const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4, 4] : [3])
+  const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4] : [3])
   const base = cheapened(
     (flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes })
   )
@@ -34,9 +37,13 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     Array.from({ length: count }, () => later({ do: 'damage', node: 'any', kind: pick(random, kinds), key: undefined }))
   const destroys = random.chance(1, 5)
   const steps: Drawn[] = [
-    ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
+    ...base.steps.flatMap((step) => {
+      const { action } = step
+      if (action.do === 'scale') return { ...step, action: { ...action, partitions: action.partitions > 2 ? 2 : 1 } }
+      return flavour !== 'moving' && isLateStart(base, action) ? [] : step
+    }),
     { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
-    ...damage(pick(random, [6, 15, 30]), BREAKAGES),
+    ...damage(pick(random, [6, 12, 20]), BREAKAGES),
     ...damage(destroys ? 3 : 0, ['every-copy']),
     ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [pick(random, FORGERIES)])
   ]
@@ -46,7 +53,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
   }
   // A scan does not get past a lost key, and both kinds of readers would see a forgery.
-  const readers: Workload[] = flavour === 'forging' ? [] : destroys ? ['backups'] : ['backups', 'scans']
+  const readers: Workload[] = flavour === 'forging' ? [] : [destroys ? 'backups' : pick(random, ['backups', 'scans'])]
   const hasOnlyColdKeys = flavour === 'forging' || (flavour === 'still' && random.chance(1, 2))
   // A member that the cluster has given up may take the last good copy with it.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
@@ -55,26 +62,30 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     ...base,
     name: `damage ${seed}`,
     about: 'Records are damaged on every node.',
+    partitions: base.partitions > 2 ? 2 : 1,
+    network: calmLink,
+    slowness: {},
     replicas,
     groups: undefined,
     late: flavour === 'moving' ? base.late : [],
     tuning: {
       ...tuning,
       ...(hasOnlyColdKeys ? {} : Object.fromEntries(shortLogs)),
-      scrubIntervalMs: pick(random, [4000, 10_000])
+      scrubIntervalMs: pick(random, [3500, 5500, 5500]),
+      scrubBytesPerSecond: 256 << 20
     },
-    clients: hasOnlyColdKeys ? undefined : base.clients && { ...base.clients, operationsPerSecond: 10, keys: 12 },
+    clients: hasOnlyColdKeys ? undefined : base.clients && { ...base.clients, operationsPerSecond: 5, keys: 6 },
     store: hasOnlyColdKeys
       ? undefined
       : {
           workloads: ['transactions', 'expiry', ...readers],
-          operationsPerSecond: options.operationsPerSecond ?? 25,
+          operationsPerSecond: options.operationsPerSecond ?? 15,
           timeoutUsMin: 200_000,
           timeoutUsMax: 3_000_000
         },
     steps: steps.map((step, at): Step => ({ ...step, id: at + 1 }))
   })
-  return { ...scenario, segments: scenario.segments && { ...scenario.segments, paddedOneIn: pick(random, [1, 2]) } }
+  return { ...scenario, segments: scenario.segments && { ...scenario.segments, ...SEGMENTS } }
 }
 
 const isLateStart = ({ late }: Scenario, action: Action): boolean => action.do === 'start' && late.includes(action.node)

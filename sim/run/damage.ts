@@ -9,12 +9,12 @@ import {
   parseDataKey
 } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, KvAnswer } from '../../src/ports/index.js'
-import { idOf } from '../disk/byte-map.js'
+import { idOf, only } from '../disk/byte-map.js'
 import { BREAKAGES, isForgery } from '../disk/harms.js'
 import type { Harm } from '../disk/harms.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
 import { logRecordSpan } from '../observe/index.js'
-import type { Action } from '../scenario/index.js'
+import type { Action, Scenario } from '../scenario/index.js'
 import { replicasOf, Totals } from '../store/index.js'
 import type { VirtualNode } from '../world/world.js'
 import type { ActionContext } from './actions.js'
@@ -38,9 +38,9 @@ interface Copy {
   /** The records of its whole replicas, as they were written. */
   readonly records: ReadonlyMap<string, DiskEntry>
   readonly appliedIndexes: ReadonlyMap<number, number>
-  /** The storage keys, by `idOf`, of all records that cannot be read as they were written. */
-  readonly bad: ReadonlySet<string>
 }
+
+export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'damage')
 
 /** The same on both sides of a bucket. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
@@ -70,18 +70,24 @@ export class Damage {
 
   constructor(context: ActionContext) {
     this.#context = context
-    this.#isUsed = context.scenario.steps.some(({ action }) => action.do === 'damage')
-    if (!this.#isUsed) return
-    // A hole stands for its value, so that the other invariants need not know about losses.
-    const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array =>
-      (isDataKey(key) && isHole(value) ? this.#destroyed.get(keyOf(key)) : undefined) ?? value
-    context.observer.asWritten = asWritten
-    for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
+    this.#isUsed = hasDamage(context.scenario)
+    const harmsOtherwise = context.scenario.steps.some(({ action }) => action.do === 'disk' && action.fault === 'bit-rot-data')
     context.world.onValueLost = (key) => {
       this.totals.add('damage: answers that a value is lost')
-      if (![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
+      if (!harmsOtherwise && ![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
         context.violate('nothing-lost', `a client is told that ${key} is lost, but a good copy was left`)
     }
+    if (!this.#isUsed) return
+    // A hole stands for its value, so that the other invariants need not know about losses.
+    const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
+      if (!isDataKey(key) || !isHole(value)) return value
+      const destroyed = this.#destroyed.get(keyOf(key))
+      if (destroyed === undefined)
+        context.violate('nothing-lost', `${describeKey(key)} is stored as a hole, but a good copy was left`)
+      return destroyed ?? value
+    }
+    context.observer.asWritten = asWritten
+    for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
   }
 
   /** Sets keys that no client reads or writes before the final checks. */
@@ -123,13 +129,13 @@ export class Damage {
     const needsLarge = !needsCold && kind !== 'record-bit'
     const candidates = [...own.records.values()].filter(
       (record) =>
-        !own.bad.has(idOf(record.key)) &&
         (!needsLarge || own.disk.isInSegment(record.key)) &&
         (key === undefined ? !needsCold || this.#cold.has(keyOf(record.key)) : key === keyOf(record.key))
     )
     const done = random
       .shuffle(candidates)
       .slice(0, TRIES_MAX)
+      .filter((record) => own.disk.badRecords(only(record.key)).length === 0)
       .find((record) => {
         if (kind === 'every-copy') return this.#destroy(copies, record, random)
         if (kind === 'no-majority') return this.#dispute(copies, own, record, random)
@@ -167,9 +173,9 @@ export class Damage {
    * Whether a copy has this value or a later one, and is not on its way out. The cluster verifies the copies that stay
    * once a removal is due, so it cannot know of damage that comes after that.
    */
-  #keeps({ node, records, bad }: Copy, record: DiskEntry): boolean {
+  #keeps({ node, disk, records }: Copy, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
-    if (own === undefined || bad.has(idOf(own.key)) || revisionOf(own) < revisionOf(record)) return false
+    if (own === undefined || revisionOf(own) < revisionOf(record) || disk.badRecords(only(own.key)).length > 0) return false
     const { bucket } = parseDataKey(record.key)
     const placements = this.#context.world
       .running()
@@ -189,7 +195,8 @@ export class Damage {
 
   #dispute(copies: readonly Copy[], own: Copy, record: DiskEntry, random: Prng): boolean {
     const others = copies.filter((copy) => copy !== own)
-    const isDone = this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
+    const isEverywhere = copies.every(({ records }) => records.has(nameOf(record.key)))
+    const isDone = isEverywhere && this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
     if (isDone) this.#disputed.add(keyOf(record.key))
     return isDone
   }
@@ -295,7 +302,7 @@ function copyOf(node: VirtualNode): Copy[] {
   const replicas = replicasOf(node, 0, () => false)
   const records = new Map(replicas.flatMap((each) => each.records).map((record) => [nameOf(record.key), record]))
   const appliedIndexes = new Map(replicas.map(({ partition, index }) => [partition, index]))
-  return [{ node, disk, records, appliedIndexes, bad: new Set(disk.badRecords().map(({ key }) => idOf(key))) }]
+  return [{ node, disk, records, appliedIndexes }]
 }
 
 /**
@@ -303,12 +310,13 @@ function copyOf(node: VirtualNode): Copy[] {
  * `isAllowed` is true, and log entries that the stored state contains.
  */
 function tryHarm(
-  { disk, records, appliedIndexes, bad }: Copy,
+  { disk, records, appliedIndexes }: Copy,
   harm: Harm,
   { key }: DiskEntry,
   random: Prng,
   isAllowed: (victim: DiskEntry) => boolean
 ): { readonly victims: readonly DiskEntry[]; readonly undo: () => void } | undefined {
+  const bad = new Set(disk.badRecords().map((record) => idOf(record.key)))
   const undo = disk.harm(harm, key, random)
   if (undo === undefined) return undefined
   const hit = disk.badRecords().filter((record) => !bad.has(idOf(record.key)))

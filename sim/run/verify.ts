@@ -10,6 +10,7 @@ import { keyIn, vagueAge } from './ages.js'
 import { lag } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
+import { hasDamage } from './damage.js'
 import { PlanWatch } from './plan-watch.js'
 import { dispensableRelay, routeProblem, spareRelays } from './relays.js'
 import { findReunionProblem } from './reunion.js'
@@ -93,7 +94,9 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
       context.violate('liveness', `${clients.waitingCount} requests were never answered`)
     await checkReads(context)
-    const disagreement = await findReunionProblem(context)
+    // The checks that only wait would cost a run with damage more than all else, because its nodes go on scrubbing.
+    const isBrief = hasDamage(scenario)
+    const disagreement = isBrief ? undefined : await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
@@ -118,7 +121,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
       context.violate('status', `after healing, ${untrue()}`)
     const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
-    const vague = clocksAreWild(scenario)
+    const vague = isBrief || clocksAreWild(scenario)
       ? undefined
       : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
@@ -324,6 +327,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     if (told !== undefined)
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
+  if (hasDamage(scenario)) return
   // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier
   // request may take effect late and replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4

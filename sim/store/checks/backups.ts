@@ -1,6 +1,6 @@
 /** Checks the exports of backups against the model. */
 import { visible } from '../model/timelines.js'
-import { show, textOf } from '../text.js'
+import { nameOf, show, textOf } from '../text.js'
 import type { ReadExport } from '../workloads/backups.js'
 import type { Evidence } from './evidence.js'
 
@@ -22,11 +22,14 @@ export function checkExport(
   const timelines = model.timelines.all
     .filter(({ bucket }) => bucket >= first && bucket <= position.last)
     .sort((a, b) => a.bucket - b.bucket || a.database - b.database || (a.key < b.key ? -1 : 1))
+  // The run has checked that these values were destroyed.
+  const lost = new Set(keys.flatMap(({ database, key, value }) => (value ? [] : nameOf(database, textOf(key)))))
   const expected = timelines.flatMap((timeline) => {
     const item = visible(timeline.at(position.step))
+    const value = lost.has(nameOf(timeline.database, timeline.key)) ? undefined : item?.value
     return item === undefined
       ? []
-      : JSON.stringify([timeline.bucket, timeline.database, timeline.key, item.value, item.expiresAtMs])
+      : JSON.stringify([timeline.bucket, timeline.database, timeline.key, value, item.expiresAtMs])
   })
   const found = keys.map(({ bucket, database, key, value, expiresAtMs }) =>
     JSON.stringify([bucket, database, textOf(key), value && textOf(value), expiresAtMs])

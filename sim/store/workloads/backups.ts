@@ -6,6 +6,7 @@ import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
 import type { ExportAnswer, ExportRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
+import { textOf } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 
@@ -41,7 +42,9 @@ function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) 
             return over()
           }
           if (page?.kind !== 'page') return stage.isClosing ? over() : read(cursor)
-          keys.push(...decodeSavedKeys(page.keys))
+          const saved = decodeSavedKeys(page.keys)
+          for (const { key, value } of saved) if (value === undefined) stage.world.onValueLost(textOf(key))
+          keys.push(...saved)
           if (page.cursor !== undefined) return read(page.cursor)
           readExports.push({ calledUs, bucket, held, keys })
           ask({ step: 'release', id: held.id }, over)
