@@ -96,7 +96,8 @@ export function encodeHole(
 }
 
 /** Whether a record says that it is a hole. Does not verify the checksum. */
-export const isHole = (record: Uint8Array): boolean => ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_HOLE) !== 0
+export const isHole = (record: Uint8Array): boolean =>
+  ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_MASK & ~LAYOUT_EXPIRING) === LAYOUT_HOLE
 
 /**
  * The head of a whole record or a hole, after verifying its checksum. For a hole, that of the record it stands for.
