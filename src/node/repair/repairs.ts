@@ -77,6 +77,8 @@ interface Attempt {
   readonly undecided: Set<MemberId>
   /** A member's hole with the head that the record here lacks. */
   hole: Uint8Array | undefined
+  /** Whole records that could not be judged without a head. One may fit the head of `hole`. */
+  readonly unmatched: Uint8Array[]
 }
 
 const OVERWRITTEN: Fetched = { kind: 'overwritten' }
@@ -314,7 +316,15 @@ export class Repairs implements RecordRepairs {
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
     const asked = isFirst ? [present[id % present.length] as MemberId] : present
     const silent = new Set(isFirst ? asked : members)
-    job.attempt = { id, atMs: nowMs, isComplete: !isFirst, silent, undecided: new Set(), hole: undefined }
+    job.attempt = {
+      id,
+      atMs: nowMs,
+      isComplete: !isFirst,
+      silent,
+      undecided: new Set(),
+      hole: undefined,
+      unmatched: []
+    }
     job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
     this.#conclude(job)
     return asked.map((member) => cluster.peerOf(member) as PeerId)
@@ -373,6 +383,9 @@ export class Repairs implements RecordRepairs {
     attempt.silent.delete(member)
     if (meaning === 'same' && record !== undefined && headOf(storageKey, record) !== undefined)
       attempt.hole = Buffer.from(record)
+    if (damage !== undefined && damage.remains.head === undefined)
+      for (const copy of [record, older])
+        if (copy && isWhole(storageKey, copy)) attempt.unmatched.push(Buffer.from(copy))
     const isUnclear = meaning === 'unclear' && this.#node.turn.nowMs < job.beganMs + UNCLEAR_MS
     if (meaning === 'ahead' || meaning === 'later' || isUnclear) attempt.undecided.add(member)
     else attempt.undecided.delete(member)
@@ -409,7 +422,11 @@ export class Repairs implements RecordRepairs {
     }
     const { remains } = damage
     const hole = holeFor(this.#storageKey(job), remains)
-    if (remains.head === undefined && attempt.hole !== undefined) this.#write(job, attempt.hole)
+    if (remains.head === undefined && attempt.hole !== undefined) {
+      const key = this.#storageKey(job)
+      const withHead = remainsOf({ key, bytes: attempt.hole, reason: '' })
+      this.#write(job, restored(key, withHead, attempt.unmatched) ?? attempt.hole)
+    }
     // A record with a head stays as it is, so that a missing file can be put back.
     else if (hole !== undefined) {
       const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
