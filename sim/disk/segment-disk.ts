@@ -177,6 +177,13 @@ export class SegmentDisk extends VirtualDisk {
     return stored !== undefined && isReference(stored)
   }
 
+  /** Whether a value that is in a segment cannot be read, and neither can its head. */
+  hasOnlyKey(key: Uint8Array): boolean {
+    const { length } = this.#model?.get(key) ?? []
+    const found = attempt(() => (this.#log ??= this.#openLog()).peek(key))
+    return found instanceof DiskError || (found instanceof Uint8Array && found.length !== length)
+  }
+
   /** @returns a function that takes the harm back, or undefined if this harm does not apply to the record */
   harm(harm: Harm, key: Uint8Array, random: Prng): (() => void) | undefined {
     const value = this.get(key)

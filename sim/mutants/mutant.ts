@@ -20,6 +20,7 @@ export type MutantArea =
   | 'determinism'
   | 'store'
   | 'access'
+  | 'damage'
 
 /** One change of one source file. */
 export interface Edit {

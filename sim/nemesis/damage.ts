@@ -1,7 +1,7 @@
 import { Prng } from '../../src/base/index.js'
 import { BREAKAGES, FORGERIES } from '../disk/harms.js'
 import { calmLink } from '../network/link-options.js'
-import type { Action, Scenario, Step, Workload } from '../scenario/index.js'
+import type { Action, Scenario, Step } from '../scenario/index.js'
 import { cheapened, drawScenario, pick, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments } from './segments.js'
@@ -53,8 +53,8 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
   }
   // A scan does not get past a lost key, and both kinds of readers would see a forgery.
-  const readers: Workload[] = flavour === 'forging' ? [] : [destroys ? 'backups' : pick(random, ['backups', 'scans'])]
-  const hasOnlyColdKeys = flavour === 'forging' || (flavour === 'still' && random.chance(1, 2))
+  const reader = destroys ? 'backups' : pick(random, ['backups', 'scans'] as const)
+  const hasStore = flavour !== 'forging' && random.chance(2, 5)
   // A member that the cluster has given up may take the last good copy with it.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
   const shortLogs = Object.entries({ logRetainBytes, logBytesMin, logBytesMax }).filter(([, bytes]) => bytes)
@@ -70,15 +70,15 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     late: flavour === 'moving' ? base.late : [],
     tuning: {
       ...tuning,
-      ...(hasOnlyColdKeys ? {} : Object.fromEntries(shortLogs)),
+      ...(flavour === 'moving' && random.chance(1, 2) ? Object.fromEntries(shortLogs) : {}),
       scrubIntervalMs: pick(random, [3500, 5500, 5500]),
       scrubBytesPerSecond: 256 << 20
     },
-    clients: hasOnlyColdKeys ? undefined : base.clients && { ...base.clients, operationsPerSecond: 5, keys: 6 },
-    store: hasOnlyColdKeys
+    clients: hasStore || flavour !== 'moving' ? undefined : base.clients && { ...base.clients, operationsPerSecond: 5, keys: 6 },
+    store: !hasStore
       ? undefined
       : {
-          workloads: ['transactions', 'expiry', ...readers],
+          workloads: ['transactions', 'expiry', reader],
           operationsPerSecond: options.operationsPerSecond ?? 15,
           timeoutUsMin: 200_000,
           timeoutUsMax: 3_000_000

@@ -60,7 +60,7 @@ export class Damage {
   readonly #destroyed = new Map<string, Uint8Array>()
   /** Keys that are different on every node. */
   readonly #disputed = new Set<string>()
-  /** Keys of which any copy was ever harmed, and whether by a forgery. */
+  /** Keys of which any copy was ever harmed, and whether they must get no further harm. */
   readonly #harmed = new Map<string, boolean>()
   /** Nodes that have had a forgery which the others outvote. */
   readonly #outvoted = new Set<string>()
@@ -152,7 +152,9 @@ export class Damage {
     const keepersOf = (victim: DiskEntry): Copy[] => copies.filter((copy) => copy !== own && this.#keeps(copy, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      if (!isForged) return this.#harmed.get(key) !== true && !this.#destroyed.has(key) && keepersOf(victim).length > 0
+      // Without a head or a checksum, the last good copy is of use only if its node is not behind the logs.
+      const keepersMin = own.disk.hasOnlyKey(victim.key) ? 2 : 1
+      if (!isForged) return this.#harmed.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
       const holders = copies.filter(({ records }) => records.has(nameOf(victim.key)))
       return !this.#harmed.has(key) && 2 * honest.length > holders.length

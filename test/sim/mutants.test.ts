@@ -40,6 +40,7 @@ const AREAS = [
   'fitness',
   'store',
   'access',
+  'damage',
   'determinism'
 ]
 

@@ -2,6 +2,7 @@ import type { Mutant } from '../mutant.js'
 import { accessMutants } from './access.js'
 import { attendanceMutants } from './attendance.js'
 import { commitMutants } from './commit.js'
+import { damageMutants } from './damage.js'
 import { determinismMutants } from './determinism.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
@@ -53,6 +54,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...fitnessMutants,
   ...storeMutants,
   ...accessMutants,
+  ...damageMutants,
   ...determinismMutants
 ]
 
