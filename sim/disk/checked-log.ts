@@ -223,7 +223,7 @@ export class CheckedLog implements OpenDisk {
             // Heads are small, so more of them may fit into a read.
             this.#compare(
               'a range read',
-reads[at] as RangeRead,
+              reads[at] as RangeRead,
               given,
               unlimited
                 ?.slice(0, Math.max(given.length, entries.length))
@@ -261,7 +261,8 @@ reads[at] as RangeRead,
   }
 
   #checked(key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
-    if (!isSame(found, model.get(key)) && !this.#host.isAltered(only(key))) this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
+    if (!isSame(found, model.get(key)) && !this.#host.isAltered(only(key)))
+      this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
     return found
   }
 

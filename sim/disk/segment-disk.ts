@@ -149,9 +149,12 @@ export class SegmentDisk extends VirtualDisk {
   #scan(log: SegmentLog, range: KeyRange): RangeEntry[] {
     const outcomes: Array<readonly RangeResult[] | DiskError> = []
     this.#isScanning = true
-    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT, givesDamage: this.#isHarmed }], (outcome) => {
-      outcomes.push(outcome)
-    })
+    log.readRanges(
+      [{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT, givesDamage: this.#isHarmed }],
+      (outcome) => {
+        outcomes.push(outcome)
+      }
+    )
     this.#isScanning = false
     const [outcome] = outcomes
     assert(outcome !== undefined, 'a scan has waited for something')

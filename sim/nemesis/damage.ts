@@ -74,7 +74,10 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
       scrubIntervalMs: pick(random, [3500, 5500, 5500]),
       scrubBytesPerSecond: 256 << 20
     },
-    clients: hasStore || flavour !== 'moving' ? undefined : base.clients && { ...base.clients, operationsPerSecond: 5, keys: 6 },
+    clients:
+      hasStore || flavour !== 'moving'
+        ? undefined
+        : base.clients && { ...base.clients, operationsPerSecond: 5, keys: 6 },
     store: !hasStore
       ? undefined
       : {

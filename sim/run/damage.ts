@@ -71,7 +71,9 @@ export class Damage {
   constructor(context: ActionContext) {
     this.#context = context
     this.#isUsed = hasDamage(context.scenario)
-    const harmsOtherwise = context.scenario.steps.some(({ action }) => action.do === 'disk' && action.fault === 'bit-rot-data')
+    const harmsOtherwise = context.scenario.steps.some(
+      ({ action }) => action.do === 'disk' && action.fault === 'bit-rot-data'
+    )
     context.world.onValueLost = (key) => {
       this.totals.add('damage: answers that a value is lost')
       if (!harmsOtherwise && ![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
@@ -177,7 +179,8 @@ export class Damage {
    */
   #keeps({ node, disk, records }: Copy, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
-    if (own === undefined || revisionOf(own) < revisionOf(record) || disk.badRecords(only(own.key)).length > 0) return false
+    if (own === undefined || revisionOf(own) < revisionOf(record) || disk.badRecords(only(own.key)).length > 0)
+      return false
     const { bucket } = parseDataKey(record.key)
     const placements = this.#context.world
       .running()
@@ -198,7 +201,8 @@ export class Damage {
   #dispute(copies: readonly Copy[], own: Copy, record: DiskEntry, random: Prng): boolean {
     const others = copies.filter((copy) => copy !== own)
     const isEverywhere = copies.every(({ records }) => records.has(nameOf(record.key)))
-    const isDone = isEverywhere && this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
+    const isDone =
+      isEverywhere && this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
     if (isDone) this.#disputed.add(keyOf(record.key))
     return isDone
   }

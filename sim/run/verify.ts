@@ -121,9 +121,10 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
       context.violate('status', `after healing, ${untrue()}`)
     const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
-    const vague = isBrief || clocksAreWild(scenario)
-      ? undefined
-      : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
+    const vague =
+      isBrief || clocksAreWild(scenario)
+        ? undefined
+        : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
     for (const name of compared) {
       const unstoredBytes = (): number => world.node(name).driver?.status().storage.unstoredBytes ?? 0

@@ -104,7 +104,9 @@ function checkOf(sizes: Sizes, node: fc.Arbitrary<string>): fc.Arbitrary<Check> 
   )
 }
 
-/** Any action except `restore` and `damage`, which need a disk image or segments and are tested by the scenario files. */
+/**
+ * Any action except `restore` and `damage`, which need a disk image or segments and are tested by the scenario files.
+ */
 function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   const node = selectorOf(sizes, hasIt)
   const nodes = fc.array(node, { maxLength: 4 })

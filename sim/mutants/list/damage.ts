@@ -1,0 +1,118 @@
+import { lines } from '../mutant.js'
+import type { Mutant } from '../mutant.js'
+
+const KIND = { area: 'damage', scenarioKind: 'damage' } as const
+const EQUAL = 'all replicas end equal'
+const NOT_LOST = 'a value with a good copy is not lost'
+const REPAIRS = 'src/node/repair/repairs.ts'
+const HASH = { ...KIND, breaks: EQUAL, file: 'src/node/scrub/bucket-hash.ts' }
+
+/** Bugs in how damage is found and repaired, and how the last good copy is kept. */
+export const damageMutants: readonly Mutant[] = [
+  {
+    ...KIND,
+    id: 'state-machine-diverges-once',
+    about: 'One replica applies one write with other bytes, and stores them with a valid checksum.',
+    breaks: 'replicas with the same applied index have the same state',
+    file: 'src/node/replicas/kv-machine.ts',
+    find: '      const unstored = overlay.put(write)',
+    replace: lines(
+      '      const wrong = hasDiverged ? undefined : write.value',
+      '      hasDiverged ||= wrong !== undefined',
+      '      const unstored = overlay.put(wrong ? { ...write, value: { ...wrong, value: wrong.value.map((byte) => byte ^ 1) } } : write)'
+    ),
+    more: [
+      {
+        file: 'src/node/replicas/kv-machine.ts',
+        find: 'export interface KvMachineParts {',
+        replace: lines('let hasDiverged = false', 'export interface KvMachineParts {')
+      }
+    ],
+    seedsMax: 5
+  },
+  {
+    ...HASH,
+    id: 'hash-omits-values',
+    about: 'Replicas are compared without the bytes of their values.',
+    find: '    add(stored.value)\n',
+    replace: '',
+    seedsMax: 40
+  },
+  {
+    ...HASH,
+    id: 'hash-omits-revisions',
+    about: 'Replicas are compared without their revisions.',
+    find: 'writeDoubleBE(stored.revision, size)',
+    replace: 'writeDoubleBE(0, size)',
+    seedsMax: 40
+  },
+  {
+    ...HASH,
+    id: 'hash-omits-expiry',
+    about: 'Replicas are compared without the times at which their keys expire.',
+    find: 'stored.expiresAtMs ?? -1',
+    replace: '-1',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'one-hash-is-a-majority',
+    about: 'If all copies of a bucket differ, the first one replaces the others.',
+    breaks: 'without a majority nothing is overwritten',
+    file: 'src/node/scrub/verdict.ts',
+    find: '2 * cast.filter((other) => other === hash).length > voters.length',
+    replace: '3 * cast.filter((other) => other === hash).length >= voters.length',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'scrub-repairs-nothing',
+    about: 'The scrubber passes over damaged records without reporting them.',
+    breaks: 'damage is repaired although no client reads it',
+    file: 'src/node/scrub/walk.ts',
+    find: "    worsen(reading, 'repaired')\n",
+    replace: "    worsen(reading, 'repaired')\n    if (key.length > 0) return false\n",
+    liveness: true,
+    seedsMax: 10
+  },
+  {
+    ...KIND,
+    id: 'repair-takes-a-refill',
+    about: 'A replica that has fetched a good copy of a record replaces its whole state all the same.',
+    breaks: 'only damage that cannot be bounded costs the whole replica',
+    file: REPAIRS,
+    find: '        this.counts.repaired++\n',
+    replace: '        this.counts.repaired++\n        holderOf(this.#node, job.bucket)?.readFailed(job.reason)\n',
+    seedsMax: 10
+  },
+  {
+    ...KIND,
+    id: 'lost-after-one-answer',
+    about: 'A value counts as lost if the first member that is asked has no good copy.',
+    breaks: NOT_LOST,
+    file: REPAIRS,
+    find: 'if (!attempt.isComplete) return this.#hurry(job)',
+    replace: '',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'removal-without-verifying',
+    about: 'A master removes a member without making sure that another copy is whole.',
+    breaks: NOT_LOST,
+    file: 'src/node/coordinator/removals.ts',
+    find: 'storedBytes === 0) return true',
+    replace: 'storedBytes >= 0) return true',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'faulty-copy-counts-as-whole',
+    about: 'A copy with lost or differing values counts towards the tolerance.',
+    breaks: 'the reported tolerance is true',
+    file: 'src/node/coordinator/tolerance.ts',
+    find: ' && !unusable.includes(member) && !isFaulty(partition, member)',
+    replace: ' && !unusable.includes(member)',
+    seedsMax: 40
+  }
+]
