@@ -24,16 +24,6 @@ suite('a scrub that is asked for', ({ test }) => {
     expect.is(valueOn(world, 'b', 'x'), 'good')
   })
 
-  test('lists a value without a good copy as lost, until it is set again', async () => {
-    const world = await filled('abc')
-    for (const name of 'abc') world.node(name).disk.corrupt(recordOn(world, name, 'x').key, 70)
-    expect.equal(findingsOf(await scrub(world)), ['a damaged lost x', 'b damaged lost x', 'c damaged lost x'])
-    expect.is((await world.set('a', 'x', 'new')).kind, 'set')
-    await world.run(1000)
-    const members = await scrub(world)
-    expect.equal([findingsOf(members), members.map(({ progress }) => progress?.damagedCount)], [[], [0, 0, 0]])
-  })
-
   for (const [role, value] of [
     ['slave', 'evil'],
     ['master', 'evil'],
@@ -56,13 +46,6 @@ suite('a scrub that is asked for', ({ test }) => {
     for (const name of 'abc') for (const key of KEYS) expect.is(valueOn(world, name, key), 'good')
   })
 
-  test('overwrites nothing if each copy is wrong in another bucket', async () => {
-    const world = await filled('abc')
-    for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')
-    expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open', 'c differing open'])
-    for (const [at, key] of KEYS.entries()) expect.is(valueOn(world, 'abc'.charAt(at), key), 'evil')
-  })
-
   test('overwrites nothing if two replicas differ, and still knows that after a restart', async () => {
     const world = await filled('abc')
     world.crash('c')
@@ -77,22 +60,6 @@ suite('a scrub that is asked for', ({ test }) => {
     world.start('c')
     expect.ok(await world.until(() => integrityOf(world, 'b').differingBuckets === 0, 30_000))
     expect.is(valueOn(world, 'b', 'x'), 'good')
-  })
-
-  test('ends although the master is lost meanwhile', async () => {
-    const world = await filled('abc')
-    const master = nodeWith(world, 'master')
-    const members = await scrub(world, () => world.crash(master))
-    for (const { name, progress } of members) expect.is(progress?.uncomparedCount, name === master ? undefined : 0)
-  })
-
-  test('reads a partition that has no master, and compares it once it has one', async () => {
-    const world = await filled('abc')
-    for (const name of 'bc') world.crash(name)
-    expect.is((await scrub(world))[0]?.progress?.uncomparedCount, 1024)
-    const { readBytes } = integrityOf(world, 'a')
-    world.start('b')
-    expect.ok(await world.until(() => integrityOf(world, 'a').readBytes > readBytes, 30_000))
   })
 
   test('writes each damaged record outside the buckets again, or drops it', async () => {

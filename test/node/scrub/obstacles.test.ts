@@ -1,0 +1,79 @@
+import { expect, suite } from '../../harness.js'
+import { ask } from '../scaling-world.js'
+import { filled, findingsOf, forge, integrityOf, KEYS, nodeWith, recordOn, scrub, valueOn } from './scrub-world.js'
+
+suite('the background scrub', ({ test }) => {
+  test('comes round on a node that restarts more often than its period', async () => {
+    const world = await filled('a', 30_000)
+    expect.is(integrityOf(world, 'a').readBytes, 0, 'a new copy is not due')
+    world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
+    for (let count = 0; count < 6 && integrityOf(world, 'a').found === 0; count++) {
+      world.crash('a')
+      world.start('a')
+      await world.run(8000)
+    }
+    expect.is(integrityOf(world, 'a').found, 1)
+  })
+
+  test('goes on while a slave is down, and compares that one when it is back', async () => {
+    const world = await filled('abc', 10_000)
+    world.crash('c')
+    await forge(world, 'c', 'x', 'evil')
+    await world.run(25_000)
+    expect.ok(integrityOf(world, 'a').ageMs < 15_000)
+    world.start('c')
+    expect.ok(await world.until(() => world.node('c').driver?.status().integrity.refills === 1, 8000))
+    await world.run(2000)
+    expect.is(valueOn(world, 'c', 'x'), 'good')
+  })
+
+  test('finds no difference while keys change, and partitions split and merge', async () => {
+    const world = await filled('abc', 300, 2)
+    for (const partitions of [4, 1]) {
+      expect.is(await ask(world, 'a', partitions), undefined)
+      for (let at = 0; at < 20 || world.node('a').driver?.partitions().length !== partitions; at++) {
+        await world.set('b', `key ${at % 50}`, `value ${at}`)
+        await world.run(200)
+      }
+    }
+    for (const name of 'abc') {
+      const { differences, readBytes } = integrityOf(world, name)
+      expect.equal([differences, readBytes > 0], [0, true])
+    }
+  })
+})
+
+suite('a scrub that is asked for', ({ test }) => {
+  test('overwrites nothing if each copy is wrong in another bucket', async () => {
+    const world = await filled('abc')
+    for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')
+    expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open', 'c differing open'])
+    for (const [at, key] of KEYS.entries()) expect.is(valueOn(world, 'abc'.charAt(at), key), 'evil')
+  })
+
+  test('ends although the master is lost meanwhile', async () => {
+    const world = await filled('abc')
+    const master = nodeWith(world, 'master')
+    const members = await scrub(world, () => world.crash(master))
+    for (const { name, progress } of members) expect.is(progress?.uncomparedCount, name === master ? undefined : 0)
+  })
+
+  test('reads a partition that has no master, and compares it once it has one', async () => {
+    const world = await filled('abc')
+    for (const name of 'bc') world.crash(name)
+    expect.is((await scrub(world))[0]?.progress?.uncomparedCount, 1024)
+    const { readBytes } = integrityOf(world, 'a')
+    world.start('b')
+    expect.ok(await world.until(() => integrityOf(world, 'a').readBytes > readBytes, 30_000))
+  })
+
+  test('lists a value without a good copy as lost, until it is set again', async () => {
+    const world = await filled('abc')
+    for (const name of 'abc') world.node(name).disk.corrupt(recordOn(world, name, 'x').key, 70)
+    expect.equal(findingsOf(await scrub(world)), ['a damaged lost x', 'b damaged lost x', 'c damaged lost x'])
+    expect.is((await world.set('a', 'x', 'new')).kind, 'set')
+    await world.run(1000)
+    const members = await scrub(world)
+    expect.equal([findingsOf(members), members.map(({ progress }) => progress?.damagedCount)], [[], [0, 0, 0]])
+  })
+})
