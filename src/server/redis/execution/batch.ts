@@ -248,8 +248,10 @@ export class Batch {
   }
 
   #failed({ detail }: TransactionAnswer & { readonly kind: 'failed' }): void {
-    const isTooMuch = detail.code === 'batch_too_large' || detail.code === 'disk_full' // deletes pass a full disk
-    this.#done(isTooMuch && this.#jobs.length > 1 ? this.#half : { kind: 'failed', reply: failureReply(detail) })
+    // Deletes pass a full disk, and a lost value concerns only the commands that read it.
+    const maySpareSome =
+      detail.code === 'batch_too_large' || detail.code === 'disk_full' || detail.code === 'value_lost'
+    this.#done(maySpareSome && this.#jobs.length > 1 ? this.#half : { kind: 'failed', reply: failureReply(detail) })
   }
 
   /** The jobs before the impossible operation are tried without it, and then its job alone. */
