@@ -31,8 +31,10 @@ const STEP_BYTES = MIB
 const AWAITED_BYTES_MAX = 8 * MIB
 /** A node answers with about this many bytes in one reply, and four times as many in the time of a step. */
 const REPLY_BYTES = 2 * MIB
-/** The time between two attempts doubles from the first to the second value. */
-const RETRY_MS = { min: 250, max: 30_000 }
+/** The time between two attempts doubles from the first to the second value. A reader brings it back to the first. */
+const RETRY_MS = { min: 1000, max: 30_000 }
+/** If all have answered and one may soon have a good copy, the time begins with this many ms instead. */
+const UNDECIDED_RETRY_MS = 50
 /** How long requests and replicas wait for a repair, and how long the readers of frozen states do, in ms. */
 const WAIT_MS = { present: 2000, frozen: 5000 }
 /** For this many ms after the members have answered, a lost record is not asked for again. */
@@ -169,7 +171,7 @@ export class Repairs implements RecordRepairs {
     job.waiters.push({ remains, done, untilMs: undefined })
     // A replica that has stopped since the last attempt judges the answers differently.
     if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
-    job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + 4 * RETRY_MS.min)
+    job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
   }
 
@@ -194,7 +196,7 @@ export class Repairs implements RecordRepairs {
       }
       if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) continue
       if (nowMs >= job.dueMs) due.push(job)
-      else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + 4 * RETRY_MS.min)
+      else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + RETRY_MS.min)
         awaitedBytes += sizeOf(job)
     }
     if (awaitedBytes < AWAITED_BYTES_MAX) this.#begin(due, nowMs)
@@ -414,6 +416,8 @@ export class Repairs implements RecordRepairs {
     if (!attempt.isComplete) return this.#hurry(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
     if (attempt.undecided.size > 0) {
+      job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
+      this.#wake()
       // A replica that has stopped cannot catch up, so it should not wait for that.
       const unknown = { kind: 'unknown', reason: job.reason } as const
       if (damage.sinceIndex === undefined)
