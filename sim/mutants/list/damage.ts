@@ -97,6 +97,16 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
+    id: 'repair-takes-any-version',
+    about: 'A damaged record is replaced by whichever version of it a member has.',
+    breaks: 'replicas with the same applied index have the same state',
+    file: 'src/node/repair/copies.ts',
+    find: '    if (head === undefined) {\n',
+    replace: lines('    if (copy.length > 0) return Buffer.from(copy)', '    if (head === undefined) {\n'),
+    seedsMax: 40
+  },
+  {
+    ...KIND,
     id: 'removal-without-verifying',
     about: 'A master removes a member without making sure that another copy is whole.',
     breaks: NOT_LOST,
