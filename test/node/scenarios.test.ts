@@ -322,20 +322,17 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.equal(await world.set('c', 'next', 'v', 20_000), { kind: 'set', revision: 301 })
   })
 
-  test('a flipped bit in a value is never reported as "missing", and the replica gets a new state', async () => {
+  test('a flipped bit in a value is never reported as "missing", and the record is repaired', async () => {
     const world = await three('bit rot', 1)
     await world.set('a', 'k', 'value')
     await world.run(2 * defaultTuning.lazyFlushMs)
     const key = Buffer.from('k')
     expect.ok(world.node('c').disk.corrupt(dataKey(bucketOf(key), key), 77))
     const local = await world.get('c', 'k', { consistency: 'local' })
-    expect.is(text(local), 'value', 'another replica answers')
-    expect.is(world.node('c').driver?.partitions()[0]?.role, 'installing')
-    expect.is((await world.set('b', 'k', 'next')).kind, 'set', 'the other two are a majority')
-    expect.ok(
-      await world.until(() => world.node('c').driver?.partitions()[0]?.role === 'slave', 10_000),
-      'it is complete again'
-    )
+    expect.is(text(local), 'value')
+    expect.is(world.node('c').driver?.partitions()[0]?.role, 'slave', 'it needs no refill')
+    expect.is((await world.set('c', 'k', 'next')).kind, 'set')
+    await world.run(2000)
     expect.is(text(await world.get('c', 'k', { consistency: 'local' })), 'next')
   })
 

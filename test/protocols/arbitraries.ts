@@ -401,6 +401,7 @@ const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
       'overloaded',
       'disk_full',
       'storage_failed',
+      'value_lost',
       'read_timeout',
       'stopping'
     )
@@ -440,6 +441,26 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({
     kind: fc.constantFrom('inquiry', 'inquiry-reply'),
     ids: fc.array(count, { maxLength: 40, size: 'max' })
+  }),
+  fc.record({
+    kind: fc.constant('records-request' as const),
+    id: count,
+    records: fc.array(fc.record({ bucket: anyBucket, key }), { maxLength: 4 })
+  }),
+  fc.record({
+    kind: fc.constant('records-reply' as const),
+    id: count,
+    copies: fc.array(
+      fc.record({
+        bucket: anyBucket,
+        key,
+        record: fc.option(key, { nil: undefined }),
+        isAbsent: fc.boolean(),
+        older: fc.option(key, { nil: undefined }),
+        position: fc.option(fc.record({ partition, index, term }), { nil: undefined })
+      }),
+      { maxLength: 4 }
+    )
   }),
   watchMessage
 )
