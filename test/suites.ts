@@ -102,6 +102,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   zones: row('rest', 15, acceptance('zones/main'), 'six nodes lose a zone under load, and what distance costs'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
+  damage: row(
+    'rest',
+    45,
+    acceptance('damage/main'),
+    'damaged files on real nodes, and what repairs and scrubs cost (needs iproute2)'
+  ),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
   embedded: row(
     'rest',

@@ -1,0 +1,60 @@
+import type { ScrubResult } from '../../../src/cli/output/scrub.js'
+import { eventually } from '../../process/processes.js'
+import { damageValue, pick } from './files.js'
+import { insist } from './keys.js'
+import type { Round } from './rounds.js'
+
+/** Damages large values on all three nodes. Some keep one good copy or two, and in most rounds some keep none. */
+export async function damageAllNodes({ trio, keys, random, describe }: Round): Promise<string> {
+  const { members } = trio
+  const state = pick(random, ['stopped', 'running'] as const)
+  for (let count = 0; count < 20; count++) await keys.write()
+  for (const member of members) await keys.verifyCopy(member) // all have the newest values
+  const victims = random.shuffle(keys.large)
+  const doomed = victims.splice(0, random.below(3))
+  const doomedKeys = doomed.map(([key]) => key)
+  describe(`${state}, ${doomed.length} without a good copy`, `${state}, no good copy of [${doomedKeys.join()}]`)
+
+  if (state === 'stopped') await Promise.all(members.map((member) => member.stop()))
+  for (const [at, member] of members.entries()) {
+    // One value is damaged only here, and three everywhere but here.
+    const [own, ...shared] = victims.slice(4 * at, 4 * at + 4)
+    for (const [, value] of own === undefined ? doomed : [own, ...doomed]) damageValue(member.directory, value, random)
+    for (const [, value] of shared) for (const other of trio.others(member)) damageValue(other.directory, value, random)
+  }
+  if (state === 'stopped') {
+    for (const member of members) member.start()
+    await Promise.all(members.map((member) => member.process.ready()))
+  }
+
+  const scrub = await keys.during(() => trio.command(pick(random, members), 'scrub', '--json'), doomedKeys)
+  const result = JSON.parse(scrub.out || '{}') as Partial<ScrubResult>
+  const lost = (result.lost ?? []).map(({ key = '' }) => key)
+  // A running node may still have a good copy in its memory.
+  const isListRight =
+    lost.every((key) => doomedKeys.includes(key)) && (state === 'running' || lost.length === doomed.length)
+  if (!isListRight || result.damaged?.length !== 0 || scrub.code !== (lost.length === 0 ? 0 : 1))
+    throw new Error(`scrub ended with ${scrub.code}: ${JSON.stringify({ ...result, repaired: undefined })}${scrub.err}`)
+  for (const member of members) {
+    await keys.verify(member, lost)
+    for (const key of lost) {
+      const answer = await insist([member], 'GET', `/v1/kv/${key}`)
+      const isReported = answer.body.includes('"value_lost"') && answer.body.includes(key)
+      if (!isReported && (state === 'stopped' || keys.problemOf(key, answer) !== undefined))
+        throw new Error(`through ${member.name}, the lost ${key} is ${answer.status} ${answer.body.slice(0, 200)}`)
+    }
+  }
+  if (lost.length > 0)
+    await eventually(
+      'check tells of the loss',
+      async () => (await trio.command(members[0], 'check')).code !== 0,
+      10_000
+    )
+
+  for (const key of lost) await (random.chance(1, 2) ? keys.set(key) : keys.delete(key))
+  const again = await trio.command(members[0], 'scrub')
+  if (again.code !== 0) throw new Error(`the second scrub ended with ${again.code}: ${again.out}${again.err}`)
+  await trio.untilWell()
+  for (const member of members) await keys.verifyCopy(member)
+  return lost.length > 0 ? 'reported by key' : 'healed'
+}

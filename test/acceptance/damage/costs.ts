@@ -1,0 +1,83 @@
+/** What repairs and scrubs cost. */
+import { Prng } from '../../../src/base/index.js'
+import { sizeText, tableText } from '../../../src/cli/output/text.js'
+import { each } from '../../process/processes.js'
+import { damageValue, filesOf, flipBit } from './files.js'
+import { insist, randomText } from './keys.js'
+import { outcomeOf } from './one-node.js'
+import { showProgress } from './rounds.js'
+import { Trio } from './trio.js'
+
+const LARGE_COUNT = 1000
+/** So that LevelDB's tables hold mostly values, as those of a real node do. */
+const SMALL_PER_MEGABYTE = 100
+const SHARE_MAX = 0.01
+
+/** Writes large values of so many MB in all, and a hundredth of that in small ones. @returns the first value */
+export async function fill({ members }: Trio, megabytes: number): Promise<string> {
+  const bytes = Math.min(1_000_000, Math.max(20_000, (megabytes * 1_000_000) / LARGE_COUNT))
+  const count = Math.ceil((megabytes * 1_000_000) / bytes)
+  const first = randomText(bytes)
+  await each([...Array(count).keys()], 4, async (at) => {
+    showProgress(at / count, `writing ${megabytes} MB`)
+    await insist(members, 'PUT', `/v1/kv/large-${at}`, at === 0 ? first : randomText(bytes))
+  })
+  await each([...Array(megabytes).keys()], 4, async (batch) => {
+    const operations = Array.from({ length: SMALL_PER_MEGABYTE }, (_, at) => ({
+      op: 'set',
+      key: `{${batch}}small-${at}`,
+      value: randomText(100)
+    }))
+    await insist(members, 'POST', '/v1/batch', JSON.stringify({ operations }))
+  })
+  showProgress()
+  return first
+}
+
+/**
+ * Measures the bytes that a slave receives for one wrong bit, with its start and a scrub, against those for a new copy.
+ */
+export const repairCost = (seed: number, megabytes: number, trials: number): Promise<string> =>
+  Trio.with(1, async (trio) => {
+    const random = new Prng(seed)
+    const [, , member] = trio.members
+    const value = await fill(trio, megabytes)
+    const rows: Array<{ what: string; outcome: string; bytes: number }> = []
+    const measure = async (what: string, damage: () => void | Promise<void>): Promise<(typeof rows)[number]> => {
+      showProgress(rows.length / (trials + 2), what)
+      await member.stop()
+      await damage()
+      if (member.process.exit !== undefined) member.start()
+      const exits = await trio.heal(member).catch((error: unknown) => {
+        throw Object.assign(error as Error, { details: trio.complaints })
+      })
+      const row = { what, outcome: await outcomeOf(member, exits), bytes: member.peerBytes() }
+      rows.push(row)
+      return row
+    }
+    await trio.untilWell()
+    const copy = await measure('an empty disk', () => trio.replace(member))
+    const bit = await measure('a bit in a large value', () => damageValue(member.directory, value, random))
+    if ((await insist([member], 'GET', '/v1/kv/large-0?consistency=local')).body !== value)
+      throw new Error('the repaired value is wrong')
+    for (let trial = 0; trial < trials; trial++)
+      await measure('a bit in a table', () => {
+        const tables = filesOf(member.directory, 'LevelDB table')
+        let at = random.below(tables.reduce((sum, { size }) => sum + size, 0))
+        for (const { path, size } of tables) {
+          if (at < size) return flipBit(path, at, random)
+          at -= size
+        }
+      })
+    showProgress()
+    const shareOf = (bytes: number): string => `${((100 * bytes) / copy.bytes).toFixed(2)} %`
+    console.log(
+      tableText([
+        ['DAMAGE', 'OUTCOME', 'RECEIVED', 'OF A NEW COPY'],
+        ...rows.map(({ what, outcome, bytes }) => [what, outcome, sizeText(bytes), shareOf(bytes)])
+      ])
+    )
+    const figure = `${sizeText(bit.bytes)} against ${sizeText(copy.bytes)}, ${shareOf(bit.bytes)}, with --seed ${seed}`
+    if (bit.outcome !== 'by value' || bit.bytes >= SHARE_MAX * copy.bytes) throw new Error(`${bit.outcome}: ${figure}`)
+    return figure
+  })

@@ -1,0 +1,150 @@
+import { randomBytes, randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Prng } from '../../../src/base/index.js'
+import { LARGE_VALUE_BYTES } from '../../../src/core/disk-format/index.js'
+import { ask, each, eventually, Stop } from '../../process/processes.js'
+import type { HttpAnswer } from '../../process/processes.js'
+import type { Member } from './trio.js'
+
+const KEY_COUNT = 160
+const COUNTER_COUNT = 8
+/** A quarter of the values are large, which makes 3 MB in all. The writes of a few rounds fill a segment. */
+const LARGE_BYTES_MAX = 160_000
+/** In seconds. Longer than any run. */
+const TTL = 86_400
+const WRITE_EVERY_MS = 100
+
+/** Random to its end, so that a part of it is found in the files only where this value is. */
+export const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url').slice(0, bytes)
+
+/** Sends a request to the nodes in turn until one answers it with success, or with an error that is final. */
+export async function insist(
+  through: readonly Member[],
+  method: string,
+  path: string,
+  body?: string,
+  headers: Readonly<Record<string, string>> = {}
+): Promise<HttpAnswer> {
+  let answer: HttpAnswer | undefined
+  let turn = 0
+  await eventually(`${method} ${path} is answered`, async () => {
+    answer = await ask((through[turn++ % through.length] as Member).url, method, path, body, headers)
+    if ([429, 503, 504].includes(answer.status)) throw new Error(answer.body)
+    if (method !== 'GET' && answer.status >= 300) throw new Stop(`${method} ${path}: ${answer.body}`)
+    return true
+  })
+  return answer as HttpAnswer
+}
+
+/** Writes keys, and knows what each must have. A write is repeated until it is acknowledged, so none stays in doubt. */
+export class Keys {
+  readonly #members: readonly Member[]
+  readonly #random: Prng
+  /** An undefined value: the key was deleted. */
+  readonly #expected = new Map<string, { readonly value: string | undefined; readonly expires: boolean }>()
+
+  constructor(members: readonly Member[], random: Prng) {
+    this.#members = members
+    this.#random = random
+  }
+
+  async fill(): Promise<void> {
+    await each([...Array(KEY_COUNT).keys()], 8, (at) => this.set(`key-${at}`))
+  }
+
+  /** The keys with large values, and those values. */
+  get large(): Array<readonly [key: string, value: string]> {
+    return [...this.#expected].flatMap(([key, { value = '' }]) =>
+      value.length >= LARGE_VALUE_BYTES ? [[key, value] as const] : []
+    )
+  }
+
+  async set(key: string): Promise<void> {
+    const random = this.#random
+    const value = randomText(
+      random.chance(1, 4) ? random.between(LARGE_VALUE_BYTES, LARGE_BYTES_MAX) : random.between(1, 2000)
+    )
+    const expires = random.chance(1, 4)
+    await insist(this.#shuffled(), 'PUT', `/v1/kv/${key}${expires ? `?ttl=${TTL}` : ''}`, value)
+    this.#expected.set(key, { value, expires })
+  }
+
+  async delete(key: string): Promise<void> {
+    await insist(this.#shuffled(), 'DELETE', `/v1/kv/${key}`)
+    this.#expected.set(key, { value: undefined, expires: false })
+  }
+
+  /** One write. Sums and changes of expiry read the old record on every replica. */
+  async write(spared: readonly string[] = []): Promise<void> {
+    const key = `key-${this.#random.below(KEY_COUNT)}`
+    const value = this.#expected.get(key)?.value
+    const kind = this.#random.below(10)
+    if (spared.includes(key)) return
+    if (kind === 0) return this.delete(key)
+    if (kind === 1) return this.#operate({ op: 'set', key: `brief-${key}`, value: 'v', ttl: 1 }) // for the reaper
+    if (kind === 2) {
+      await this.#operate({ op: 'expire', key, ttl: TTL })
+      this.#expected.set(key, { value, expires: value !== undefined })
+    } else if (kind === 3) {
+      const counter = `counter-${this.#random.below(COUNTER_COUNT)}`
+      await this.#operate({ op: 'add', key: counter })
+      this.#expected.set(counter, { value: `${Number(this.#expected.get(counter)?.value ?? 0) + 1}`, expires: false })
+    } else await this.set(key)
+  }
+
+  /** Writes for as long as `work` takes, except to the `spared` keys. */
+  async during<Result>(work: () => Promise<Result>, spared: readonly string[] = []): Promise<Result> {
+    let isOver = false
+    const write = async (): Promise<void> => {
+      while (!isOver) await Promise.all([this.write(spared), sleep(WRITE_EVERY_MS)])
+    }
+    const [result, writes] = await Promise.allSettled([work().finally(() => (isOver = true)), write()])
+    if (result.status === 'rejected') throw result.reason
+    if (writes.status === 'rejected') throw writes.reason
+    return result.value
+  }
+
+  /** @throws if a key is not as it was acknowledged when it is read through this node */
+  async verify(through: Member, except: readonly string[] = []): Promise<void> {
+    const keys = [...this.#expected.keys()].filter((key) => !except.includes(key))
+    await each(keys, 8, async (key) => {
+      const problem = this.problemOf(key, await insist([through], 'GET', `/v1/kv/${key}`))
+      if (problem !== undefined) throw new Error(`through ${through.name}, ${problem}`)
+    })
+  }
+
+  /** The same for the node's own copy, which may be behind for a moment. Its reads must not meet any damage. */
+  async verifyCopy(member: Member): Promise<void> {
+    const before = await member.counts()
+    await each([...this.#expected.keys()], 8, (key) =>
+      eventually(
+        `the copy of ${member.name} is right`,
+        async () => {
+          const problem = this.problemOf(key, await ask(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
+          if (problem !== undefined) throw new Error(problem)
+          return true
+        },
+        10_000
+      )
+    )
+    const after = await member.counts()
+    if (after.found > before.found || after.copies > before.copies)
+      throw new Error(`"All is well" was not true: reads have found damage on ${member.name}`)
+  }
+
+  problemOf(key: string, { status, body, headers }: HttpAnswer): string | undefined {
+    const { value, expires = false } = this.#expected.get(key) ?? {}
+    if (value === undefined ? status !== 404 : status !== 200 || body !== value)
+      return `${key} is ${status} ${body.slice(0, 200)}, but should be ${value?.slice(0, 20) ?? 'missing'}`
+    return 'x-expires-at' in headers === expires ? undefined : `${key} should ${expires ? '' : 'not '}expire`
+  }
+
+  async #operate(operation: object): Promise<void> {
+    const body = JSON.stringify({ operations: [operation] })
+    await insist(this.#shuffled(), 'POST', '/v1/batch', body, { 'idempotency-key': randomUUID() })
+  }
+
+  #shuffled(): Member[] {
+    return this.#random.shuffle([...this.#members])
+  }
+}

@@ -1,0 +1,39 @@
+import { randomInt } from 'node:crypto'
+import { Options } from '../../bench/options.js'
+import { runChecks } from '../checks.js'
+import { damageAllNodes } from './all-nodes.js'
+import { setsBesideScrub } from './beside-scrub.js'
+import { repairCost } from './costs.js'
+import { damageOneNode } from './one-node.js'
+import { playRounds } from './rounds.js'
+
+const USAGE = `npm run suite -- damage [CHECK...] [--seed N] [--verbose]    damages the files of three real nodes
+  one-node    [--rounds 100]                     any file of one node, which is stopped, killed or running
+  all-nodes   [--rounds 20]                      large values on all nodes, some without a good copy
+  repair      [--megabytes 1000] [--trials 5]    the bytes that one wrong bit costs, in a value and in a table (needs ss)
+  sets        [--pairs 8]                        the rate of sets beside the background scrub`
+
+await runChecks(USAGE, () => {
+  const options = new Options(process.argv.slice(2))
+  const seed = options.number('--seed', randomInt(1, 1_000_000))
+  const isVerbose = options.flag('--verbose')
+  const rounds = options.number('--rounds', 0)
+  const megabytes = options.number('--megabytes', 1000, { min: 20 })
+  const trials = options.number('--trials', 5, { min: 0 })
+  const pairs = options.number('--pairs', 8, { min: 2 })
+  return {
+    names: options.words(),
+    checks: {
+      'one-node': [
+        'damage to any file of one node heals, or the node stops with the remedy',
+        () => playRounds({ seed, rounds: rounds || 100, isVerbose }, damageOneNode)
+      ],
+      'all-nodes': [
+        'damage to large values on all nodes heals, or is reported by key',
+        () => playRounds({ seed, rounds: rounds || 20, isVerbose }, damageAllNodes)
+      ],
+      repair: ['one wrong bit costs less than 1 % of a new copy', () => repairCost(seed, megabytes, trials)],
+      sets: ['sets beside the background scrub keep 95 % of their rate', () => setsBesideScrub(pairs)]
+    }
+  }
+})

@@ -1,0 +1,51 @@
+import { damageAnyFile, pick, versionsOf } from './files.js'
+import type { Round } from './rounds.js'
+import type { Exit, Member } from './trio.js'
+
+const NO_COUNTS = { repaired: 0, corrected: 0, copies: 0 }
+
+/** The costliest thing that healing took. A node that runs on without a trace was hit where nothing is in use. */
+export async function outcomeOf(member: Member, exits: readonly Exit[], before = NO_COUNTS): Promise<string> {
+  if (exits.includes('crash')) return 'crash'
+  if (exits.includes('remedy')) return 'new node'
+  const { repaired, corrected, copies } = await member.counts()
+  if (copies > before.copies) return 'refill'
+  if (repaired > before.repaired) return 'by value'
+  if (corrected > before.corrected) return 'corrected'
+  return exits.length > 0 ? 'restart' : 'no loss'
+}
+
+/** Damages any file of one node, which is stopped, killed or running. `later` in an outcome: only at the next start. */
+export async function damageOneNode({ trio, keys, random, describe }: Round): Promise<string> {
+  const member = pick(random, trio.members)
+  const state = pick(random, ['stopped', 'killed', 'running'] as const)
+  const older = versionsOf(member.directory)
+  for (let count = 0; count < 20; count++) await keys.write()
+  const outcome = await keys.during(async () => {
+    if (state === 'stopped') await member.stop()
+    if (state === 'killed') await member.process.kill()
+    const before = state === 'running' ? await member.counts() : NO_COUNTS
+    const { file, damage } = damageAnyFile(member.directory, older, random)
+    describe(`${file.kind}: ${damage}`, `${state} ${member.name}, ${file.name} ${damage}`)
+    const heal = async (since = before): Promise<string> => {
+      const exits = await trio.heal(member)
+      // LevelDB maps its tables into memory, and trusts parts of them.
+      if (exits.includes('crash') && file.kind !== 'LevelDB table') throw new Error(`${member.name} has crashed`)
+      return outcomeOf(member, exits, exits.length > 0 ? NO_COUNTS : since)
+    }
+    if (state !== 'running') {
+      member.start()
+      return heal()
+    }
+    const atOnce = await heal()
+    if (atOnce === 'new node') return atOnce
+    // Open files and caches hide damage from a running process. It must not stay hidden for the next round.
+    await member.stop()
+    member.start()
+    const later = await heal(NO_COUNTS)
+    return later === 'no loss' ? atOnce : `${later} later`
+  })
+  await keys.verifyCopy(member)
+  for (const through of trio.members) await keys.verify(through)
+  return outcome
+}

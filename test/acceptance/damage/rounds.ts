@@ -1,0 +1,82 @@
+import { Prng } from '../../../src/base/index.js'
+import { barText, tableText } from '../../../src/cli/output/text.js'
+import { Keys } from './keys.js'
+import { Trio } from './trio.js'
+
+export interface Plan {
+  readonly seed: number
+  readonly rounds: number
+  /** Whether each round is printed. */
+  readonly isVerbose: boolean
+}
+
+export interface Round {
+  readonly trio: Trio
+  readonly keys: Keys
+  readonly random: Prng
+  /** Says what was damaged: its row in the table, and the details. */
+  readonly describe: (row: string, details: string) => void
+}
+
+/** Draws a progress bar, if there is a terminal. Without arguments, it clears the line. */
+export function showProgress(share?: number, text = ''): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${share === undefined ? '' : `${barText(share)} ${text}`}`)
+}
+
+/** Counts how often each outcome occurs in each row. */
+function outcomeTable(results: ReadonlyArray<readonly [row: string, outcome: string]>): string {
+  const distinct = (at: 0 | 1): string[] => [...new Set(results.map((result) => result[at]))].toSorted()
+  const count = (row: string | undefined, outcome: string): string =>
+    String(results.filter((each) => each[0] === (row ?? each[0]) && each[1] === outcome).length || '-')
+  return tableText([
+    ['', ...distinct(1)],
+    ...[...distinct(0), undefined].map((row) => [row ?? 'all', ...distinct(1).map((outcome) => count(row, outcome))])
+  ])
+}
+
+/**
+ * Plays rounds on one cluster, and prints the table of their outcomes. After a round has failed, the rest get a new
+ * cluster. The seed repeats the draws, but not the timing, and so not the contents of the files.
+ * @param play returns the outcome, or throws
+ */
+export async function playRounds(
+  { seed, rounds, isVerbose }: Plan,
+  play: (round: Round) => Promise<string>
+): Promise<string> {
+  const results: Array<readonly [string, string]> = []
+  const begunMs = performance.now()
+  let failedCount = 0
+  const playOn = async (trio: Trio): Promise<void> => {
+    const keys = new Keys(trio.members, new Prng(`${seed} keys ${results.length}`))
+    await keys.fill()
+    // LevelDB writes its first table when it is opened again.
+    await Promise.all(trio.members.map((member) => member.stop()))
+    for (const member of trio.members) member.start()
+    await trio.untilWell()
+    while (results.length < rounds) {
+      const number = results.length + 1
+      const roundBegunMs = performance.now()
+      let [row, details] = ['before any damage', '']
+      const describe: Round['describe'] = (...given) => void ([row, details] = given)
+      const say = (text: string): void => {
+        showProgress()
+        console.log(`round ${number}, ${details}, ${((performance.now() - roundBegunMs) / 1000).toFixed(1)} s: ${text}`)
+      }
+      showProgress(results.length / rounds, `round ${number} of ${rounds}, ${failedCount} failed`)
+      try {
+        const outcome = await play({ trio, keys, random: new Prng(`${seed} round ${number}`), describe })
+        results.push([row, outcome])
+        if (isVerbose) say(outcome)
+      } catch (error) {
+        failedCount++
+        results.push([row, 'FAILED'])
+        return say(`FAILED: ${(error as Error).message}\n${trio.complaints}`)
+      }
+    }
+  }
+  while (results.length < rounds) await Trio.with(4, playOn)
+  showProgress()
+  console.log(outcomeTable(results))
+  if (failedCount > 0) throw new Error(`${failedCount} of ${rounds} rounds have failed, with --seed ${seed}`)
+  return `${rounds} rounds in ${Math.round((performance.now() - begunMs) / 1000)} s, with --seed ${seed}`
+}

@@ -1,0 +1,195 @@
+import { execFileSync } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ask, eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
+
+/** For each step of healing, in ms. A new copy of a gigabyte fits into it. */
+const LIMIT_MS = 120_000
+const POLL_MS = 200
+/** A node that ends more often than this while it heals does not heal. */
+const EXITS_MAX = 3
+const REMEDY = 'move the data directory away'
+
+/** How a process ended by itself: it said to start it as a new node, it said something else, or a signal ended it. */
+export type Exit = 'remedy' | 'error' | 'crash'
+
+/** One node, with all its processes. */
+export class Member {
+  readonly name: string
+  readonly port: number
+  readonly directory: string
+  readonly #config: string
+  process: NodeProcess
+
+  constructor(name: string, port: number, root: string) {
+    this.name = name
+    this.port = port
+    this.directory = join(root, 'data', name)
+    this.#config = join(root, 'config.yaml')
+    this.process = this.start()
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.port}`
+  }
+
+  start(): NodeProcess {
+    return (this.process = new NodeProcess([`-config=${this.#config}`, `-node=${this.name}`]))
+  }
+
+  async stop(): Promise<void> {
+    this.process.signal('SIGTERM')
+    await eventually(`${this.name} stops`, () => this.process.exit !== undefined, LIMIT_MS)
+  }
+
+  /**
+   * Since its process started: the damaged records that it has found and repaired, the bits that it has corrected in
+   * tables, and the copies that it got.
+   */
+  async counts(): Promise<{
+    found: number
+    repaired: number
+    copies: number
+    corrected: number
+    scrubbedBytes: number
+  }> {
+    const { body } = await ask(this.url, 'GET', '/metrics')
+    const sum = (series: string): number => {
+      const lines = body.split('\n').filter((line) => line.startsWith(`gokeydb_${series}`))
+      if (lines.length === 0) throw new Stop(`/metrics has no ${series}`)
+      return lines.reduce((total, line) => total + Number(line.split(' ').at(-1)), 0)
+    }
+    return {
+      found: sum('damage_found_total'),
+      repaired: sum('damage_repaired_total'),
+      corrected: this.process.err.split('had a wrong bit, which is corrected').length - 1,
+      copies: sum('snapshots_total{outcome="received"'),
+      scrubbedBytes: sum('scrub_read_bytes_total')
+    }
+  }
+
+  /** The bytes that the kernel has received on the open connections between this process and other nodes. */
+  peerBytes(): number {
+    return execFileSync('ss', ['-tinpHO', 'state', 'established', `sport != :${this.port}`], { encoding: 'utf8' })
+      .split('\n')
+      .filter((line) => line.includes(`pid=${this.process.child.pid},`))
+      .reduce((sum, line) => sum + Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0), 0)
+  }
+}
+
+/** Three nodes with a copy of every partition each. node1 is the preferred master. */
+export class Trio {
+  readonly members: readonly [Member, Member, Member]
+  readonly #root = temporaryDirectory()
+
+  private constructor(partitions: number, port: number, more: string) {
+    writeFileSync(
+      join(this.#root, 'config.yaml'),
+      `cluster:
+  nodes: ${partitions}
+  master_slaves:
+    - { master: node1, slaves: [node2, node3] }
+storage: { path: ${join(this.#root, 'data')} }
+network: { port: ${port}, p2p_port: ${port + 4}, bind_ip: 127.0.0.1 }
+${more}`
+    )
+    const member = (at: number): Member => new Member(`node${at + 1}`, port + at, this.#root)
+    this.members = [member(0), member(1), member(2)]
+  }
+
+  /**
+   * Runs `use` on a new cluster, and removes that afterwards.
+   * @param more further sections of the configuration file
+   */
+  static async with<Result>(partitions: number, use: (trio: Trio) => Promise<Result>, more = ''): Promise<Result> {
+    const trio = new Trio(partitions, await freePorts(8), more)
+    try {
+      await trio.untilWell()
+      return await use(trio)
+    } finally {
+      await Promise.all(trio.members.map((member) => member.process.kill()))
+      rmSync(trio.#root, { recursive: true })
+    }
+  }
+
+  others(member: Member): [Member, Member] {
+    return this.members.filter((each) => each !== member) as [Member, Member]
+  }
+
+  /** Runs a command of `gokeydb` against a node. */
+  async command(through: Member, ...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
+    const command = new NodeProcess([...args, '--url', through.url])
+    const timer = setTimeout(() => command.signal('SIGKILL'), LIMIT_MS)
+    const { code } = await command.exited
+    clearTimeout(timer)
+    return { code, out: command.out, err: command.err }
+  }
+
+  /**
+   * Waits until every node gives the verdict for which `gokeydb check` prints "All is well", or until `unless` holds.
+   */
+  async untilWell(unless = (): boolean => false): Promise<void> {
+    const isWell = async (): Promise<boolean> => {
+      if (unless()) return true
+      for (const { name, url, process } of this.members) {
+        if (process.exit !== undefined) throw new Stop(`${name} has ended: ${process.err.slice(-1500)}`)
+        const health = (await json(url, '/v1/health')) as { summary?: string }
+        if (!/^All is well.*any 1 node may fail/.test(health.summary ?? ''))
+          throw new Error(`${name}: ${JSON.stringify(health)}`)
+      }
+      return true
+    }
+    await eventually('all is well', isWell, LIMIT_MS, POLL_MS)
+  }
+
+  /**
+   * Scrubs until all is well. If the damaged node ends meanwhile, it is started again, as a service manager would, and
+   * on an empty directory if it has said so.
+   * @returns how its processes ended
+   */
+  async heal(damaged: Member): Promise<Exit[]> {
+    const exits: Exit[] = []
+    const hasEnded = (): boolean => damaged.process.exit !== undefined
+    const [through] = this.others(damaged)
+    for (;;) {
+      await this.untilWell(hasEnded)
+      if (!hasEnded()) {
+        const { code, out, err } = await this.command(through, 'scrub')
+        await this.untilWell(hasEnded)
+        if (!hasEnded() && code !== 0) throw new Error(`scrub ended with ${code}: ${out}${err}`)
+      }
+      const { exit, err } = damaged.process
+      if (exit === undefined) return exits
+      exits.push(exit.signal !== null ? 'crash' : err.includes(REMEDY) ? 'remedy' : 'error')
+      if (exits.length > EXITS_MAX) throw new Error(`${damaged.name} keeps ending (${exits.join(', ')})`)
+      if (exits.at(-1) === 'remedy') await this.replace(damaged)
+      else damaged.start()
+    }
+  }
+
+  /** Starts a node on an empty directory. `leave` only saves the five minutes for which the cluster would wait. */
+  async replace(member: Member): Promise<void> {
+    await member.process.kill()
+    rmSync(member.directory, { recursive: true })
+    const leave = async (): Promise<boolean> => {
+      const { code, out, err } = await this.command(this.others(member)[0], 'leave', `-node=${member.name}`)
+      if (code !== 0) throw new Error(out + err)
+      return true
+    }
+    await eventually(`${member.name} is declared lost`, leave, LIMIT_MS, 1000)
+    member.start()
+  }
+
+  /** The newest warnings and errors of each node. */
+  get complaints(): string {
+    return this.members
+      .flatMap(({ name, process }) =>
+        process.err
+          .split('\n')
+          .filter((line) => line !== '' && !line.includes('"level":"info"'))
+          .slice(-8)
+          .map((line) => `    ${name}: ${line.slice(0, 600)}`)
+      )
+      .join('\n')
+  }
+}
