@@ -79,7 +79,7 @@ export class ScrubRuns {
 
 function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFinding): ScrubFindingReport {
   if (bucket === undefined) return finding
-  return { ...finding, bucket, partition: map.partitions.indexOf(partitionAt(map, bucket)), ...keyOf(record) }
+  return { ...finding, bucket, partition: partitionAt(map, bucket).position, ...keyOf(record) }
 }
 
 /** The client's key that a record belongs to, if any. */
