@@ -284,6 +284,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     for (const [at, reading] of walk.readings.entries()) {
       const { bucket, fault, vote } = reading
       const outcome = verdict?.outcomes[at] ?? outcomeAlone(vote, replica)
+      // The others may have had no vote because they were repairing the bucket, so a second comparison follows at once.
+      const isSoonCompared = outcome === OUTCOME.uncompared && !ledger.has(bucket, UNCOMPARED)
       if (this.#note(reading, outcome, verdict !== undefined)) differing.push(bucket)
       // A repaired bucket had no vote, so it stays due. But only once: the disk may damage it again and again.
       if (fault === 'repaired' && !this.#rereading.has(bucket)) {
@@ -292,7 +294,10 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       }
       this.#rereading.delete(bucket)
       ledger.read(bucket, walk.beganMs)
-      const isFinal = verdict === undefined ? replica.voterCount === 1 : walk.isWhole || outcome !== OUTCOME.outvoted
+      const isFinal =
+        verdict === undefined
+          ? replica.voterCount === 1
+          : !isSoonCompared && (walk.isWhole || outcome !== OUTCOME.outvoted)
       if (fault !== 'none')
         ledger.retryMs[bucket] = retryMs(ledger.has(bucket, DIFFERS) ? COMPARE_RETRY_MS : DAMAGE_RETRY_MS)
       else ledger.retryMs[bucket] = isFinal && outcome !== OUTCOME.agreed ? retryMs(COMPARE_RETRY_MS) : -Infinity
