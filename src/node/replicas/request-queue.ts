@@ -9,6 +9,7 @@ import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResult } from './pending-request.js'
+import type { SpareTime } from './spare-time.js'
 import { WriteProposer } from './write-proposer.js'
 
 const NO_STATE = 'this replica is being installed or has stopped'
@@ -63,6 +64,7 @@ export interface RequestQueueOwner {
    */
   readBudgetBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly spareTime: SpareTime
   readonly services: QueueServices
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
   wantsTurn: boolean
@@ -254,6 +256,9 @@ export class RequestQueue implements ReplicaListener {
 
   /** A command was applied. If a write waits here for this command, the write gets the result. */
   applied(result: AppliedCommand): void {
+    const { kind } = result.result
+    if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict')
+      this.#owner.spareTime.requestCount++
     this.#writes.applied(result)
   }
 
@@ -393,6 +398,7 @@ export class RequestQueue implements ReplicaListener {
       work.settle(failed('misrouted', MOVED))
       return
     }
+    if (work.query === undefined || work.query.kind === 'transaction') this.#owner.spareTime.requestCount++
     try {
       if (work.readKeys !== undefined) work.readKeys(this)
       else if (work.query === undefined) this.#get(work, moment)

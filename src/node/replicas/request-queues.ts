@@ -8,6 +8,7 @@ import { LargeWrites } from './large-writes.js'
 import type { QueueServices } from './pending-request.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
+import { SpareTime } from './spare-time.js'
 
 /** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`). */
 const HELD_CHECK_MS = 20
@@ -28,6 +29,7 @@ export class RequestQueues implements RequestQueueOwner {
   wantsTurn = false
   /** When clients' writes were last proposed here. */
   lastWriteMs = -Infinity
+  readonly spareTime = new SpareTime()
   readonly largeWrites: LargeWrites
   readonly services: QueueServices
   readonly #turnReadBytesMax: number
@@ -149,6 +151,7 @@ export class RequestQueues implements RequestQueueOwner {
 
   /** Settles requests whose deadline has passed. */
   expire(nowMs: number): void {
+    this.spareTime.tick(nowMs)
     for (const queue of this.#busy) queue.expire(nowMs)
     if (nowMs < this.#expireProposedAtMs) return
     this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
