@@ -1,4 +1,4 @@
-import { crc32OfPart, KEY_PREFIX } from '../../core/disk-format/index.js'
+import { crc32OfPart, isDataKey, KEY_PREFIX } from '../../core/disk-format/index.js'
 import { PutOfParts } from '../../ports/index.js'
 import type { DiskOperation } from '../../ports/index.js'
 import type { SegmentLogOptions } from './options.js'
@@ -6,6 +6,12 @@ import { HEADER_BYTES } from './record.js'
 import { encodeReference, isExtent, isReference } from './reference.js'
 import type { Extent, Piece, Position } from './reference.js'
 import type { Segments } from './segments.js'
+
+/**
+ * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one piece
+ * with its head, and stays in the database too: in a segment, damage would leave nothing to recognize a good copy by.
+ */
+const VALUE_HEAD_BYTES_MAX = 20
 
 /** Remembers where large parts of Raft log records were written, for as long as their memory lives. */
 export class WrittenMemory {
@@ -54,7 +60,9 @@ export class RecordBuilder {
 
   #staysInSegment(key: Uint8Array, value: Uint8Array): boolean {
     const isLog = key[0] === KEY_PREFIX.log || key[0] === KEY_PREFIX.historyChanges
-    return value.length >= (isLog ? this.#options.extentBytesMin : this.#options.largeValueBytes) || isReference(value)
+    const { extentBytesMin, largeValueBytes } = this.#options
+    const bytesMin = isLog ? extentBytesMin : largeValueBytes + (isDataKey(key) ? VALUE_HEAD_BYTES_MAX : 0)
+    return value.length >= bytesMin || isReference(value)
   }
 
   addReference(key: Uint8Array, pieces: readonly Piece[]): void {
