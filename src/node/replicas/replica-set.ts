@@ -368,7 +368,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         continue
       }
       if (replica.isReceiving) this.#isStartDue = true
-      else this.retire(replica, replica.group.lastIndex)
+      else if (this.#self === undefined || !this.#splitAndMerge.keepMergedAway(replica, placed, this.#self))
+        this.retire(replica, replica.group.lastIndex)
     }
     for (const partition of this.retired.settled)
       if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)

@@ -14,7 +14,7 @@ import {
   sessionKey,
   withChecksum
 } from '../../core/disk-format/index.js'
-import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { NodeEvents } from '../context/node-events.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -245,25 +245,55 @@ export class SplitAndMerge implements Neighbours {
    * @returns the buckets of these copies
    */
   keepSplitOff(left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {
-    const { replicas, retired, commit } = this.#parts
+    const { replicas } = this.#parts
     const machine = replicas.queue(left)?.machine
     const kept: BucketRange[] = []
-    for (const { id, range, replicas: desired } of [...(replicas.map?.partitions ?? [])].reverse()) {
+    for (const placed of [...(replicas.map?.partitions ?? [])].reverse()) {
+      const { range } = placed
       if (machine === undefined || range.first <= last || range.last !== machine.slice.range.last) continue
       const state = machine.splitFrom(range.first)
-      if (state.keyCount === 0 || !desired.includes(self) || replicas.get(id) !== undefined || !retired.isClear(id))
-        continue
+      if (!this.#mayKeep(placed, state, self)) continue
       kept.push(range)
-      const boot = { ...(retired.get(id) ?? emptyPartition), isRetired: false }
-      const { logStart } = boot.group
-      commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
-      replicas.openSplitOff(
-        id,
-        { ...boot, ...storedKeys(commit, id, state, logStart), group: { ...boot.group, installing: true } },
-        undefined
-      )
+      this.#keep(placed, state)
     }
     return kept
+  }
+
+  /**
+   * Called for a replica whose partition was merged into another one. If exactly its buckets have been split off again
+   * since, its keys become a stale copy of that partition, as in `keepSplitOff`. They may have the last good copy of a
+   * value.
+   * @returns whether that has happened, which retires the replica
+   */
+  keepMergedAway(replica: Replica, placed: MapPartition, self: MemberId): boolean {
+    const { replicas } = this.#parts
+    const state = replicas.queue(replica.partition)?.machine.state
+    const { first, last } = placed.range
+    if (state?.slice.range.first !== first || state.slice.range.last !== last) return false
+    if (!replica.isReadable || !this.#mayKeep(placed, state, self)) return false
+    replica.store()
+    replicas.retireWithoutBuckets(replica)
+    state.seal(undefined)
+    this.#keep(placed, state)
+    return true
+  }
+
+  #mayKeep({ id, replicas: desired }: MapPartition, state: KvState, self: MemberId): boolean {
+    const { replicas, retired } = this.#parts
+    return state.keyCount > 0 && desired.includes(self) && replicas.get(id) === undefined && retired.isClear(id)
+  }
+
+  /** Starts a replica that has this state and no log, and waits for a snapshot. */
+  #keep({ id, range }: MapPartition, state: KvState): void {
+    const { replicas, retired, commit } = this.#parts
+    const boot = { ...(retired.get(id) ?? emptyPartition), isRetired: false }
+    const { logStart } = boot.group
+    commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
+    replicas.openSplitOff(
+      id,
+      { ...boot, ...storedKeys(commit, id, state, logStart), group: { ...boot.group, installing: true } },
+      undefined
+    )
   }
 }
 
