@@ -42,6 +42,9 @@ interface Copy {
 
 export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'damage')
 
+const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
+  replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
+
 /** The same on both sides of a bucket. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
@@ -155,7 +158,7 @@ export class Damage {
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
       // Without a head or a checksum, the last good copy is of use only if its node is not behind the logs.
-      const keepersMin = own.disk.hasOnlyKey(victim.key) ? 2 : 1
+      const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#harmed.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
       const holders = copies.filter(({ records }) => records.has(nameOf(victim.key)))
@@ -233,9 +236,7 @@ export class Damage {
     const { scenario, observer, world } = this.#context
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
-    const mayMove = scenario.replicas > 0 || scenario.late.length > 0
-    if (mayMove || scenario.steps.some(({ action }) => action.do === 'scale')) return
-    if (this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
+    if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
     const { commitIndex } = observer.logOf(name, partition)
     world.events.after(LOG_DROP_US, () => {
       const others = [...world.nodes.keys()].filter((other) => other !== name)

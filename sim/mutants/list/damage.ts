@@ -117,6 +117,16 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
+    id: 'merged-half-deleted-at-once',
+    about: 'A node that has missed a merge and a split deletes the right half before its new copy has arrived.',
+    breaks: NOT_LOST,
+    file: 'src/node/replicas/split-and-merge.ts',
+    find: 'if (!replica.isReadable || !this.#mayKeep(placed, state, self)) return false',
+    replace: 'if (replica.isReadable || !this.#mayKeep(placed, state, self)) return false',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
     id: 'faulty-copy-counts-as-whole',
     about: 'A copy with lost or differing values counts towards the tolerance.',
     breaks: 'the reported tolerance is true',
