@@ -70,6 +70,8 @@ export class Damage {
   /** Nodes with damage to a value that clients may overwrite everywhere else, before an entry needs it here. */
   readonly #mayNeedRefill = new Set<string>()
   readonly #isUsed: boolean
+  /** When the last snapshot so far is judged. */
+  #judgedUntilUs = 0
 
   constructor(context: ActionContext) {
     this.#context = context
@@ -238,6 +240,7 @@ export class Damage {
     this.totals.add('damage: snapshots installed')
     if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
     const { commitIndex } = observer.logOf(name, partition)
+    this.#judgedUntilUs = world.events.nowUs + LOG_DROP_US
     world.events.after(LOG_DROP_US, () => {
       const others = [...world.nodes.keys()].filter((other) => other !== name)
       if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
@@ -254,7 +257,15 @@ export class Damage {
     const { world, violate } = this.#context
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
-    if (!(await this.#settles(() => unrepaired(present(), unhealable)))) return
+    const isRepaired = await this.#settles(() => {
+      const mistaken = present().find(
+        ({ driver }) => (driver?.status().integrity.lostValues ?? 0) > this.#destroyed.size
+      )
+      if (mistaken === undefined) return unrepaired(present(), unhealable)
+      violate('nothing-lost', 'it reports a lost value, but a good copy was left', mistaken.name)
+      return undefined
+    })
+    if (!isRepaired) return
     await this.#settles(() => falseTolerance(present(), unhealable), POLL_MS, 'status')
     // A wrong verdict gets the time to overwrite something.
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
@@ -268,6 +279,7 @@ export class Damage {
       await this.#insist(() => present()[0], this.#destroyed.has(key) && at % 2 === 1 ? 'delete' : 'set', key)
     }
     await this.#settles(() => unrepaired(present(), []) ?? openDamage(present()))
+    await world.run(Math.max(0, this.#judgedUntilUs - world.events.nowUs) / 1000)
   }
 
   /** Repeats a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
