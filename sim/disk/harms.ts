@@ -4,14 +4,10 @@ import { toRevision } from '../../src/base/index.js'
 import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'
 import { isExtent, isReference, piecesOf, readCheckpoint } from '../../src/disk/log/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
+import { FORGERIES } from '../scenario/faults.js'
+import type { Harm } from '../scenario/faults.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualFiles } from './virtual-files.js'
-
-/** A checksum or a read notices these. All but the last need a large value, and may hit other records of its file. */
-export const BREAKAGES = ['value-bit', 'value-zeros', 'missing-segment', 'cut-segment', 'record-bit'] as const
-/** These leave a well-formed state, so only a comparison or a count notices them. They need a small value. */
-export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
-export type Harm = (typeof BREAKAGES)[number] | (typeof FORGERIES)[number]
 
 export const isForgery = (harm: string): boolean => FORGERIES.some((each) => each === harm)
 

@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
-import { BREAKAGES, FORGERIES } from '../disk/harms.js'
 import { calmLink } from '../network/link-options.js'
+import { BREAKAGES, FORGERIES } from '../scenario/faults.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
 import { cheapened, drawScenario, pick, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'

@@ -10,15 +10,25 @@ import {
 } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, KvAnswer } from '../../src/ports/index.js'
 import { idOf, only } from '../disk/byte-map.js'
-import { BREAKAGES, isForgery } from '../disk/harms.js'
-import type { Harm } from '../disk/harms.js'
+import { isForgery } from '../disk/harms.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
 import { logRecordSpan } from '../observe/index.js'
+import type { Observer } from '../observe/index.js'
+import { BREAKAGES } from '../scenario/faults.js'
+import type { Harm } from '../scenario/faults.js'
 import type { Action, Scenario } from '../scenario/index.js'
 import { replicasOf, Totals } from '../store/index.js'
-import type { VirtualNode } from '../world/world.js'
-import type { ActionContext } from './actions.js'
+import type { VirtualNode, World } from '../world/world.js'
+import type { Clients } from './clients.js'
 import type { Request } from './history.js'
+
+interface DamageContext {
+  readonly world: World
+  readonly scenario: Scenario
+  readonly clients: Clients
+  readonly observer: Observer
+  violate(invariant: string, text: string, node?: string): void
+}
 
 type DamageAction = Extract<Action, { readonly do: 'damage' }>
 
@@ -56,7 +66,7 @@ const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHead(key, v
  */
 export class Damage {
   readonly totals = new Totals()
-  readonly #context: ActionContext
+  readonly #context: DamageContext
   /** The cold keys that were written exactly once. */
   readonly #cold = new Set<string>()
   /** The records of which every copy was damaged, by `keyOf`. */
@@ -73,7 +83,7 @@ export class Damage {
   /** When the last snapshot so far is judged. */
   #judgedUntilUs = 0
 
-  constructor(context: ActionContext) {
+  constructor(context: DamageContext) {
     this.#context = context
     this.#isUsed = hasDamage(context.scenario)
     const harmsOtherwise = context.scenario.steps.some(

@@ -1,5 +1,4 @@
 import type { ChannelName } from '../../src/ports/index.js'
-import type { Harm } from '../disk/harms.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { NameFault } from '../network/name-server.js'
 
@@ -16,6 +15,12 @@ export type NodeSelector = string
  * killed.
  */
 export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
+
+/** A checksum or a read notices these. All but the last need a large value, and may hit other records of its file. */
+export const BREAKAGES = ['value-bit', 'value-zeros', 'missing-segment', 'cut-segment', 'record-bit'] as const
+/** These leave a well-formed state, so only a comparison or a count notices them. They need a small value. */
+export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
+export type Harm = (typeof BREAKAGES)[number] | (typeof FORGERIES)[number]
 
 /** The faults of machines, disks and the network, and their repairs. `sim/README.md` says how to add a fault. */
 export type Fault =
