@@ -1,6 +1,8 @@
 import { assert, DecodeError, Reader, Writer } from '../types/index.js'
 import type { Bucket, BucketRange, Generation, PeerId } from '../types/index.js'
 import { bucketFrom, fieldSet, generationFrom, markSeen, namesByNumber, readPeerId, requireFields } from '../fields.js'
+import { blockSizeGuess, readBlock, writeBlock } from './blocks.js'
+import type { Block } from './blocks.js'
 import { readDatabase, readKey, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
 import {
   COMMAND_OVERHEAD_SIZE_BYTES_MAX,
@@ -26,6 +28,7 @@ export type WriteOperation =
 export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
+  | { readonly op: 'block'; readonly block: Block }
   /**
    * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that
    * partition has. The result says where it ended, so that the rest can be cleared by another command.
@@ -102,15 +105,17 @@ export interface Comparing {
   readonly isHurried: boolean
 }
 
-const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<
+const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5, block: 6 } as const satisfies Record<
   LoggedWrite['op'],
   number
 >
 const opByNumber = namesByNumber<LoggedWrite['op']>(numberByOp)
 
-/** The bytes of the values that a write carries. For a transaction, its keys are counted too. */
+/** The bytes of the values that a write carries. For a transaction or a block, its keys are counted too. */
 export function writeValueBytes(write: LoggedWrite): number {
-  return write.op === 'set' ? write.value.length : write.op === 'transaction' ? transactionBytes(write.transaction) : 0
+  if (write.op === 'set') return write.value.length
+  if (write.op === 'block') return write.block.keys.length
+  return write.op === 'transaction' ? transactionBytes(write.transaction) : 0
 }
 
 /** A tag, and a varint below 2^47. */
@@ -128,6 +133,8 @@ function writeSizeGuess(write: LoggedWrite): number {
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length
     case 'transaction':
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + transactionSizeGuess(write.transaction)
+    case 'block':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + blockSizeGuess(write.block)
     default:
       return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
   }
@@ -149,6 +156,12 @@ export function writeCommand(writer: Writer, field: number, command: Command): v
     case 'transaction': {
       const inner = writer.begin(5, size)
       writeTransaction(writer, write.transaction)
+      writer.end(inner)
+      break
+    }
+    case 'block': {
+      const inner = writer.begin(10, size)
+      writeBlock(writer, write.block)
       writer.end(inner)
       break
     }
@@ -177,6 +190,7 @@ export function readCommand(reader: Reader): Command | undefined {
   let key: Uint8Array | undefined
   let value: Uint8Array | undefined
   let transaction: Transaction | undefined
+  let block: Block | undefined
   let first: Bucket | undefined
   let last: Bucket | undefined
   let database: number | 'all' = 'all'
@@ -211,6 +225,9 @@ export function readCommand(reader: Reader): Command | undefined {
         beganMs = readTimeMs(reader)
         if (beganMs === 0) throw new DecodeError('a command that began at time 0')
         break
+      case 10:
+        block = readBlock(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -222,6 +239,7 @@ export function readCommand(reader: Reader): Command | undefined {
   let write: LoggedWrite
   if (op === 'set' || op === 'delete') write = plainWriteOf(op, key, value)
   else if (op === 'transaction' && transaction !== undefined) write = { op, transaction }
+  else if (op === 'block' && block !== undefined) write = { op, block }
   else if (op === 'time' && first !== undefined) write = { op, bucket: first }
   else if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
     write = { op, database, buckets: { first, last } }

@@ -1,3 +1,4 @@
+export * from './blocks.js'
 export {
   bucketRangeFrom,
   changeBytes,

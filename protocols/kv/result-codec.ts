@@ -16,7 +16,9 @@ const numberByKind = {
   invalid: 3,
   refused: 4,
   cleared: 5,
-  'time-logged': 6
+  'time-logged': 6,
+  block: 7,
+  untimely: 8
 } as const satisfies Record<StoreResult['kind'], number>
 const kindByNumber = namesByNumber<StoreResult['kind']>(numberByKind)
 const numberByOperation = {
@@ -44,7 +46,7 @@ export function resultValueBytes(result: StoreResult): number {
 
 /** An upper bound on the bytes that `writeStoreResult` writes. */
 export const resultSizeGuess = (result: StoreResult): number =>
-  24 + resultValueBytes(result) + (result.kind === 'committed' ? 32 * (result.results?.length ?? 0) : 0)
+  32 + resultValueBytes(result) + (result.kind === 'committed' ? 32 * (result.results?.length ?? 0) : 0)
 
 /** Writes the fields of a `StoreResult`. */
 export function writeStoreResult(writer: Writer, result: StoreResult): void {
@@ -66,6 +68,13 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
       return
     case 'cleared':
       writer.uint(2, result.revision).uint(3, result.keyCount).uint(4, result.last)
+      return
+    case 'block':
+      writer.uint(2, result.revision).uint(3, result.written).uint(4, result.kept)
+      writer.uint(6, result.expired).uint(7, result.deleted)
+      return
+    case 'untimely':
+      writer.uint(3, result.timeMs)
       return
     case 'time-logged':
   }
@@ -111,18 +120,18 @@ export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreRe
 
 /** @throws {DecodeError} */
 export function readStoreResult(reader: Reader): StoreResult {
-  const numbers = [0, 0, 0, 0, 0]
+  const numbers = [0, 0, 0, 0, 0, 0, 0, 0]
   const results: OperationResult[] = []
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field < numbers.length) {
+    if (field < numbers.length && field !== 5) {
       numbers[field] = reader.uint()
       seen = markSeen(seen, field)
     } else if (field !== 5) reader.skip()
     else if (results.push(readOperationResult(reader.message())) > TRANSACTION_OPERATION_COUNT_MAX)
       throw new DecodeError('too many results of operations')
   }
-  const [, kind = 0, second = 0, third = 0, fourth = 0] = numbers
+  const [, kind = 0, second = 0, third = 0, fourth = 0, , expired = 0, deleted = 0] = numbers
   const revision = revisionFrom(second)
   switch (known(kindByNumber[kind])) {
     case 'committed': {
@@ -139,6 +148,10 @@ export function readStoreResult(reader: Reader): StoreResult {
       return { kind: 'refused', reason: known(refusalByNumber[fourth]) }
     case 'cleared':
       return { kind: 'cleared', revision, keyCount: third, last: bucketFrom(fourth) }
+    case 'block':
+      return { kind: 'block', revision, written: third, kept: fourth, expired, deleted }
+    case 'untimely':
+      return { kind: 'untimely', timeMs: third }
     case 'time-logged':
       return { kind: 'time-logged' }
   }

@@ -46,33 +46,68 @@ export function encodeSavedKeys(keys: readonly SavedKey[]): Buffer {
   return bytes
 }
 
-/** Keys and values are views of the input. @throws {DecodeError} */
-export function decodeSavedKeys(input: Uint8Array): SavedKey[] {
-  const bytes = Buffer.from(input.buffer, input.byteOffset, input.length)
-  const keys: SavedKey[] = []
-  for (let at = 0; at < bytes.length;) {
+/** Walks over encoded keys, without an object for each. Its fields describe the key that `next` has found last. */
+export class SavedKeyCursor {
+  readonly bytes: Buffer
+  /** The number of this key, from 1. */
+  count = 0
+  bucket = 0
+  database = 0
+  isDeleted = false
+  expiresAtMs: number | undefined
+  /** Where in `bytes` the key begins, where the value begins, and where that ends. */
+  keyAt = 0
+  valueAt = 0
+  end = 0
+
+  constructor(input: Uint8Array) {
+    this.bytes = Buffer.from(input.buffer, input.byteOffset, input.length)
+  }
+
+  /** A view of the input, like `value`. */
+  get key(): Uint8Array {
+    return this.bytes.subarray(this.keyAt, this.valueAt)
+  }
+
+  get value(): Uint8Array {
+    return this.bytes.subarray(this.valueAt, this.end)
+  }
+
+  /** @returns false if there is no further key @throws {DecodeError} */
+  next(): boolean {
+    const { bytes, end: at } = this
+    if (at === bytes.length) return false
+    this.count++
     const kind = bytes[at] as number
     const keyAt = at + HEAD_BYTES + (kind === KIND.expiring ? EXPIRY_BYTES : 0)
-    if (keyAt > bytes.length) throw new DecodeError(`key ${keys.length + 1} is cut off`)
-    const bucket = bytes.readUInt16BE(at + 1)
-    const valueAt = keyAt + bytes.readUInt16BE(at + 5)
-    const end = valueAt + bytes.readUIntBE(at + 7, 3)
-    const expiresAtMs = kind === KIND.expiring ? bytes.readUIntBE(at + HEAD_BYTES, EXPIRY_BYTES) : undefined
-    if (end > bytes.length) throw new DecodeError(`key ${keys.length + 1} is cut off`)
+    const valueAt = keyAt + pairAt(bytes, at + 5)
+    const end = valueAt + (pairAt(bytes, at + 7) << 8) + (bytes[at + 9] ?? 0)
+    if (end > bytes.length) throw new DecodeError(`key ${this.count} is cut off`)
+    this.bucket = pairAt(bytes, at + 1)
+    this.database = pairAt(bytes, at + 3)
+    this.isDeleted = kind === KIND.deleted
+    this.expiresAtMs = kind === KIND.expiring ? bytes.readUIntBE(at + HEAD_BYTES, EXPIRY_BYTES) : undefined
+    this.keyAt = keyAt
+    this.valueAt = valueAt
+    this.end = end
     const isSized =
       valueAt > keyAt &&
       valueAt - keyAt <= KEY_SIZE_BYTES_MAX &&
-      end - valueAt <= (kind === KIND.deleted ? 0 : VALUE_SIZE_BYTES_MAX)
-    if (!isSized || kind > KIND.deleted || bucket >= BUCKET_COUNT || (expiresAtMs ?? 0) > TIME_MS_MAX)
-      throw new DecodeError(`key ${keys.length + 1} is beyond the limits of the store`)
-    keys.push({
-      bucket,
-      database: bytes.readUInt16BE(at + 3),
-      key: bytes.subarray(keyAt, valueAt),
-      value: kind === KIND.deleted ? undefined : bytes.subarray(valueAt, end),
-      expiresAtMs
-    })
-    at = end
+      end - valueAt <= (this.isDeleted ? 0 : VALUE_SIZE_BYTES_MAX)
+    if (!isSized || kind > KIND.deleted || this.bucket >= BUCKET_COUNT || (this.expiresAtMs ?? 0) > TIME_MS_MAX)
+      throw new DecodeError(`key ${this.count} is beyond the limits of the store`)
+    return true
+  }
+}
+
+const pairAt = (bytes: Uint8Array, at: number): number => ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0)
+
+/** Keys and values are views of the input. @throws {DecodeError} */
+export function decodeSavedKeys(input: Uint8Array): SavedKey[] {
+  const keys: SavedKey[] = []
+  for (const at = new SavedKeyCursor(input); at.next();) {
+    const { bucket, database, key, expiresAtMs } = at
+    keys.push({ bucket, database, key, value: at.isDeleted ? undefined : at.value, expiresAtMs })
   }
   return keys
 }

@@ -3,6 +3,7 @@
  * says how they are evaluated.
  */
 import type { Bucket, Revision } from '../types/index.js'
+import type { BlockResult } from './blocks.js'
 import { givenValueBytes, isWriting } from './operations.js'
 import type { InvalidReason, Operation, OperationResult } from './operations.js'
 
@@ -72,6 +73,7 @@ export type TransactionResult =
 /** The result of a command other than a plain set or delete. */
 export type StoreResult =
   | TransactionResult
+  | BlockResult
   /** `keyCount` keys were cleared, in the buckets up to `last`. */
   | { readonly kind: 'cleared'; readonly revision: Revision; readonly keyCount: number; readonly last: Bucket }
   | { readonly kind: 'time-logged' }

@@ -101,6 +101,8 @@ function describeWrite(write: LoggedWrite): string {
     }
     case 'clear':
       return `database ${write.database} in buckets ${write.buckets.first} to ${write.buckets.last}`
+    case 'block':
+      return `of ${write.block.keys.length} bytes, ${write.block.mode}, number ${write.block.sequence} of its slot`
     case 'time':
       return `of bucket ${write.bucket}`
   }

@@ -415,6 +415,9 @@ export class VirtualNode implements Machine {
       count: (database, options, answer) => {
         store.count(database, options, this.#answering(running, answer))
       },
+      writeBlock: (block, options, answer) => {
+        store.writeBlock(block, options, this.#answering(running, answer))
+      },
       export: (request, options, answer) => {
         store.export(request, options, this.#answering(running, answer))
       },

@@ -2,7 +2,7 @@
  * What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an
  * expiry.
  */
-export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear'] as const
+export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear', 'block'] as const
 export type RequestKind = (typeof REQUEST_KINDS)[number]
 
 /**

@@ -4,7 +4,15 @@
  * answer. Callbacks are called exactly once, possibly before the call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
-import type { Consistency, HeldResult, HoldResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
+import type {
+  Block,
+  BlockResult,
+  Consistency,
+  HeldResult,
+  HoldResult,
+  Transaction,
+  TransactionResult
+} from '../../protocols/kv/index.js'
 import type { CallOptions, Requester } from './requester.js'
 
 export interface Failed {
@@ -58,6 +66,15 @@ export interface RequestTrace {
  */
 export type TransactionAnswer =
   | (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number })
+  | Failed
+
+/**
+ * `late`: this copy has changed nothing, because the partition's logged time, `timeMs`, is beyond the deadline. Unless
+ * it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier copy has been applied either.
+ */
+export type BlockAnswer =
+  | (BlockResult & { readonly kind: 'block' })
+  | { readonly kind: 'late'; readonly timeMs: number }
   | Failed
 
 /** One end of a range of keys. */
@@ -241,6 +258,8 @@ export interface WatchHandle {
 export interface StoreApi {
   /** A transaction that only reads is one read, and is not logged. */
   transact(transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
+  /** Atomic, with one revision. A repetition through any node gets the first result, or is `late`. */
+  writeBlock(block: Block, options: StoreOptions, answer: (answer: BlockAnswer) => void): void
   /** A key that exists throughout a scan is in exactly one of its pages. */
   scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
   clear(request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
@@ -258,6 +277,12 @@ export type StoreCall =
       readonly transaction: Transaction
       readonly options: StoreOptions
       readonly answer: (answer: TransactionAnswer) => void
+    }
+  | {
+      readonly call: 'block'
+      readonly block: Block
+      readonly options: StoreOptions
+      readonly answer: (answer: BlockAnswer) => void
     }
   | {
       readonly call: 'scan'
@@ -294,6 +319,9 @@ export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
   return {
     transact: (transaction, options, answer) => {
       take({ call: 'transact', transaction, options, answer })
+    },
+    writeBlock: (block, options, answer) => {
+      take({ call: 'block', block, options, answer })
     },
     scan: (request, options, answer) => {
       take({ call: 'scan', request, options, answer })

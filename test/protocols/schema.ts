@@ -202,6 +202,8 @@ function commandPlain({ sequence, write }: Command): Plain {
         lastBucket: write.buckets.last,
         ...(write.database === 'all' ? {} : { database: write.database })
       }
+    case 'block':
+      return { sequence, op: 6, block: { ...write.block, mode: write.block.mode === 'keep' ? 0 : 1 } }
     case 'time':
       return { sequence, op: 5, firstBucket: write.bucket }
   }

@@ -82,6 +82,12 @@ export function storeResultPlain(result: StoreResult): Plain {
       return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full', 'superseded'], result.reason) }
     case 'cleared':
       return { kind: 5, revision: result.revision, number: result.keyCount, detail: result.last }
+    case 'block': {
+      const { revision, written, kept, expired, deleted } = result
+      return { kind: 7, revision, number: written, detail: kept, expired, deleted }
+    }
+    case 'untimely':
+      return { kind: 8, number: result.timeMs }
     case 'time-logged':
       return { kind: 6 }
   }

@@ -214,7 +214,7 @@ export class Model {
 
   /** @returns false if the write is not for this partition */
   #write(partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
-    if (write.op === 'time') return false
+    if (write.op === 'time' || write.op === 'block') return false
     if (write.op === 'clear') {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)
       return partition.holds(write.buckets.first)

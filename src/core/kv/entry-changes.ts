@@ -1,7 +1,20 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { withExpiry } from '../../../protocols/kv/index.js'
-import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import {
+  BLOCK_DEADLINE_MS_MAX,
+  SavedKeyCursor,
+  storedValue,
+  TIME_MS_MAX,
+  withExpiry
+} from '../../../protocols/kv/index.js'
+import type {
+  Block,
+  CommandResult,
+  LoggedWrite,
+  Removal,
+  StoreResult,
+  Transaction
+} from '../../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
 import { Evaluation } from './evaluation.js'
 import { encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
@@ -21,6 +34,8 @@ const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
  * limit, which keeps it out of the master's reserve for small clients.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
+/** Blocks get a new slot only while all records take less than this share. The rest is for clients. */
+const BLOCK_SLOT_SHARE = 1 / 2
 
 export interface EntryOptions {
   readonly revision: Revision
@@ -66,6 +81,8 @@ export class EntryChanges {
         return this.#delete(placeOf(this.#counts, bucket, 0, write.key))
       case 'transaction':
         return this.#runOnce(write.transaction, bucket)
+      case 'block':
+        return this.#runBlockOnce(write.block, bucket)
       case 'clear':
         return this.#clear(write)
       case 'time':
@@ -120,6 +137,53 @@ export class EntryChanges {
     }
     this.#records.replaceIdempotency(bucket, record, text, stored, first)
     return result
+  }
+
+  /**
+   * Applies a block, unless its slot has a result already. The slot's record outlives every deadline that is accepted
+   * here, so a copy of an applied block finds either that record or its deadline passed.
+   */
+  #runBlockOnce(block: Block, bucket: Bucket): StoreResult {
+    const { timeMs, idempotencyBytes } = this.#counts
+    const record = recordKeyOf(block) as Buffer
+    const text = recordText(bucket, record)
+    const slot = this.#records.read(bucket, record, text)
+    const first = slot === undefined || hasEnded(slot, timeMs) ? undefined : repeatedResult(block, slot.value)
+    if (first !== undefined) return first
+    if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
+    if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }
+    if (slot === undefined && idempotencyBytes >= BLOCK_SLOT_SHARE * this.#options.idempotencyBytesMax)
+      return { kind: 'refused', reason: 'idempotency_full' }
+    const result = this.#writeBlock(block, bucket)
+    this.#records.replaceIdempotency(bucket, record, text, slot, {
+      value: encodeFirstResult(block, result, Infinity),
+      revision: toRevision(0),
+      expiresAtMs: recordExpiryMs(timeMs, true, slot?.expiresAtMs)
+    })
+    return result
+  }
+
+  #writeBlock({ keys, mode }: Block, bucket: Bucket): StoreResult {
+    const { timeMs } = this.#counts
+    const before = this.revision
+    let [written, kept, expired, deleted] = [0, 0, 0, 0]
+    for (const at = new SavedKeyCursor(keys); at.next();) {
+      const place = placeOf(this.#counts, bucket, at.database, at.key)
+      const stored = this.#records.read(bucket, place.record, place.text)
+      const exists = stored !== undefined && !hasEnded(stored, timeMs)
+      const expiresAtMs =
+        at.expiresAtMs === undefined ? undefined : Math.min(TIME_MS_MAX, at.expiresAtMs + this.#options.aheadMs)
+      const isExpired = expiresAtMs !== undefined && expiresAtMs <= timeMs
+      const isSet = !isExpired && !at.isDeleted && !(exists && mode === 'keep')
+      if (isExpired) expired++
+      else if (isSet) written++
+      else if (!at.isDeleted) kept++
+      else if (exists) deleted++
+      if (!isSet && !(exists && mode === 'replace')) continue
+      if (this.revision === before) this.#nextRevision()
+      this.#change(place, stored, isSet ? storedValue(at.value, this.revision, expiresAtMs, undefined) : undefined)
+    }
+    return { kind: 'block', revision: this.revision, written, kept, expired, deleted }
   }
 
   #transact(transaction: Transaction, bucket: Bucket): StoreResult {

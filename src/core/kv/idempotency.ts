@@ -11,7 +11,7 @@ import {
   resultValueBytes,
   TIME_MS_MAX
 } from '../../../protocols/kv/index.js'
-import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import type { Block, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { idempotencyRecordKey } from './record-keys.js'
 
 /** How long a result is kept, in ms of logged time. */
@@ -31,17 +31,26 @@ const HEAD_BYTES = SEQUENCE_BYTES + 4
  * Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights
  * share keys (`src/server/access`).
  */
-const fingerprintOf = (transaction: Transaction): number => crc32(encodeTransaction(transaction))
+const fingerprintOf = (write: Repeatable): number =>
+  'keys' in write ? crc32(write.keys, write.mode === 'keep' ? 0 : 1) : crc32(encodeTransaction(write))
+
+/** A write that a client may send again. */
+export type Repeatable = Transaction | Block
+
+const sequenceOf = (write: Repeatable): number => ('keys' in write ? write.sequence : (write.idempotencySequence ?? 0))
 
 /** The result without the results of its operations, which is all that can make it large. */
 export const withoutResults = (result: StoreResult): StoreResult =>
   result.kind === 'committed' ? { ...result, results: undefined } : result
 
-/** The key of the record in the transaction's bucket. Undefined if it has no idempotency key. */
-export const recordKeyOf = ({ database, idempotencyKey, idempotencySequence }: Transaction): Buffer | undefined =>
-  idempotencyKey === undefined
+/** The key of the record in the write's bucket. Undefined if it has no idempotency key. */
+export function recordKeyOf(write: Repeatable): Buffer | undefined {
+  if ('keys' in write) return idempotencyRecordKey(0, write.slot, true)
+  const { database, idempotencyKey, idempotencySequence } = write
+  return idempotencyKey === undefined
     ? undefined
     : idempotencyRecordKey(database, idempotencyKey, idempotencySequence !== undefined)
+}
 
 /**
  * When a record that is written at `timeMs` expires.
@@ -53,29 +62,29 @@ export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): n
 }
 
 /** @param sizeBytesMax a larger record is made without the results of the operations */
-export function encodeFirstResult(transaction: Transaction, result: StoreResult, sizeBytesMax: number): Buffer {
+export function encodeFirstResult(write: Repeatable, result: StoreResult, sizeBytesMax: number): Buffer {
   let encoded = encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
   if (encoded.length > Math.max(SMALL_RESULT_BYTES, sizeBytesMax - HEAD_BYTES))
     encoded = encodeStoreResult(withoutResults(result))
   const value = Buffer.allocUnsafe(HEAD_BYTES + encoded.length)
-  value.writeDoubleBE(transaction.idempotencySequence ?? 0, 0)
-  value.writeUInt32BE(fingerprintOf(transaction), SEQUENCE_BYTES)
+  value.writeDoubleBE(sequenceOf(write), 0)
+  value.writeUInt32BE(fingerprintOf(write), SEQUENCE_BYTES)
   value.set(encoded, HEAD_BYTES)
   return value
 }
 
 /**
- * The answer to a transaction whose idempotency key has this record. Undefined if it is the next one in its slot.
+ * The answer to a write whose idempotency key has this record. Undefined if it is the next one in its slot.
  * @throws {DecodeError}
  */
-export function repeatedResult(transaction: Transaction, value: Uint8Array): StoreResult | undefined {
+export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResult | undefined {
   if (value.length < HEAD_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
   const head = viewOf(value.buffer, value.byteOffset, HEAD_BYTES)
   const newest = head.readDoubleBE(0)
-  const sequence = transaction.idempotencySequence ?? 0
+  const sequence = sequenceOf(write)
   if (sequence > newest) return undefined
   if (sequence < newest) return { kind: 'refused', reason: 'superseded' }
-  if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(transaction))
+  if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(write))
     return { kind: 'refused', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(HEAD_BYTES))
 }

@@ -4,7 +4,7 @@
  */
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
-export { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, recordKeyOf, repeatedResult } from './idempotency.js'
+export { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, recordKeyOf, repeatedResult, type Repeatable } from './idempotency.js'
 export { ValueOverlay, type OverlayObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {

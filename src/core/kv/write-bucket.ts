@@ -1,4 +1,5 @@
 import type { Bucket } from '../../base/index.js'
+import { blockBucket } from '../../../protocols/kv/index.js'
 import type { LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
 
 /** Returns a key's bucket, one of 1,024 parts of the key space (`bucketOf` of src/core/placement). */
@@ -26,6 +27,8 @@ export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | un
       return bucketOf(write.key)
     case 'transaction':
       return transactionBucket(write.transaction, bucketOf)
+    case 'block':
+      return blockBucket(write.block)
     case 'clear':
       return write.buckets.first
     case 'time':

@@ -5,6 +5,7 @@ import { Clearing } from './clear.js'
 import { count } from './count.js'
 import { Scans } from './scans.js'
 import { transact } from './transact.js'
+import { writeBlock } from './write-block.js'
 
 /** Passes each call of `StoreApi` to the part that carries it out. */
 export class StoreCalls {
@@ -21,6 +22,9 @@ export class StoreCalls {
     switch (call.call) {
       case 'transact':
         transact(node, call.transaction, call.options, node.answers.deferred(call.answer, call))
+        return
+      case 'block':
+        writeBlock(node, call.block, call.options, node.answers.deferred(call.answer, call))
         return
       case 'scan':
         this.#scans.scan(call.request, call.options, node.answers.deferred(call.answer, call))

@@ -4,7 +4,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { readableKey, transactionProblem } from '../../ports/index.js'
-import type { StoreOptions, TransactionAnswer } from '../../ports/index.js'
+import type { Failed, StoreOptions, TransactionAnswer } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
@@ -67,6 +67,14 @@ function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
       return { kind: 'conflict', check: result.check, revision: result.revision, ageMsMax }
     case 'invalid':
       return { kind: 'invalid', operation: result.operation, reason: result.reason, ageMsMax }
+    default:
+      return failureOf(result)
+  }
+}
+
+/** The answer to a write that its idempotency key has kept from being applied. */
+export function failureOf(result: StoreResult): Failed {
+  switch (result.kind) {
     case 'refused':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
@@ -84,7 +92,7 @@ function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
     default:
       return {
         kind: 'failed',
-        detail: { code: 'internal', reason: `a replica answered a transaction with "${result.kind}"` }
+        detail: { code: 'internal', reason: `a replica answered a write with "${result.kind}"` }
       }
   }
 }

@@ -7,7 +7,7 @@ import type { LoggedWrite } from '../../../protocols/kv/index.js'
  * are the way to make room.
  */
 export function needsFreeSpace(write: LoggedWrite): boolean {
-  if (write.op !== 'transaction') return write.op === 'set'
+  if (write.op !== 'transaction') return write.op === 'set' || write.op === 'block'
   return write.transaction.operations.some(({ op }) => definitionOf(op).needsFreeSpace)
 }
 
@@ -16,6 +16,6 @@ export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
 
 /** Whether its entry has to carry the time, even if nothing in the partition is going to end yet. */
 export function needsTime(write: LoggedWrite): boolean {
-  if (write.op !== 'transaction') return write.op === 'time'
+  if (write.op !== 'transaction') return write.op === 'time' || write.op === 'block'
   return hasIdempotencyKey(write) || write.transaction.operations.some(hasExpiry)
 }

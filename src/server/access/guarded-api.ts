@@ -1,3 +1,4 @@
+import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { callMethods, passCall, refuseApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
@@ -15,8 +16,8 @@ import type {
   WatchReader
 } from '../../ports/index.js'
 import { isTokenName } from '../../../protocols/cluster/index.js'
-import { definitionOf } from '../../../protocols/kv/index.js'
-import type { Transaction } from '../../../protocols/kv/index.js'
+import { definitionOf, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import type { Block, Transaction } from '../../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
 
@@ -25,7 +26,7 @@ import type { TimeSlice } from './time-slice.js'
  * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
  * cost too little for that, and listings have a limit in the node.
  */
-const COST_MS = { operation: 0.01, watchTarget: 0.01 }
+const COST_MS = { operation: 0.01, watchTarget: 0.01, blockByte: 0.00001 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -38,6 +39,19 @@ export function transactionProblem(
   for (const { op, key } of operations)
     problem ??= principal.keyProblem(definitionOf(op).isWrite ? 'write' : 'read', database, key)
   for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
+  return problem
+}
+
+/** The first key of a block that the principal may not write. */
+function blockProblem(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
+  let problem: KvErrorDetail | undefined
+  try {
+    for (const at = new SavedKeyCursor(keys); !principal.isAdmin && problem === undefined && at.next();)
+      problem = principal.keyProblem('write', at.database, at.key)
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return { code: 'bad_request', field: 'block', reason: error.message }
+  }
   return problem
 }
 
@@ -132,6 +146,11 @@ function guardedStore(
         own(options),
         answer
       )
+    },
+    writeBlock: (block, options, answer) => {
+      if (refuses(blockProblem(principal, block), answer)) return
+      slice.charge(block.keys.length * COST_MS.blockByte)
+      store.writeBlock({ ...block, slot: principal.ownIdempotencyKey(0, block.slot) }, own(options), answer)
     },
     scan: (request, options, answer) => {
       if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer))

@@ -154,6 +154,9 @@ export class GatedNode implements RedisNode {
         this.#driver.store.count(database, options, told)
       })
     },
+    writeBlock: (block, options, answer) => {
+      this.#driver.store.writeBlock(block, options, answer)
+    },
     export: (request, options, answer) => {
       this.#driver.store.export(request, options, answer)
     },

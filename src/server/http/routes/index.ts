@@ -7,6 +7,7 @@ import { mapRoutes } from './map.js'
 import { overviewRoutes } from './overview.js'
 import { pageRoutes } from './page.js'
 import { batchRoutes } from '../store/batch-route.js'
+import { blocksRoutes } from '../store/blocks-route.js'
 import { databaseRoutes } from '../store/database-routes.js'
 import { keyRoutes } from '../store/key-routes.js'
 import { scanRoutes } from '../store/scan-route.js'
@@ -32,6 +33,7 @@ export const routes: readonly Route[] = [
   ...databaseRoutes,
   ...batchRoutes,
   ...transactionsRoutes,
+  ...blocksRoutes,
   ...watchRoutes,
   ...exportRoutes,
   ...statusRoutes,

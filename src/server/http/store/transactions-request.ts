@@ -46,6 +46,13 @@ export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
 }
 
 /** The idempotency key of a slot is the session and the slot's number. */
+export function slotKey(session: Buffer, slot: number): Buffer {
+  const key = Buffer.allocUnsafe(session.length + 2)
+  key.set(session)
+  key.writeUInt16BE(slot, session.length)
+  return key
+}
+
 export function parseTransaction(given: unknown, session: Buffer | undefined): Transaction | Refusal {
   const fields = checkObject('transaction', given, transactionFields)
   if (fields instanceof Refusal) return fields
@@ -56,9 +63,7 @@ export function parseTransaction(given: unknown, session: Buffer | undefined): T
   if (slot instanceof Refusal) return slot
   const idempotencySequence = checkWhole('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
   if (idempotencySequence instanceof Refusal) return idempotencySequence
-  const idempotencyKey = Buffer.allocUnsafe(session.length + 2)
-  idempotencyKey.set(session)
-  idempotencyKey.writeUInt16BE(slot, session.length)
+  const idempotencyKey = slotKey(session, slot)
   const { database, checks, operations, onFailure } = batch
   return { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }
 }

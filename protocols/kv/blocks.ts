@@ -1,0 +1,185 @@
+/**
+ * Blocks: many keys of one bucket, written by one command (`src/core/kv/BLOCKS.md`). The keys pass from the client into
+ * the log unchanged. The body of `POST /v1/blocks` is a series of these, with big-endian numbers:
+ *
+ *     slot(2) ‖ sequence(6) ‖ deadline(6) ‖ mode(1: 0 keep, 1 replace) ‖ size of the keys(4) ‖ keys (`saved-keys.ts`)
+ */
+import { DecodeError, Reader, Writer } from '../types/index.js'
+import type { Bucket, Revision } from '../types/index.js'
+import { bucketFrom, fieldSet, markSeen, requireFields } from '../fields.js'
+import { readTimeMs } from './keys-and-values.js'
+import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from './limits.js'
+import { SavedKeyCursor } from './saved-keys.js'
+
+/** A replica applies a block without a pause, so this bounds how long clients wait behind one. */
+export const BLOCK_KEY_COUNT_MAX = 1024
+/** Of the encoded keys. A block with a single key may be larger. */
+export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
+/** A deadline may be this far ahead of the logged time: half of the time for which a slot's record is kept. */
+export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
+/** Limits of one `POST /v1/blocks`. */
+export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
+export const BLOCKS_COUNT_MAX = 1024
+/** What a block takes in that body besides its keys. */
+export const BLOCK_HEAD_BYTES = 19
+
+const MODES = ['keep', 'replace'] as const
+
+interface BlockContent {
+  /** From 1, and higher for each new block in the slot. Each bucket has its own slots. */
+  readonly sequence: number
+  /** In ms since 1970. The block is not applied once its partition's logged time is beyond this. */
+  readonly deadlineMs: number
+  /** What happens to a key that exists. Only `replace` allows deletions. */
+  readonly mode: (typeof MODES)[number]
+  /** At least one, encoded by `encodeSavedKeys`: all of one bucket, in the order of `compareSavedKeys`, none twice. */
+  readonly keys: Uint8Array
+}
+
+/** A block in the body of a request. Its slot is a number from 0 to 65,535 within the request's session. */
+export interface SentBlock extends BlockContent {
+  readonly slot: number
+}
+
+/** A block in a node. Its slot is an idempotency key, of 1 to 128 bytes. */
+export interface Block extends BlockContent {
+  readonly slot: Uint8Array
+}
+
+export interface BlockCounts {
+  readonly written: number
+  /** They existed, and the mode is `keep`. */
+  readonly kept: number
+  /** They had expired, and were not written. With `replace`, an existing key of that name is deleted. */
+  readonly expired: number
+  /** Deletions that found a key. */
+  readonly deleted: number
+}
+
+export type BlockResult =
+  /** `revision` is that of all changed keys. If there are none, it is the partition's newest. */
+  | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
+  /** Nothing changed: at this logged time the deadline had passed, or was too far ahead. */
+  | { readonly kind: 'untimely'; readonly timeMs: number }
+
+/** The bucket of a block's first key. */
+export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
+
+/** The body of `POST /v1/blocks`. */
+export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer {
+  const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEAD_BYTES + keys.length, 0))
+  let at = 0
+  for (const { slot, sequence, deadlineMs, mode, keys } of blocks) {
+    at = body.writeUInt16BE(slot, at)
+    at = body.writeUIntBE(sequence, at, 6)
+    at = body.writeUIntBE(deadlineMs, at, 6)
+    at = body.writeUInt8(MODES.indexOf(mode), at)
+    at = body.writeUInt32BE(keys.length, at)
+    body.set(keys, at)
+    at += keys.length
+  }
+  return body
+}
+
+/** The keys are views of `body`, and are not checked. @throws {DecodeError} */
+export function decodeSentBlocks(body: Buffer): SentBlock[] {
+  const blocks: SentBlock[] = []
+  for (let at = 0; at < body.length;) {
+    const keysAt = at + BLOCK_HEAD_BYTES
+    const end = keysAt > body.length ? Infinity : keysAt + body.readUInt32BE(at + 15)
+    const name = `block ${blocks.length + 1}, at byte ${at},`
+    if (end > body.length) throw new DecodeError(`${name} is cut off`)
+    if (blocks.length === BLOCKS_COUNT_MAX) throw new DecodeError(`has more than ${BLOCKS_COUNT_MAX} blocks`)
+    const mode = MODES[body[at + 14] as number]
+    if (mode === undefined) throw new DecodeError(`${name} has a mode other than 0 (keep) and 1 (replace)`)
+    blocks.push({
+      slot: body.readUInt16BE(at),
+      sequence: body.readUIntBE(at + 2, 6),
+      deadlineMs: body.readUIntBE(at + 8, 6),
+      mode,
+      keys: body.subarray(keysAt, end)
+    })
+    at = end
+  }
+  return blocks
+}
+
+/**
+ * Checks the limits of a block, and the order of its keys.
+ * @param visit is called at each key
+ * @returns the number of keys
+ * @throws {DecodeError}
+ */
+export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void): number {
+  const { slot, sequence, deadlineMs, mode, keys } = block
+  if (slot.length === 0 || slot.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
+    throw new DecodeError(`its slot must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes`)
+  if (!Number.isSafeInteger(sequence) || sequence < 1) throw new DecodeError('its sequence number must be at least 1')
+  if (!Number.isInteger(deadlineMs) || deadlineMs < 0 || deadlineMs > TIME_MS_MAX)
+    throw new DecodeError('its deadline is not a time in ms since 1970')
+  const at = new SavedKeyCursor(keys)
+  if (!at.next()) throw new DecodeError('it has no keys')
+  const { bucket } = at
+  for (;;) {
+    if (at.isDeleted && mode === 'keep') throw new DecodeError(`key ${at.count} is a deletion, which needs "replace"`)
+    visit?.(at)
+    const { database, keyAt, valueAt } = at
+    if (!at.next()) return at.count
+    if (at.count > BLOCK_KEY_COUNT_MAX || keys.length > BLOCK_SIZE_BYTES_MAX)
+      throw new DecodeError(`it has more than ${BLOCK_KEY_COUNT_MAX} keys or ${BLOCK_SIZE_BYTES_MAX} bytes; divide it`)
+    if (at.bucket !== bucket) throw new DecodeError(`key ${at.count} is of another bucket than the first`)
+    if ((database - at.database || compareBytes(keys, keyAt, valueAt, keys, at.keyAt, at.valueAt)) >= 0)
+      throw new DecodeError(`key ${at.count} is not above the one before it; sort them by database and bytes`)
+  }
+}
+
+/** Compares two stretches of bytes. For keys this is quicker than `Buffer.compare`, and needs no views. */
+export function compareBytes(
+  left: Uint8Array,
+  leftAt: number,
+  leftEnd: number,
+  right: Uint8Array,
+  rightAt: number,
+  rightEnd: number
+): number {
+  const count = Math.min(leftEnd - leftAt, rightEnd - rightAt)
+  for (let at = 0; at < count; at++) {
+    const order = (left[leftAt + at] as number) - (right[rightAt + at] as number)
+    if (order !== 0) return order
+  }
+  return leftEnd - leftAt - (rightEnd - rightAt)
+}
+
+/** An upper bound on the bytes that `writeBlock` writes. */
+export const blockSizeGuess = ({ slot, keys }: Block): number => 40 + slot.length + keys.length
+
+export function writeBlock(writer: Writer, { slot, sequence, deadlineMs, mode, keys }: Block): void {
+  writer.bytes(1, slot).uint(2, sequence).uint(3, deadlineMs).uint(4, MODES.indexOf(mode)).bytes(5, keys)
+}
+
+const BLOCK_REQUIRED = fieldSet(1, 2, 3, 4, 5)
+
+/** @throws {DecodeError} */
+export function readBlock(reader: Reader): Block {
+  let seen = 0
+  let slot: Uint8Array | undefined
+  let keys: Uint8Array | undefined
+  let mode: Block['mode'] | undefined
+  let sequence = 0
+  let deadlineMs = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) slot = reader.bytes(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
+    else if (field === 2) sequence = reader.uint()
+    else if (field === 3) deadlineMs = readTimeMs(reader)
+    else if (field === 4) mode = MODES[reader.uint()]
+    else if (field === 5) keys = reader.bytes(BLOCKS_BODY_BYTES_MAX)
+    else throw new DecodeError(`a block with the unknown field ${field}`)
+    seen = markSeen(seen, field)
+  }
+  requireFields('block', seen, BLOCK_REQUIRED)
+  if (slot === undefined || keys === undefined || mode === undefined)
+    throw new DecodeError('an unknown mode of a block')
+  const block = { slot, sequence, deadlineMs, mode, keys }
+  checkBlock(block)
+  return block
+}

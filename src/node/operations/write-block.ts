@@ -1,0 +1,56 @@
+import { DecodeError } from '../../base/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { BLOCK_DEADLINE_MS_MAX, blockBucket, checkBlock } from '../../../protocols/kv/index.js'
+import type { Block, StoreResult } from '../../../protocols/kv/index.js'
+import { readableKey } from '../../ports/index.js'
+import type { BlockAnswer, StoreOptions } from '../../ports/index.js'
+import { failure, mapProblem } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { failureOf } from './transact.js'
+
+/** Carries out `StoreApi.writeBlock`. Only here are the keys hashed: replicas take a block's word for its bucket. */
+export function writeBlock(
+  { cluster, gateway, turn }: StoreContext,
+  block: Block,
+  options: StoreOptions,
+  answer: (answer: BlockAnswer) => void
+): void {
+  const problem = blockProblem(block) ?? mapProblem(cluster)
+  if (problem !== undefined) return answer(failure(problem))
+  gateway.command(
+    blockBucket(block),
+    { op: 'block', block },
+    options,
+    (done) => {
+      answer(done.kind === 'failed' ? done : answerOf(block, done.result))
+    },
+    turn.nowMs
+  )
+}
+
+function blockProblem(block: Block): KvErrorDetail | undefined {
+  try {
+    checkBlock(block, ({ key, database, bucket, count }) => {
+      const actual = bucketOf(key, database)
+      if (actual !== bucket)
+        throw new DecodeError(`key ${count}, ${readableKey(key)}, belongs to bucket ${actual}, not to ${bucket}`)
+    })
+    return undefined
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return { code: 'bad_request', field: 'block', reason: error.message }
+  }
+}
+
+function answerOf({ deadlineMs }: Block, result: StoreResult): BlockAnswer {
+  if (result.kind === 'block') return result
+  if (result.kind !== 'untimely') return failureOf(result)
+  const { timeMs } = result
+  if (timeMs > deadlineMs) return { kind: 'late', timeMs }
+  return failure({
+    code: 'bad_request',
+    field: 'deadline',
+    reason: `${deadlineMs} is more than ${BLOCK_DEADLINE_MS_MAX} ms ahead of the cluster's time, ${timeMs}`
+  })
+}

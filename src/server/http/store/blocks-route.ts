@@ -1,0 +1,126 @@
+/** `POST /v1/blocks`: how restore and import write. The body's format is in `protocols/kv/blocks.ts`. */
+import * as v from 'valibot'
+import { BLOCKS_BODY_BYTES_MAX, decodeSentBlocks, type SentBlock } from '../../../../protocols/kv/index.js'
+import { DecodeError } from '../../../base/index.js'
+import type { BlockAnswer } from '../../../ports/index.js'
+import { errorText, statusByCode } from '../answer/error-status.js'
+import { requestsOverloaded } from '../answer/reply.js'
+import { MANY_KEYS } from '../connection/request-order.js'
+import { jsonAnswer, route, type Route, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { badRequest } from '../request/refusal.js'
+import { timeMsOf } from '../routes/tokens.js'
+import { revision } from './schemas.js'
+import { SESSION_PATTERN, slotKey } from './transactions-request.js'
+
+const BINARY = 'application/octet-stream'
+/** Blocks with this many bytes are begun in one turn of the client. The node checks each of their keys. */
+const STEP_BYTES = 64 * 1024
+
+const resultSchema = s.named(
+  'BlockResult',
+  s.anyOf(
+    s.object({
+      revision,
+      written: s.whole(),
+      kept: s.whole('Keys that existed, and were not replaced.'),
+      expired: s.whole('Keys that were left out because they had expired.'),
+      deleted: s.whole()
+    }),
+    s.object({ lateAtMs: s.whole('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
+    s.object({ error: s.errorDetailSchema })
+  )
+)
+
+export const blocksRoutes: Route[] = [
+  {
+    ...route({
+      id: 'writeBlocks',
+      endpoint: 'POST /v1/blocks',
+      need: 'write',
+      summary: 'Write blocks of sorted keys, each at most once',
+      description:
+        'Each block succeeds or fails alone. They are applied in no particular order. An empty body only asks for the time.',
+      fields: {
+        timeout,
+        session: s.described(
+          v.pipe(v.string(), v.regex(SESSION_PATTERN, '16 to 64 characters of A-Z, a-z, 0-9, _ and -')),
+          'A random name that the client has chosen for its slots.',
+          'Zk3vQ1x8TnW5bYp0aLcE7g'
+        )
+      },
+      answers: {
+        200: jsonAnswer(
+          'A result for each block, in their order.',
+          s.object({
+            timeMs: s.whole('The time of the cluster in ms since 1970, from which to count deadlines.'),
+            blocks: s.list(resultSchema)
+          })
+        )
+      },
+      handle(exchange, { session, timeout: timeoutMs }) {
+        exchange.withBody(Math.min(BLOCKS_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
+          let blocks: SentBlock[]
+          try {
+            blocks = decodeSentBlocks(body)
+          } catch (error) {
+            if (!(error instanceof DecodeError)) throw error
+            return exchange.fail(badRequest('body', error.message).detail)
+          }
+          exchange.runInOrder(MANY_KEYS, () => {
+            writeAll(exchange, Buffer.from(session, 'latin1'), blocks, timeoutMs)
+          })
+        })
+      }
+    }),
+    body: { description: 'Blocks, as docs/reference/http.md describes them.', content: { [BINARY]: s.binary() } }
+  }
+]
+
+/** Each block counts as a request of its own against the client's limits. */
+function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBlock[], timeoutMs: number): void {
+  const { client, shared } = exchange
+  const { requests } = shared.gate.limits
+  const results: string[] = []
+  let nextIndex = 0
+  let openCount = blocks.length
+  const end = (): void => {
+    exchange.succeedJson(`{"timeMs":${timeMsOf(exchange)},"blocks":[${results.join(',')}]}`)
+  }
+  const settle = (index: number, answer: BlockAnswer): void => {
+    if (answer.kind === 'failed') shared.counts.countInnerError(exchange.path, statusByCode[answer.detail.code])
+    results[index] = resultText(answer)
+    if (--openCount === 0) end()
+  }
+  const begin = (index: number, block: SentBlock): void => {
+    const excess = index === 0 ? undefined : client.countRequest(performance.now())
+    if (excess !== undefined || !requests.take(client, 1))
+      return settle(index, { kind: 'failed', detail: excess ?? requestsOverloaded })
+    exchange.api.store.writeBlock(
+      { ...block, slot: slotKey(session, block.slot) },
+      { timeoutMs },
+      exchange.awaitAnswer((answer) => {
+        requests.release(client, 1)
+        settle(index, answer)
+      })
+    )
+  }
+  const step = (): void => {
+    for (let bytes = 0; bytes < STEP_BYTES && nextIndex < blocks.length; nextIndex++) {
+      const block = blocks[nextIndex] as SentBlock
+      bytes += block.keys.length
+      begin(nextIndex, block)
+    }
+    if (nextIndex < blocks.length) exchange.inTurn(step)
+  }
+  if (openCount === 0) return end()
+  exchange.releaseRequest()
+  step()
+}
+
+function resultText(answer: BlockAnswer): string {
+  if (answer.kind === 'failed') return errorText(answer.detail)
+  if (answer.kind === 'late') return `{"lateAtMs":${answer.timeMs}}`
+  const { revision, written, kept, expired, deleted } = answer
+  return JSON.stringify({ revision, written, kept, expired, deleted })
+}
