@@ -272,6 +272,7 @@ export class NodeDriver extends LocalApi implements Turn {
       // oxlint-disable-next-line typescript/no-misused-spread -- it has only fields
       ...this.parts,
       unstoredBytes: this.parts.overlay.sizeBytes,
+      rangeReadBytes: this.parts.ranges.readBytes,
       logBytes: this.parts.replicas.logBytes,
       multiaddrs: () => this.#ports.transport.multiaddrs(),
       stopping: this.isStopping || this.#isDraining,

@@ -21,6 +21,8 @@ export interface Counters {
     readonly freeBytes: number
     readonly freeSpace: FreeSpace
     readonly unstoredBytes: number
+    /** Keys and values that scans, exports, removals and other reads of ranges have got from the disk. */
+    readonly rangeReadBytes: number
     readonly logBytes: number
   }
   readonly integrity: IntegrityReport

@@ -99,6 +99,8 @@ interface Unflushed {
  * replica's state. It may return no reads. `done` is called once, always in a later turn.
  */
 export class RangeReader {
+  /** The keys and values that the disk has returned since the start. */
+  readBytes = 0
   readonly #parts: RangeReaderParts
   readonly #running = new Map<number, Job['done']>()
   readonly #refused = new Map<number, Job['done']>()
@@ -188,6 +190,9 @@ export class RangeReader {
     const done = this.#running.get(job) ?? this.#refused.get(job)
     assert(done !== undefined, 'a range read ended that was not begun')
     if (!this.#running.delete(job)) this.#refused.delete(job)
+    if (!('code' in outcome))
+      for (const { entries } of outcome)
+        for (const { key, value } of entries) this.readBytes += key.length + value.length
     done(
       'code' in outcome
         ? { kind: 'failed', reason: outcome.reason, isDamage: outcome.code !== 'closed' }

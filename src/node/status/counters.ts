@@ -17,6 +17,7 @@ export function countersOf(view: NodeView): Counters {
       freeBytes: commit.freeBytes,
       freeSpace: commit.freeSpace,
       unstoredBytes: view.unstoredBytes,
+      rangeReadBytes: view.rangeReadBytes,
       logBytes: view.logBytes
     },
     integrity: view.integrity.report(),

@@ -44,6 +44,7 @@ export interface NodeView {
   readonly copyProgress: CopyProgress
   readonly integrity: Integrity
   readonly unstoredBytes: number
+  readonly rangeReadBytes: number
   readonly logBytes: number
   /** libp2p takes longer for this than most reports take altogether. */
   multiaddrs(): readonly Multiaddr[]

@@ -241,6 +241,11 @@ function disk({ status, node, disk }: Readings): Family[] {
       'unstored_bytes',
       'Applied keys and values that are on the disk only in the Raft logs so far, or have just been stored.',
       status.storage.unstoredBytes
+    ),
+    counter(
+      'range_read_bytes_total',
+      'Keys and values that scans, exports, removals and other reads of ranges have got from the disk.',
+      status.storage.rangeReadBytes
     )
   ]
 }

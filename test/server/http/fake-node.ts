@@ -275,7 +275,15 @@ export class FakeNode implements NodeApi {
       },
       requests: { waiting: 0, answered: 0, failed: 0 },
       remembered: { underWay: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
-      storage: { healthy: true, durableBatch: 1, freeBytes: 1, freeSpace: 'ample', unstoredBytes: 0, logBytes: 0 },
+      storage: {
+        healthy: true,
+        durableBatch: 1,
+        freeBytes: 1,
+        freeSpace: 'ample',
+        unstoredBytes: 0,
+        rangeReadBytes: 0,
+        logBytes: 0
+      },
       integrity: {
         intervalMs: 0,
         ageMs: 0,

@@ -95,6 +95,7 @@ const statusSchema = s.namedObject('Status', {
     freeBytes: s.nullable(s.number()),
     freeSpace,
     unstoredBytes: s.whole(),
+    rangeReadBytes: s.whole(),
     logBytes: s.whole()
   }),
   integrity: s.object({
