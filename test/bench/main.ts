@@ -1,5 +1,6 @@
 import { NotInstalled } from '../acceptance/redis/programs.js'
 import { measureAgainst } from './against.js'
+import { measureBulk } from './bulk/measure-bulk.js'
 import { measureEndurance } from './endurance.js'
 import { reportFailover } from './failover.js'
 import { measureFigures } from './figures/measure-figures.js'
@@ -37,6 +38,9 @@ npm run bench -- front    local gets beside a fixed answer on bare sockets
   --rounds 7  --seconds 2  --warm-up 10
 npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]    conditional sets, listings and watches against etcd; what expiry costs
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
+npm run bench -- bulk [load] [backup] [restore] [page] [scan] [delete] [expiry] [queue] [p99]    work on many keys at once, beside etcd
+  --keys 500000,…  --jobs 100000 (of the queue)  --against CHECKOUT (the baseline)  --systems gokeydb,baseline,etcd
+  --anew                                      forgets the figures of earlier runs
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
 npm run bench -- library [import] [open] [sets]    the import beside ioredis, open() beside PGlite, connect() beside fetch and etcd3
@@ -73,6 +77,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   endurance: () => measureEndurance(options, say),
   front: () => measureFront(options, say),
   ops: () => measureOps(options, say),
+  bulk: () => measureBulk(options, say),
   redis: () => measureRedis(options, say),
   library: () => measureLibrary(options, say),
   tls: () => measureTls(options, say),

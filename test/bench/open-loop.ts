@@ -16,6 +16,8 @@ export interface OpenLoopOptions {
    */
   readonly connections: number
   readonly seconds: number
+  /** Once this is settled, no further request becomes due, even if `seconds` have not passed. */
+  readonly until?: Promise<unknown>
   /** Seconds to wait for the last answers. */
   readonly patienceSeconds?: number
 }
@@ -52,7 +54,7 @@ class OpenLoop {
    */
   readonly #free: Array<(number: number) => void> = []
   /** The latency of each request, by its number; NaN until the request is answered. */
-  readonly #latenciesMs: Float64Array
+  #latenciesMs: Float64Array
   readonly #firstStep: number
   #begunMs = NaN
   #sent = 0
@@ -70,7 +72,7 @@ class OpenLoop {
   }
 
   async run(): Promise<Result> {
-    const { connections, seconds, patienceSeconds = 10 } = this.#options
+    const { connections, seconds, until, perSecond, patienceSeconds = 10 } = this.#options
     await Promise.all(
       Array.from(
         { length: connections },
@@ -93,6 +95,12 @@ class OpenLoop {
       },
       (seconds + patienceSeconds) * 1000
     )
+    const shorten = (): void => {
+      // One more than are due, so that an answer is still to come and finishes the run.
+      const count = Math.floor(((performance.now() - this.#begunMs) * perSecond) / 1000) + 2
+      this.#latenciesMs = this.#latenciesMs.subarray(0, count)
+    }
+    void until?.then(shorten, shorten)
     this.#sendDue()
     await finished
     clearInterval(ticks)

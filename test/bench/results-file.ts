@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -43,6 +43,12 @@ export function writeResults(
   const path = join(directory, `${name}.json`)
   writeFileSync(path, `${JSON.stringify({ ...provenanceOf(name), results }, undefined, 2)}\n`)
   return path
+}
+
+/** What `writeResults` has last written under this name. Undefined if there is no such file. */
+export function readResults(name: string): unknown {
+  const path = join(ROOT, RESULTS, `${name}.json`)
+  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as { results: unknown }).results : undefined
 }
 
 export function provenanceOf(name: string): Provenance {

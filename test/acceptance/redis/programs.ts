@@ -6,6 +6,7 @@ import { endWithTests } from '../../process/processes.js'
 
 const DEBIAN_PACKAGES: Readonly<Record<string, string>> = {
   etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
   'redis-server': 'redis-server',
   'redis-cli': 'redis-tools',
   'redis-benchmark': 'redis-tools',

@@ -29,7 +29,7 @@ const [TxnRequest, TxnResponse, Range, RangeResponse, WatchRequest, WatchRespons
 type Six<Item> = [Item, Item, Item, Item, Item, Item]
 const TARGET_MOD_REVISION = 2
 
-const rangeOf = (prefix: string): object => ({
+export const rangeOf = (prefix: string): object => ({
   key: prefix,
   rangeEnd: prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)
 })

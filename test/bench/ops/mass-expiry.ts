@@ -26,7 +26,7 @@ export interface MassExpiry {
 }
 
 /** Sets keys in all buckets. Those of one batch share a tag. */
-async function fill(base: string, name: string, keyCount: number, expiresAt: number): Promise<void> {
+export async function fill(base: string, name: string, keyCount: number, expiresAt: number): Promise<void> {
   const value = 'v'.repeat(VALUE_BYTES)
   let next = 0
   await Promise.all(
