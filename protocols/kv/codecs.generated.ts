@@ -188,10 +188,15 @@ export const holdQueryCodec = message<HoldQuery>('hold query', { kind: 'hold', f
 
 export const heldQueryCodec = message<HeldQuery>('held query', {
   kind: 'held',
+  groups: [{ ...FORMATS.BucketRange, name: 'buckets' }],
   fields: [
     { number: 1, name: 'exportNumber', codec: uint() },
     { number: 2, name: 'isRelease', codec: bool },
-    { number: 3, name: 'cursor', codec: bytes({ max: HELD_CURSOR_BYTES_MAX, view: true }) }
+    { number: 3, name: 'cursor', codec: bytes({ max: HELD_CURSOR_BYTES_MAX, view: true }) },
+    { number: 4, group: 'buckets', name: 'first', codec: uint(FORMATS.Bucket) },
+    { number: 5, group: 'buckets', name: 'last', codec: uint(FORMATS.Bucket) },
+    { number: 6, name: 'database', codec: uint({ max: DATABASE_MAX }), absent: 'undefined' },
+    { number: 7, name: 'prefix', codec: bytes({ max: KEY_SIZE_BYTES_MAX, view: true }) }
   ]
 })
 

@@ -46,7 +46,7 @@ export function querySizeGuess(query: Query): number {
     case 'place':
       return SCAN_OVERHEAD_BYTES_MAX
     case 'held':
-      return HELD_OVERHEAD_BYTES_MAX + query.cursor.length
+      return HELD_OVERHEAD_BYTES_MAX + query.cursor.length + query.prefix.length
     case 'hold':
     case 'head':
       return 8

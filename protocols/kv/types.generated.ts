@@ -165,6 +165,10 @@ export interface HeldQuery {
   readonly isRelease: boolean
   /** From the page before. Empty for the first page. */
   readonly cursor: Uint8Array
+  readonly database: number | undefined
+  readonly prefix: Uint8Array
+  /** Only keys in these buckets, of this database, and with this prefix are read. */
+  readonly buckets: BucketRange
 }
 
 /** Some kinds of `Query`. */

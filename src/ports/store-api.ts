@@ -8,6 +8,7 @@ import type {
   Block,
   BlockResult,
   Consistency,
+  HeldQuery,
   HeldResult,
   HoldResult,
   Transaction,
@@ -157,7 +158,10 @@ export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; r
  */
 export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
-  | { readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined }
+  /** Without `buckets`, `database` and `prefix`, all keys are read. A cursor needs those of the page that gave it. */
+  | ({ readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined } & Partial<
+      Pick<HeldQuery, 'buckets' | 'database' | 'prefix'>
+    >)
   | { readonly step: 'release'; readonly id: string }
 
 /** `release` is answered with an empty last page. */

@@ -111,7 +111,15 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
 export const query: fc.Arbitrary<Query> = oneof(
   fc.constant({ kind: 'head' }),
   fc.constant({ kind: 'hold' }),
-  record({ kind: constant('held'), exportNumber: revision, cursor: fc.uint8Array(), isRelease: fc.boolean() }),
+  record({
+    kind: constant('held'),
+    exportNumber: revision,
+    cursor: fc.uint8Array(),
+    isRelease: fc.boolean(),
+    buckets,
+    database: fc.option(database, { nil: undefined }),
+    prefix: bytes(0)
+  }),
   record({ kind: constant('transaction'), transaction }),
   record({
     kind: constant('scan'),

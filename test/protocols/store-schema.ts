@@ -100,7 +100,17 @@ export function queryPlain(query: Query): Plain {
     case 'hold':
       return { hold: {} }
     case 'held':
-      return { held: { exportNumber: query.exportNumber, isRelease: query.isRelease, cursor: query.cursor } }
+      return {
+        held: {
+          exportNumber: query.exportNumber,
+          isRelease: query.isRelease,
+          cursor: query.cursor,
+          firstBucket: query.buckets.first,
+          lastBucket: query.buckets.last,
+          ...(query.database !== undefined && { database: query.database }),
+          prefix: query.prefix
+        }
+      }
     case 'transaction':
       return { transaction: transactionPlain(query.transaction) }
     case 'scan': {

@@ -2,8 +2,8 @@
  * The asked node's side of a backup: has a replica hold an export, and fetches its pages from the node that holds it.
  * Keeps nothing between calls.
  */
-import { toBucket } from '../../base/index.js'
-import { HELD_CURSOR_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery } from '../../../protocols/kv/index.js'
 import type { ExportAnswer, ExportRequest, StoreOptions } from '../../ports/index.js'
 import type { Calls } from '../calls/calls.js'
@@ -21,6 +21,9 @@ const FETCHING_COUNT_MAX = 16
  * find it, and no other.
  */
 const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
+
+const ALL_BUCKETS = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+const NOTHING = new Uint8Array(0)
 
 type Tell = (answer: ExportAnswer) => void
 
@@ -72,11 +75,18 @@ export class ExportCalls {
       turn
     } = this.#node
     const [, ofCluster, member, exportNumber] = EXPORT_ID.exec(request.id) ?? []
-    const cursor = (request.step === 'read' ? request.cursor : undefined) ?? new Uint8Array(0)
+    const read = request.step === 'read' ? request : undefined
+    const { cursor = NOTHING, buckets = ALL_BUCKETS, database, prefix = NOTHING } = read ?? {}
     if (!Number.isSafeInteger(Number(exportNumber)))
       return tell(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
     if (cursor.length > HELD_CURSOR_BYTES_MAX)
       return tell(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
+    if (buckets.first > buckets.last)
+      return tell(failure({ code: 'bad_request', field: 'last', reason: 'must not be below "first"' }))
+    if (prefix.length > KEY_SIZE_BYTES_MAX)
+      return tell(
+        failure({ code: 'bad_request', field: 'prefix', reason: `has more than ${KEY_SIZE_BYTES_MAX} bytes` })
+      )
     if (map === undefined || ofCluster !== clusterId) return tell(gone('it belongs to another cluster'))
     const holder = map.members.find(({ id }) => id === Number(member))
     if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
@@ -93,6 +103,9 @@ export class ExportCalls {
       kind: 'held',
       exportNumber: Number(exportNumber),
       cursor,
+      buckets,
+      database,
+      prefix,
       isRelease: request.step === 'release'
     }
     const peer = holder.id === selfMember ? undefined : holder.peer

@@ -5,10 +5,11 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
 import { crc32, decodeRecordHead, decodeValueRecord } from '../../core/disk-format/index.js'
-import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END } from '../../core/kv/index.js'
+import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END, valueRecordRange } from '../../core/kv/index.js'
+import { tagBucket } from '../../core/placement/index.js'
 import { encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../protocols/kv/index.js'
-import type { Damage } from '../../ports/index.js'
+import type { Damage, KeyRange } from '../../ports/index.js'
 import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
 import type { Fetched } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -17,8 +18,9 @@ import type { BucketRead, BucketResult, FrozenState } from '../persistence/range
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import { spanOf } from './key-spans.js'
 
-/** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs one at a time. */
+/** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs three at a time. */
 const HELD_COUNT_MAX = 16
 /**
  * An export keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
@@ -133,7 +135,8 @@ export class HeldExports {
    * Calls `settle` once, now or later. A failure other than `overloaded` means that the export cannot be read any
    * more.
    */
-  answer({ exportNumber, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
+  answer(query: HeldQuery, settle: (result: RequestResult) => void): void {
+    const { exportNumber, cursor, isRelease } = query
     const { ranges, repairs, turn } = this.#node
     const held = this.#held.get(exportNumber)
     const end = (result: RequestResult): void => {
@@ -144,10 +147,14 @@ export class HeldExports {
     if (held === undefined)
       return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
     if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
-    const place = placeOf(cursor, held.buckets)
+    const buckets = {
+      first: toBucket(Math.max(held.buckets.first, query.buckets.first)),
+      last: toBucket(Math.min(held.buckets.last, query.buckets.last))
+    }
+    const place = placeOf(cursor, buckets)
     if (place === undefined) return settle(gone('the cursor is not one of this export'))
     held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
-    const reads = readsFrom(held, place)
+    const reads = readsFrom(held.counts, { ...query, buckets }, place)
     if (reads.length === 0) return settle(pageOf([], undefined))
     ranges.read(
       () => (this.#held.has(exportNumber) ? reads : []),
@@ -160,7 +167,8 @@ export class HeldExports {
         const damages = outcome.results
           .flatMap(({ records }) => records.flatMap(({ damage }) => damage ?? []))
           .slice(0, FETCHED_TOGETHER_MAX)
-        const answer = (fetched: Fetched[]): void => settle(collect(held, place, reads, outcome.results, fetched))
+        const answer = (fetched: Fetched[]): void =>
+          settle(collect(held, { ...query, buckets }, place, reads, outcome.results, fetched))
         if (damages.length === 0) answer([])
         else fetchAll(repairs, damages, 'backup', answer)
       },
@@ -210,35 +218,56 @@ function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | unde
     : { bucket: toBucket(bucket), passedCount: bytes.readUIntBE(2, 6), from: bytes.subarray(CURSOR_HEAD_BYTES) }
 }
 
-/** One read for each of the next buckets that have keys, as many as are expected to fill a page. */
-function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
+const isWhole = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
+
+/** For each bucket, the ranges of its records that have the selected keys, in their order. */
+function selectedRanges(counts: Counts, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
+  if (isWhole(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
+  const { database: wanted, prefix } = query
+  const [span, tagged] = [spanOf({ prefix }), tagBucket(prefix)]
+  const others = counts.entries.databases.filter(({ database, keyCount }) => database > 0 && keyCount > 0)
+  return (bucket) =>
+    [
+      ...((tagged ?? bucket) === bucket ? [0] : []),
+      ...others.filter((each) => each.bucket === bucket).map(({ database }) => database)
+    ]
+      .filter((database) => (wanted ?? database) === database)
+      .map((database) => valueRecordRange(database, counts.generation(bucket, database), span))
+}
+
+/** The reads of the next buckets that have keys, as many as are expected to fill a page. */
+function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[] {
+  const rangesIn = selectedRanges(counts, query)
   const reads: BucketRead[] = []
   let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
-  for (let at: number = place.bucket; at <= buckets.last && (remainingCount > 0 || reads.length === 0); at++) {
+  for (let at: number = place.bucket; at <= query.buckets.last && (remainingCount > 0 || reads.length === 0); at++) {
     const bucket = toBucket(at)
     if (counts.keyCountIn(bucket) === 0) continue
     const { from, passedCount } = bucket === place.bucket ? place : { from: NOTHING, passedCount: 0 }
-    reads.push({
-      bucket,
-      from,
-      to: VALUE_RECORDS_END,
-      reverse: false,
-      countMax: PAGE_COUNT_MAX,
-      bytesMax: PAGE_BYTES_MAX,
-      givesDamage: true
-    })
-    remainingCount -= counts.keyCountIn(bucket) - passedCount
+    const ranges = rangesIn(bucket).filter(({ to }) => Buffer.compare(from, to) < 0)
+    for (const range of ranges)
+      reads.push({
+        bucket,
+        from: Buffer.compare(from, range.from) > 0 ? from : range.from,
+        to: range.to,
+        reverse: false,
+        countMax: PAGE_COUNT_MAX,
+        bytesMax: PAGE_BYTES_MAX,
+        givesDamage: true
+      })
+    if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
   return reads
 }
 
 /**
- * Makes a page of the keys that were visible at the export's moment. Each bucket must have as many records as were
- * counted, or some are lost.
+ * Makes a page of the keys that were visible at the export's moment. A bucket that is read whole must have as many
+ * records as were counted, or some are lost.
  * @param fetched for the first damaged records, in their order. The page ends before the next one
  */
 function collect(
-  { counts, buckets, onDamage }: Held,
+  { counts, onDamage }: Held,
+  query: HeldQuery,
   place: Place,
   reads: readonly BucketRead[],
   results: readonly BucketResult[],
@@ -273,13 +302,16 @@ function collect(
       sizeBytes += record.length + (stored.value?.length ?? 0)
     }
     if (rest !== undefined) return pageOf(keys, { bucket, passedCount, from: rest.from })
-    if (passedCount !== counts.keyCountIn(bucket)) {
+    if (isWhole(query) && passedCount !== counts.keyCountIn(bucket)) {
       const reason = `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
       onDamage(reason)
       return gone(reason)
     }
-    next = bucket < buckets.last ? { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING } : undefined
-    if (sizeBytes >= PAGE_BYTES_MAX) break
+    const following = reads[at + 1]
+    if (following?.bucket === bucket) next = { bucket, passedCount, from: following.from }
+    else if (bucket < query.buckets.last) next = { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING }
+    else next = undefined
+    if (sizeBytes >= PAGE_BYTES_MAX || keys.length >= PAGE_COUNT_MAX) break
   }
   return pageOf(keys, next)
 }

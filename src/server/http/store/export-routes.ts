@@ -13,6 +13,8 @@ const id = s.requiredText(
   'From `POST /v1/exports`, through any node.',
   'another-cluster.1.1'
 )
+const bucketField = (description: string, fallback: number) =>
+  s.optional(s.described(s.wholeBetween(0, BUCKET_COUNT - 1), description, fallback), fallback)
 const gone = errorAnswer('The export is no longer there. Take a new one, and begin at its first page.')
 
 export const exportRoutes = [
@@ -21,7 +23,15 @@ export const exportRoutes = [
     endpoint: 'GET /v1/exports',
     need: 'admin',
     summary: 'Read a page of an export',
-    fields: { timeout, id, cursor: s.optional(s.text('`X-Cursor` of the page before.')) },
+    fields: {
+      timeout,
+      id,
+      cursor: s.optional(s.text('`X-Cursor` of the page before, which was read with the same other parameters.')),
+      first: bucketField('Only keys from this bucket on.', 0),
+      last: bucketField('Only keys up to this bucket.', BUCKET_COUNT - 1),
+      db: s.optional(s.described(s.database, 'Only keys of this database. Default: all.', 0)),
+      prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr'))
+    },
     answers: {
       200: {
         description: 'Keys of all databases, encoded as in a backup file (docs/how-to/backup.md). A page may be empty.',
@@ -33,10 +43,11 @@ export const exportRoutes = [
       },
       410: gone
     },
-    handle(exchange, { id, cursor, timeout: timeoutMs }) {
+    handle(exchange, { id, cursor, first, last, db: database, prefix = Buffer.alloc(0), timeout: timeoutMs }) {
+      const part = { buckets: { first: toBucket(first), last: toBucket(last) }, database, prefix }
       ask(
         exchange,
-        { step: 'read', id, cursor: cursor === undefined ? undefined : Buffer.from(cursor, 'base64url') },
+        { step: 'read', id, cursor: cursor === undefined ? undefined : Buffer.from(cursor, 'base64url'), ...part },
         timeoutMs
       )
     }
@@ -50,14 +61,7 @@ export const exportRoutes = [
       'The export has every write that was acknowledged before. It is released after 60 s without a read, or 15 s if it is never read.',
     fields: {
       timeout,
-      bucket: s.optional(
-        s.described(
-          s.wholeBetween(0, BUCKET_COUNT - 1),
-          'The export has this bucket (default 0), and the later ones of its partition.',
-          0
-        ),
-        0
-      )
+      bucket: bucketField('The export has this bucket (default 0), and the later ones of its partition.', 0)
     },
     answers: {
       200: jsonAnswer(
