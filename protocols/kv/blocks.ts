@@ -66,7 +66,7 @@ export type BlockResult =
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
 /** The body of `POST /v1/blocks`. */
-export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer {
+export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuffer> {
   const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEAD_BYTES + keys.length, 0))
   let at = 0
   for (const { slot, sequence, deadlineMs, mode, keys } of blocks) {

@@ -29,20 +29,27 @@ export const savedKeyBytes = ({ key, value, expiresAtMs }: SavedKey): number =>
 export const compareSavedKeys = (left: SavedKey, right: SavedKey): number =>
   left.bucket - right.bucket || left.database - right.database || Buffer.compare(left.key, right.key)
 
+/** Needs `savedKeyBytes` of room. @returns where the key ends */
+export function writeSavedKey(
+  bytes: Buffer,
+  at: number,
+  { bucket, database, key, value, expiresAtMs }: SavedKey
+): number {
+  bytes[at] = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.lasting : KIND.expiring
+  bytes.writeUInt16BE(bucket, at + 1)
+  bytes.writeUInt16BE(database, at + 3)
+  bytes.writeUInt16BE(key.length, at + 5)
+  at = bytes.writeUIntBE(value?.length ?? 0, at + 7, 3)
+  if (expiresAtMs !== undefined) at = bytes.writeUIntBE(expiresAtMs, at, EXPIRY_BYTES)
+  bytes.set(key, at)
+  if (value !== undefined) bytes.set(value, at + key.length)
+  return at + key.length + (value?.length ?? 0)
+}
+
 export function encodeSavedKeys(keys: readonly SavedKey[]): Buffer {
   const bytes = Buffer.allocUnsafe(keys.reduce((sum, saved) => sum + savedKeyBytes(saved), 0))
   let at = 0
-  for (const { bucket, database, key, value, expiresAtMs } of keys) {
-    bytes[at] = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.lasting : KIND.expiring
-    bytes.writeUInt16BE(bucket, at + 1)
-    bytes.writeUInt16BE(database, at + 3)
-    bytes.writeUInt16BE(key.length, at + 5)
-    at = bytes.writeUIntBE(value?.length ?? 0, at + 7, 3)
-    if (expiresAtMs !== undefined) at = bytes.writeUIntBE(expiresAtMs, at, EXPIRY_BYTES)
-    bytes.set(key, at)
-    if (value !== undefined) bytes.set(value, at + key.length)
-    at += key.length + (value?.length ?? 0)
-  }
+  for (const saved of keys) at = writeSavedKey(bytes, at, saved)
   return bytes
 }
 

@@ -2,25 +2,27 @@ import { randomUUID } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { BUCKET_COUNT } from '../../base/index.js'
-import type { SavedKey } from '../../../protocols/kv/index.js'
-import { checkFile, keysOf, openChain } from './chain.js'
+import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { checkFile, openChain, pagesOf } from './chain.js'
 import type { Chain } from './chain.js'
-import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf, walk } from './cluster.js'
+import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf } from './cluster.js'
 import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
 import type { Files } from './files.js'
 import type { Header, SectionClose } from './format.js'
-import { changesBetween, Tally, tapped } from './key-streams.js'
-import type { Keys } from './key-streams.js'
-import { isLost, LostKeys } from './lost-keys.js'
+import { changesBetween, Tally } from './key-streams.js'
+import { isLost, keyName, LostKeys } from './lost-keys.js'
+import { countKeys, decoded } from './pages.js'
+import type { Pages } from './pages.js'
 import { timeText } from './progress.js'
 import type { Observer } from './progress.js'
 import { BackupReader } from './reader.js'
 import type { Mark } from './reader.js'
+import { walk } from './walk.js'
 import { BackupWriter } from './writer.js'
 import type { Sink } from './writer.js'
-import { keyName } from './writes.js'
 
 export interface BackupRequest {
   /** A path, or where the bytes go. */
@@ -65,6 +67,9 @@ const valueLost = (saved: SavedKey): BackupError =>
   new BackupError(
     `no replica has a good copy of the key ${keyName(saved)}; set or delete it ("gokeydb scrub" lists all such keys), or add --skip-lost to save all other keys`
   )
+
+const mayBeLostOrMark = ({ isDeleted, database }: SavedKeyCursor): boolean =>
+  isDeleted || database === RESTORE_MARK.database
 
 const halfRestored = (): BackupError =>
   new BackupError(
@@ -159,7 +164,7 @@ async function findKept(
   const reader = new BackupReader({ name, file })
   const { size } = await file.stat()
   try {
-    for await (const _ of reader.keys()) observer.progress(`checking ${name}`, reader.mark.sizeBytes, size, 'bytes')
+    for await (const _ of reader.pages()) observer.progress(`checking ${name}`, reader.mark.sizeBytes, size, 'bytes')
   } catch (error) {
     if (!(error instanceof BackupError)) throw error // otherwise this is where the backup was interrupted
   }
@@ -188,14 +193,19 @@ async function write(
   const { lost = new LostKeys() } = before
   let committedLostCount = lost.count
   /** Writes the names of the lost keys. Only an incremental backup passes them on, to keep their older values. */
-  async function* withLostNoted(live: Keys): Keys {
-    for await (const batch of live) {
+  async function* withLostNoted(live: Pages): Pages {
+    for await (const page of live) {
+      if (countKeys(page, mayBeLostOrMark) === 0) {
+        yield page
+        continue
+      }
+      const batch = decodeSavedKeys(page)
       if (batch.some(isMark)) throw halfRestored()
       const found = batch.filter(isLost)
       if (found[0] !== undefined && !skipLost) throw valueLost(found[0])
       lost.add(found)
       await writer.keys(found, 'lost')
-      yield chain.length === 0 ? batch.filter((saved) => !isLost(saved)) : batch
+      yield chain.length === 0 ? encodeSavedKeys(batch.filter((saved) => !isLost(saved))) : page
     }
   }
   if (sections.length === 0) await writer.header(header)
@@ -204,22 +214,33 @@ async function write(
     {
       clusterId: header.clusterId,
       first: before.first,
-      saved: () => keysOf(chain),
-      visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
+      saved: () => pagesOf(chain),
+      held: async () => {
         // A restore that began after the survey may have changed this partition. Its section must not be written, or a
         // resume would keep it.
         if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
+      },
+      visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
         const [tally, doneCount] = [new Tally(), sum('keys')]
-        const count = (batch: readonly SavedKey[]): void => {
-          tally.add(batch)
+        const count = (page: Buffer): void => {
+          tally.add(page, countKeys(page))
           observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
         }
         await writer.begin({ partition, first, last, index, revision, timeMs })
         let records = 0
         const found = withLostNoted(live)
-        for await (const batch of chain.length === 0 ? tapped(found, count) : changesBetween(saved, found, count)) {
-          await writer.keys(batch)
-          records += batch.length
+        if (chain.length === 0) {
+          for await (const page of found) {
+            count(page)
+            await writer.page(page)
+          }
+          records = tally.count
+        } else {
+          const changes = changesBetween(decoded(saved), decoded(found), (batch) => count(encodeSavedKeys(batch)))
+          for await (const batch of changes) {
+            await writer.keys(batch)
+            records += batch.length
+          }
         }
         const close = { records, keys: tally.count, sha256: tally.sha256() }
         await writer.close(close)

@@ -1,13 +1,41 @@
 /** Writes many keys as blocks (`DESIGN.md`, "Writing blocks"). */
+import { BUCKET_COUNT } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import type { SavedKey } from '../../../protocols/kv/index.js'
+import {
+  BLOCK_KEY_COUNT_MAX,
+  BLOCK_SIZE_BYTES_MAX,
+  compareBytes,
+  SavedKeyCursor,
+  savedKeyBytes,
+  writeSavedKey
+} from '../../../protocols/kv/index.js'
+import type { BlockCounts, SavedKey } from '../../../protocols/kv/index.js'
+import { BlockSender } from './block-sender.js'
+import type { Unsent } from './block-sender.js'
 import type { Cluster } from './cluster.js'
-import { Writes } from './writes.js'
+import { BackupError, messageOf } from './errors.js'
+
+const MIB = 1024 * 1024
+/**
+ * Sending begins when so many bytes of keys are gathered, and `add` waits at the maximum. More would make larger
+ * blocks, of which each costs the cluster about as much as a transaction.
+ */
+const GATHERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
+/** The keys of a slow source are sent if no request has begun for this many ms. */
+const IDLE_MS_MAX = 2000
+/** A request ends with the block that reaches one of these. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
+const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
+/** Enough to keep the nodes busy while some requests wait for disks. More would only wait at the masters. */
+const RUNNING_COUNT_MAX = 6
+const NO_BYTES = Buffer.alloc(0)
 
 /** A key to write. `value: undefined` deletes it, which only a writer that replaces may do. */
 export type NewKey = Omit<SavedKey, 'bucket'>
 
-/** What has become of the keys whose blocks were acknowledged. After `end`, the four add up to all added keys. */
+/**
+ * What has become of the keys so far. After `end`, the four add up to all added keys, except for deletions that found
+ * nothing.
+ */
 export interface BlockTotals {
   readonly writtenCount: number
   /** Left out because the key existed, or was added before. */
@@ -17,33 +45,83 @@ export interface BlockTotals {
   readonly deletedCount: number
 }
 
+/** A bucket's keys that are in no block yet, encoded in the order of their arrival. */
+interface Gathered {
+  bytes: Buffer
+  sizeBytes: number
+  /** The bucket's blocks that have no result yet. */
+  openCount: number
+}
+
+/** Where a gathered key is, from `start` to `end`. */
+interface Place extends Pick<SavedKeyCursor, 'database' | 'keyAt' | 'valueAt' | 'end' | 'isDeleted' | 'expiresAtMs'> {
+  readonly start: number
+}
+
 /** One caller at a time: wait for each call before the next. Only `abort` may be called at any time. */
 export class BlockWriter {
-  readonly #writes: Writes
-  #writtenCount = 0
+  readonly #replaces: boolean
+  readonly #sender: BlockSender
+  readonly #aborted = new AbortController()
+  readonly #buckets = Array.from({ length: BUCKET_COUNT }, (): Gathered => ({
+    bytes: NO_BYTES,
+    sizeBytes: 0,
+    openCount: 0
+  }))
+  #gatheredBytes = 0
+  /** Buckets take turns, so that each has gathered as much as possible, and a request goes to few partitions. */
+  #nextBucket = 0
+  /** How many further turns are taken however little is gathered. */
+  #dueCount = 0
+  #idleTimer: NodeJS.Timeout | undefined
+  readonly #unsent: Array<Unsent & { readonly keyCount: number }> = []
+  #runningCount = 0
+  /** Halved whenever a request has to be repeated. */
+  #runningCountMax = RUNNING_COUNT_MAX
+  readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
+  /** Never a `GoKeyDbError`, which a walk would take for a lost export, and begin again although the time is over. */
+  #failure: BackupError | undefined
+  #wake = (): void => {}
 
   /** With `replace`, existing keys are overwritten, and of two equal keys the later wins. Otherwise the first wins. */
   constructor(cluster: Cluster, { replace }: { readonly replace: boolean }) {
-    this.#writes = new Writes(cluster, { mayExist: replace })
+    this.#replaces = replace
+    this.#sender = new BlockSender(cluster, replace ? 'replace' : 'keep', this.#aborted.signal)
   }
 
   get totals(): BlockTotals {
-    return { writtenCount: this.#writtenCount, keptCount: 0, expiredCount: 0, deletedCount: 0 }
+    return { ...this.#totals }
   }
 
   /**
    * Takes keys in any order, best some hundreds at a time, and copies them. Waits while its memory is full.
    * @param keys within the limits of the store (`protocols/kv/limits.ts`)
-   * @throws {BackupError} if a block has failed; call `abort` then
+   * @throws {BackupError} if a block has failed, with the cluster's error as its cause. Nothing is sent after that
    */
   async add(keys: readonly NewKey[]): Promise<void> {
+    await this.#begin()
+    const hasRoom = (): boolean => this.#gatheredBytes < GATHERED_BYTES.max
     for (const { database, key, value, expiresAtMs } of keys) {
-      const bucket = bucketOf(key, database)
-      await this.#writes.add([
-        { bucket, database, key: Buffer.from(key), value: value && Buffer.from(value), expiresAtMs }
-      ])
-      this.#writtenCount++
+      this.#gather({ bucket: bucketOf(key, database), database, key, value, expiresAtMs: value && expiresAtMs })
+      if (!hasRoom()) await this.#until(hasRoom)
     }
+    this.#idleTimer ??= setTimeout(() => {
+      this.#idleTimer = undefined
+      this.#dueCount = Math.max(this.#dueCount, BUCKET_COUNT)
+      this.#pump()
+    }, IDLE_MS_MAX).unref()
+    await this.#until(hasRoom)
+  }
+
+  /**
+   * Like `add`, for encoded keys in the order of `compareSavedKeys`, which are not copied. None of them may be added in
+   * any other call.
+   */
+  async addSorted(keys: Buffer): Promise<void> {
+    await this.#begin()
+    await this.#until(() => this.#unsent.reduce((sum, block) => sum + block.keys.length, 0) < REQUEST.sizeBytes)
+    this.#cut(keys)
+    this.#pump()
   }
 
   /**
@@ -51,12 +129,166 @@ export class BlockWriter {
    * @throws {BackupError}
    */
   async end(): Promise<BlockTotals> {
-    await this.#writes.end()
+    clearTimeout(this.#idleTimer)
+    this.#dueCount = Infinity
+    await this.#until(() => this.#runningCount === 0)
     return this.totals
   }
 
-  /** Drops what was not sent, and gives up the requests in flight, which may still take effect. */
+  /** Drops what was not sent, and gives up the requests in flight, which may take effect for some minutes more. */
   async abort(): Promise<void> {
-    await this.#writes.end().catch(() => {})
+    this.#fail(new Error('the writing was given up'))
+  }
+
+  #begin(): Promise<void> {
+    return this.#sender.begin().catch((error: unknown) => {
+      throw this.#fail(error)
+    })
+  }
+
+  #fail(cause: unknown): BackupError {
+    this.#failure ??= new BackupError(messageOf(cause), { cause })
+    clearTimeout(this.#idleTimer)
+    this.#aborted.abort()
+    this.#wake()
+    return this.#failure
+  }
+
+  async #until(condition: () => boolean): Promise<void> {
+    this.#pump()
+    while (this.#failure === undefined && !condition())
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    if (this.#failure !== undefined) throw this.#failure
+  }
+
+  #gather(saved: SavedKey): void {
+    const gathered = this.#buckets[saved.bucket] as Gathered
+    const [{ bytes, sizeBytes }, addedBytes] = [gathered, savedKeyBytes(saved)]
+    if (sizeBytes + addedBytes > bytes.length) {
+      gathered.bytes = Buffer.allocUnsafeSlow(Math.max(2048, 2 * sizeBytes + addedBytes))
+      bytes.copy(gathered.bytes, 0, 0, sizeBytes)
+    }
+    gathered.sizeBytes = writeSavedKey(gathered.bytes, sizeBytes, saved)
+    this.#gatheredBytes += addedBytes
+  }
+
+  /** Begins as many requests as it may. */
+  #pump(): void {
+    try {
+      while (this.#failure === undefined && this.#runningCount < this.#runningCountMax) {
+        const request = this.#nextRequest()
+        if (request.length === 0) return
+        this.#idleTimer?.refresh()
+        this.#runningCount++
+        void this.#send(request)
+      }
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #nextRequest(): Unsent[] {
+    const request: Unsent[] = []
+    const hasEnough = this.#gatheredBytes >= GATHERED_BYTES.min
+    let [sizeBytes, keyCount, turnCount] = [0, 0, 0]
+    while (sizeBytes < REQUEST.sizeBytes && keyCount < REQUEST.keyCount && request.length < REQUEST.blockCount) {
+      const block = this.#unsent.shift()
+      if (block !== undefined) {
+        request.push(block)
+        sizeBytes += block.keys.length
+        keyCount += block.keyCount
+      } else if (turnCount++ < BUCKET_COUNT && (hasEnough || this.#dueCount > 0)) this.#takeTurn()
+      else break
+    }
+    return request
+  }
+
+  /** A bucket waits until its earlier blocks are applied, since they may have the same keys. */
+  #takeTurn(): void {
+    const gathered = this.#buckets[this.#nextBucket] as Gathered
+    const { bytes, sizeBytes, openCount } = gathered
+    const isWorthIt = this.#dueCount > 0 || sizeBytes * BUCKET_COUNT >= this.#gatheredBytes
+    this.#nextBucket = (this.#nextBucket + 1) % BUCKET_COUNT
+    this.#dueCount = Math.max(0, this.#dueCount - 1)
+    if (sizeBytes === 0 || openCount > 0 || !isWorthIt) return
+    gathered.bytes = NO_BYTES
+    gathered.sizeBytes = 0
+    this.#gatheredBytes -= sizeBytes
+    this.#cut(this.#sorted(bytes.subarray(0, sizeBytes)))
+  }
+
+  /** Of equal keys one stays. The others are counted as the cluster would have counted them. */
+  #sorted(bytes: Buffer): Buffer {
+    const places: Place[] = []
+    for (let at = new SavedKeyCursor(bytes), start = 0; at.next(); start = at.end) {
+      const { database, keyAt, valueAt, end, isDeleted, expiresAtMs } = at
+      places.push({ start, database, keyAt, valueAt, end, isDeleted, expiresAtMs })
+    }
+    const compare = (one: Place, other: Place): number =>
+      one.database - other.database || compareBytes(bytes, one.keyAt, one.valueAt, bytes, other.keyAt, other.valueAt)
+    places.sort(compare) // stable, so equal keys stay in the order of their arrival
+    const sorted = Buffer.allocUnsafe(bytes.length)
+    const { timeMs } = this.#sender
+    let sizeBytes = 0
+    let last: Place | undefined
+    for (const place of places) {
+      if (last !== undefined && compare(last, place) === 0) {
+        const hasExpired = (last.expiresAtMs ?? Infinity) <= timeMs
+        if (hasExpired) this.#totals.expiredCount++
+        else if (!this.#replaces) {
+          this.#totals.keptCount++
+          continue
+        } else if (!last.isDeleted) this.#totals.writtenCount++
+        sizeBytes -= last.end - last.start
+      }
+      sizeBytes += bytes.copy(sorted, sizeBytes, place.start, place.end)
+      last = place
+    }
+    return sorted.subarray(0, sizeBytes)
+  }
+
+  /** Divides sorted keys into blocks. */
+  #cut(keys: Buffer): void {
+    const at = new SavedKeyCursor(keys)
+    for (let start = 0, hasKey = at.next(); hasKey;) {
+      const { bucket } = at
+      let [end, keyCount] = [start, 0]
+      do {
+        end = at.end
+        keyCount++
+        hasKey = at.next()
+      } while (
+        hasKey &&
+        at.bucket === bucket &&
+        keyCount < BLOCK_KEY_COUNT_MAX &&
+        at.end - start <= BLOCK_SIZE_BYTES_MAX
+      )
+      this.#unsent.push({ bucket, keys: keys.subarray(start, end), keyCount })
+      ;(this.#buckets[bucket] as Gathered).openCount++
+      start = end
+    }
+  }
+
+  async #send(request: readonly Unsent[]): Promise<void> {
+    try {
+      const wasSmooth = await this.#sender.send(request, (bucket, counts) => this.#applied(bucket, counts))
+      const countMax = this.#runningCountMax
+      this.#runningCountMax = wasSmooth ? Math.min(RUNNING_COUNT_MAX, countMax + 1) : Math.ceil(countMax / 2)
+    } catch (error) {
+      this.#fail(error)
+    }
+    this.#runningCount--
+    this.#pump()
+    this.#wake()
+  }
+
+  #applied(bucket: number, { written, kept, expired, deleted }: BlockCounts): void {
+    ;(this.#buckets[bucket] as Gathered).openCount--
+    this.#totals.writtenCount += written
+    this.#totals.keptCount += kept
+    this.#totals.expiredCount += expired
+    this.#totals.deletedCount += deleted
   }
 }

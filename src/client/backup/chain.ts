@@ -5,9 +5,10 @@ import { isMissing } from './files.js'
 import type { Files, OpenFile } from './files.js'
 import { sectionName } from './format.js'
 import type { Header, Section } from './format.js'
-import { KeyCursor, noKeys, Tally, withChanges } from './key-streams.js'
-import type { Keys } from './key-streams.js'
+import { Tally, withChanges } from './key-streams.js'
 import type { LostKeys } from './lost-keys.js'
+import { countKeys, decoded, encoded, noPages, PageCursor } from './pages.js'
+import type { Pages } from './pages.js'
 import type { Observer } from './progress.js'
 import { BackupReader } from './reader.js'
 
@@ -30,7 +31,8 @@ export type Chain = readonly Backup[]
 export async function checkFile(input: OpenFile, observer: Observer): Promise<Backup> {
   const reader = new BackupReader(input)
   const { size } = await input.file.stat()
-  for await (const _ of reader.keys()) observer.progress(`checking ${input.name}`, reader.mark.sizeBytes, size, 'bytes')
+  for await (const _ of reader.pages())
+    observer.progress(`checking ${input.name}`, reader.mark.sizeBytes, size, 'bytes')
   const {
     header,
     sections,
@@ -124,9 +126,9 @@ function checkLink(before: Backup, { name, header: { base, clusterId } }: Backup
 }
 
 /** The keys that the cluster had at the time of the chain's last backup. */
-export function keysOf(chain: Chain): Keys {
-  const [full = noKeys(), ...changes] = chain.map((backup) => new BackupReader(backup).keys())
-  return withChanges(full, changes)
+export function pagesOf(chain: Chain): Pages {
+  const [full = noPages(), ...changes] = chain.map((backup) => new BackupReader(backup, { wasChecked: true }).pages())
+  return changes.length === 0 ? full : encoded(withChanges(decoded(full), changes.map(decoded)))
 }
 
 /**
@@ -135,13 +137,14 @@ export function keysOf(chain: Chain): Keys {
  */
 async function checkContents(chain: Chain, observer: Observer): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup
-  const cursor = new KeyCursor(keysOf(chain))
+  const cursor = new PageCursor(pagesOf(chain))
   let doneCount = 0
   for (const section of sections) {
     const tally = new Tally()
-    for await (const batch of cursor.upTo(section.last)) {
-      tally.add(batch)
-      observer.progress(`checking ${name} with its bases`, (doneCount += batch.length), keyCount, 'keys')
+    for await (const page of cursor.upTo(section.last)) {
+      const count = countKeys(page)
+      tally.add(page, count)
+      observer.progress(`checking ${name} with its bases`, (doneCount += count), keyCount, 'keys')
     }
     if (tally.sha256() !== section.sha256)
       throw new BackupError(

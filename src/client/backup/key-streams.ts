@@ -3,73 +3,54 @@
  * more than all other work.
  */
 import { createHash } from 'node:crypto'
-import { compareSavedKeys, encodeSavedKeys, savedKeyBytes } from '../../../protocols/kv/index.js'
+import { compareSavedKeys, savedKeyBytes } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { isLost } from './lost-keys.js'
 
 export type Keys = AsyncIterable<readonly SavedKey[]>
 
-export async function* noKeys(): Keys {}
+/** Gets a key from one of two streams or from both, and returns what the joined stream has in its place. */
+export type Choice = (left: SavedKey | undefined, right: SavedKey | undefined) => SavedKey | undefined
 
-/** Reads a stream one range of buckets after the other. */
-export class KeyCursor {
-  readonly #source: AsyncIterator<readonly SavedKey[]>
-  #rest: readonly SavedKey[] = []
-
-  constructor(keys: Keys) {
-    this.#source = keys[Symbol.asyncIterator]()
+/**
+ * Joins two batches until one is used up, since its stream may go on with a smaller key than the other's next. An empty
+ * batch is the end of its stream.
+ */
+export function merge(
+  lefts: readonly SavedKey[],
+  rights: readonly SavedKey[],
+  pick: Choice
+): { readonly picked: readonly SavedKey[]; readonly leftCount: number; readonly rightCount: number } {
+  const picked: SavedKey[] = []
+  let [leftCount, rightCount] = [0, 0]
+  while ((lefts.length === 0 || leftCount < lefts.length) && (rights.length === 0 || rightCount < rights.length)) {
+    const one = lefts[leftCount]
+    const other = rights[rightCount]
+    const order = one === undefined ? 1 : other === undefined ? -1 : compareSavedKeys(one, other)
+    const saved = pick(order <= 0 ? lefts[leftCount++] : undefined, order >= 0 ? rights[rightCount++] : undefined)
+    if (saved !== undefined) picked.push(saved)
   }
+  return { picked, leftCount, rightCount }
+}
 
-  /** The next keys of buckets up to `last`. Empty if there are no more. */
-  async next(last = Infinity): Promise<readonly SavedKey[]> {
-    while (this.#rest.length === 0) {
-      const step = await this.#source.next()
-      if (step.done === true) return []
-      this.#rest = step.value
-    }
-    const batch = this.#rest
-    const end =
-      (batch.at(-1) as SavedKey).bucket <= last ? batch.length : batch.findIndex(({ bucket }) => bucket > last)
-    this.#rest = batch.slice(end)
-    return batch.slice(0, end)
-  }
-
-  async *upTo(last: number): Keys {
-    for (let batch = await this.next(last); batch.length > 0; batch = await this.next(last)) yield batch
-  }
-
-  async skipTo(first: number): Promise<this> {
-    while ((await this.next(first - 1)).length > 0);
-    return this
+/** Empty only at the end. */
+async function nextBatch(source: AsyncIterator<readonly SavedKey[]>): Promise<readonly SavedKey[]> {
+  for (;;) {
+    const step = await source.next()
+    if (step.done === true) return []
+    if (step.value.length > 0) return step.value
   }
 }
 
-/**
- * Walks through two streams together, and calls `pick` once for each key that either has. What it returns makes the new
- * stream.
- */
-export async function* join(
-  left: Keys,
-  right: Keys,
-  pick: (left: SavedKey | undefined, right: SavedKey | undefined) => SavedKey | undefined
-): Keys {
-  const cursors = { left: new KeyCursor(left), right: new KeyCursor(right) }
-  let [lefts, rights] = [await cursors.left.next(), await cursors.right.next()]
-  let [leftAt, rightAt] = [0, 0]
+/** Walks through two streams together, and calls `pick` once for each key that either has. */
+export async function* join(left: Keys, right: Keys, pick: Choice): Keys {
+  const [one, other] = [left[Symbol.asyncIterator](), right[Symbol.asyncIterator]()]
+  let [lefts, rights] = [await nextBatch(one), await nextBatch(other)]
   while (lefts.length > 0 || rights.length > 0) {
-    const picked: SavedKey[] = []
-    // An empty batch is the end of its stream. One that is used up may be followed by a smaller key than the other
-    // stream's next.
-    while ((lefts.length === 0 || leftAt < lefts.length) && (rights.length === 0 || rightAt < rights.length)) {
-      const one = lefts[leftAt]
-      const other = rights[rightAt]
-      const order = one === undefined ? 1 : other === undefined ? -1 : compareSavedKeys(one, other)
-      const saved = pick(order <= 0 ? lefts[leftAt++] : undefined, order >= 0 ? rights[rightAt++] : undefined)
-      if (saved !== undefined) picked.push(saved)
-    }
+    const { picked, leftCount, rightCount } = merge(lefts, rights, pick)
     if (picked.length > 0) yield picked
-    if (leftAt === lefts.length) [lefts, leftAt] = [await cursors.left.next(), 0]
-    if (rightAt === rights.length) [rights, rightAt] = [await cursors.right.next(), 0]
+    lefts = leftCount < lefts.length ? lefts.slice(leftCount) : await nextBatch(one)
+    rights = rightCount < rights.length ? rights.slice(rightCount) : await nextBatch(other)
   }
 }
 
@@ -117,9 +98,10 @@ export class Tally {
   count = 0
   readonly #hash = createHash('sha256')
 
-  add(batch: readonly SavedKey[]): void {
-    this.count += batch.length
-    this.#hash.update(encodeSavedKeys(batch))
+  /** @param page `count` encoded keys */
+  add(page: Buffer, count: number): void {
+    this.count += count
+    this.#hash.update(page)
   }
 
   /** Ends the tally. */
@@ -128,36 +110,12 @@ export class Tally {
   }
 }
 
-export async function* tapped(keys: Keys, tap: (batch: readonly SavedKey[]) => void): Keys {
-  for await (const batch of keys) {
-    tap(batch)
-    yield batch
-  }
-}
-
-export interface GroupLimits {
-  /** A group ends with the key that reaches this size. */
-  readonly sizeBytesTarget: number
-  readonly countMax?: number
-  readonly belongTogether?: (one: SavedKey, next: SavedKey) => boolean
-}
-
-/** Divides keys into groups of neighbours. */
-export function* inGroups(
-  keys: readonly SavedKey[],
-  { sizeBytesTarget, countMax = Infinity, belongTogether }: GroupLimits
-): Generator<readonly SavedKey[]> {
+/** Divides keys into groups of neighbours, each ending with the key that reaches `sizeBytesTarget`. */
+export function* inGroups(keys: readonly SavedKey[], sizeBytesTarget: number): Generator<readonly SavedKey[]> {
   let [start, sizeBytes] = [0, 0]
   for (const [at, saved] of keys.entries()) {
-    const next = keys[at + 1]
     sizeBytes += savedKeyBytes(saved)
-    if (
-      next !== undefined &&
-      sizeBytes < sizeBytesTarget &&
-      at + 1 - start < countMax &&
-      belongTogether?.(saved, next) !== false
-    )
-      continue
+    if (at + 1 < keys.length && sizeBytes < sizeBytesTarget) continue
     yield keys.slice(start, at + 1)
     start = at + 1
     sizeBytes = 0

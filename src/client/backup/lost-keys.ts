@@ -1,9 +1,14 @@
+import { isUtf8 } from 'node:buffer'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 
 /** At most this many keys are kept in memory to be named. The file has all of them. */
 export const LOST_NAMED_MAX = 10_000
 
 export type KeyName = Pick<SavedKey, 'database' | 'key'>
+
+/** For messages. */
+export const keyName = ({ key, database }: KeyName): string =>
+  `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
 /** In a page of an export, a key has no value if no replica has a good copy of it. */
 export const isLost = ({ value }: SavedKey): boolean => value === undefined

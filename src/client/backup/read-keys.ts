@@ -1,47 +1,60 @@
-/** Reads a cluster's keys from all partitions side by side, for `gokeydb export`. */
+/** Reads a cluster's keys, or some of them, for `gokeydb export`. */
+import { BUCKET_COUNT } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { compareSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
-import { survey, walk } from './cluster.js'
-import type { Cluster } from './cluster.js'
-import { noKeys } from './key-streams.js'
+import { parseObject } from '../http/index.js'
+import { survey } from './cluster.js'
+import type { Cluster, KeySelection } from './cluster.js'
+import { decoded } from './pages.js'
 import type { Observer } from './progress.js'
-
-export interface KeySelection {
-  /** Default: all databases. */
-  readonly database?: number | undefined
-  readonly prefix?: Uint8Array | undefined
-}
+import { walk } from './walk.js'
 
 /**
- * Gives `take` the selected keys in batches, in no particular order, and waits for each call before the next. A key
- * that exists throughout comes exactly once, also if nodes fail. A lost key has no value. Keys and values are views of
- * pages of about 512 KiB. Reports its progress as the step `exporting`.
+ * Gives `take` the selected keys in batches, in the order of `compareSavedKeys`, and waits for each call before the
+ * next. A key that exists throughout comes exactly once, also if nodes fail. A lost key has no value. Keys and values
+ * are views of pages of about 512 KiB. Reports its progress as the step `exporting`.
  * @throws {BackupError | GoKeyDbError} and what `take` throws
  */
 export async function readKeys(
   cluster: Cluster,
-  { database, prefix = new Uint8Array(0) }: KeySelection,
+  selection: KeySelection,
   take: (keys: readonly SavedKey[]) => Promise<void>,
   observer: Observer
 ): Promise<void> {
+  const { database, prefix = Buffer.alloc(0) } = selection
   const { clusterId, keyCount } = await survey(cluster)
-  const isSelected = (saved: SavedKey): boolean =>
-    (database ?? saved.database) === saved.database &&
-    Buffer.compare(saved.key.subarray(0, prefix.length), prefix) === 0
+  const countMax = database === undefined ? keyCount : await keyCountOf(cluster, database)
+  const only = database === undefined || database === 0 ? undefined : bucketOf(prefix, database)
   let doneCount = 0
+  let taken: SavedKey | undefined
   await walk(
     cluster,
     {
       clusterId,
-      first: 0,
-      saved: noKeys,
+      selection,
+      ...(only !== undefined && { first: only, last: only }),
       visit: async (_export, { live }) => {
-        for await (const batch of live) {
-          await take(batch.filter(isSelected))
-          observer.progress('exporting', (doneCount += batch.length), keyCount, 'keys')
+        // If an export was lost, the next one begins with keys that were taken already.
+        const before = taken
+        for await (const batch of decoded(live)) {
+          const keys = before === undefined ? batch : batch.filter((saved) => compareSavedKeys(before, saved) < 0)
+          if (keys.length === 0) continue
+          taken = keys.at(-1) as SavedKey
+          await take(keys)
+          doneCount += keys.length
+          // Nothing counts the keys of a prefix, but those of database 0 are spread evenly over the buckets.
+          const guess =
+            prefix.length > 0 && only === undefined ? (doneCount * BUCKET_COUNT) / (taken.bucket + 1) : Infinity
+          observer.progress('exporting', doneCount, Math.round(Math.min(countMax, guess)), 'keys')
         }
-      },
-      leave: async () => {}
+      }
     },
     observer
   )
+}
+
+async function keyCountOf(cluster: Cluster, database: number): Promise<number> {
+  const { body } = await cluster.ask({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' })
+  return Number(parseObject(body)?.['keys'] ?? 0)
 }

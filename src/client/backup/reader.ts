@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { compareSavedKeys, decodeSavedKeys } from '../../../protocols/kv/index.js'
-import type { SavedKey } from '../../../protocols/kv/index.js'
+import { compareBytes, decodeSavedKeys, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import { BackupError, messageOf } from './errors.js'
 import {
   BLOCK_CONTENT_BYTES_MAX,
@@ -40,28 +39,65 @@ export interface Mark {
 
 export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
+/** Checks that the keys of a section are in order, and each in its bucket. */
+class KeyCheck {
+  count = 0
+  readonly #section: SectionBegin
+  readonly #isIncremental: boolean
+  #bucket = -1
+  #database = 0
+  #key: Uint8Array = new Uint8Array(0)
+
+  constructor(section: SectionBegin, isIncremental: boolean) {
+    this.#section = section
+    this.#isIncremental = isIncremental
+  }
+
+  /** @throws {DecodeError} */
+  add(page: Buffer): void {
+    const { first, last } = this.#section
+    for (const cursor = new SavedKeyCursor(page); cursor.next(); this.count++) {
+      const { bucket, database, key } = cursor
+      const order =
+        bucket - this.#bucket ||
+        database - this.#database ||
+        compareBytes(key, 0, key.length, this.#key, 0, this.#key.length)
+      if (bucket < first || bucket > last || order <= 0 || (cursor.isDeleted && !this.#isIncremental))
+        throw new DecodeError('a key does not belong here')
+      const due = bucketOf(key, database) // where a restore would put it
+      if (due !== bucket) throw new DecodeError(`a key of bucket ${due} is saved in bucket ${bucket}`)
+      this.#bucket = bucket
+      this.#database = database
+      this.#key = key
+    }
+  }
+}
+
 /**
  * Reads a backup from its beginning. It returns nothing before its checksum was checked. Damage is thrown as a
  * `BackupError` with its place.
  */
 export class BackupReader {
-  /** Undefined until `keys` has read it. */
+  /** Undefined until `pages` has read it. */
   header: Header | undefined
   /** The sections that were read to their ends. */
   readonly sections: Section[] = []
-  /** The lost keys that were read so far. `keys` does not return them. */
+  /** The lost keys that were read so far. `pages` does not return them. */
   readonly lost = new LostKeys()
   /** How many of them are in `sections`. */
   sectionsLostCount = 0
   lastSectionEnd = START
   readonly #input: Input
+  readonly #wasChecked: boolean
   #mark = START
   /** Where the block begins that is being read or was read last. */
   #blockAt = 0
   #begun: SectionBegin | undefined
 
-  constructor(input: Input) {
+  /** If the file `wasChecked` to its end before, only the checksums of its blocks are checked again. */
+  constructor(input: Input, { wasChecked = false } = {}) {
     this.#input = input
+    this.#wasChecked = wasChecked
   }
 
   /** How far the file was read. */
@@ -69,14 +105,14 @@ export class BackupReader {
     return this.#mark
   }
 
-  /** Instead of `keys`: reads no further than the header. */
+  /** Instead of `pages`: reads no further than the header. */
   async readHeader(): Promise<Header> {
     await this.#readPreamble()
     return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
   }
 
-  /** All keys in their order, block by block. Only if this ends without an error, the file is complete. */
-  async *keys(): AsyncGenerator<readonly SavedKey[], void> {
+  /** All keys in their order and encoded, block by block. Only if this ends without an error, the file is complete. */
+  async *pages(): AsyncGenerator<Buffer, void> {
     this.header = await this.readHeader()
     for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {
       const begin = await this.#expect(BLOCK_TYPE.begin, 'the beginning of a partition', parseSectionBegin)
@@ -90,48 +126,33 @@ export class BackupReader {
     if ((await this.#read(this.#blockAt, 1)).length > 0) throw this.#damaged('bytes follow the end of the backup')
   }
 
-  async *#section(begin: SectionBegin, isIncremental: boolean): AsyncGenerator<readonly SavedKey[], void> {
+  async *#section(begin: SectionBegin, isIncremental: boolean): AsyncGenerator<Buffer, void> {
     this.#begun = begin
     const hash = createHash('sha256')
-    let count = 0
-    let last: SavedKey | undefined
+    const check = new KeyCheck(begin, isIncremental)
     let block = await this.#block()
     for (; block.type === BLOCK_TYPE.keys || block.type === BLOCK_TYPE.lost; block = await this.#block()) {
-      const keys = this.#decode(block.content)
-      if (block.type === BLOCK_TYPE.lost) {
-        this.lost.add(keys)
-        continue
+      const { type, content } = block
+      try {
+        if (type === BLOCK_TYPE.lost) this.lost.add(decodeSavedKeys(content))
+        else if (!this.#wasChecked) check.add(content)
+      } catch (error) {
+        throw error instanceof DecodeError ? this.#damaged(error.message) : error
       }
-      for (const saved of keys) {
-        const isInPlace =
-          saved.bucket >= begin.first &&
-          saved.bucket <= begin.last &&
-          (last === undefined || compareSavedKeys(last, saved) < 0)
-        if (!isInPlace || (saved.value === undefined && !isIncremental))
-          throw this.#damaged('a key does not belong here')
-        const bucket = bucketOf(saved.key, saved.database) // where a restore would put it
-        if (bucket !== saved.bucket) throw this.#damaged(`a key of bucket ${bucket} is saved in bucket ${saved.bucket}`)
-        last = saved
-      }
-      if (!isIncremental) hash.update(block.content)
-      count += keys.length
-      yield keys
+      if (type === BLOCK_TYPE.lost) continue
+      if (!isIncremental && !this.#wasChecked) hash.update(content)
+      yield content
     }
     const close = block.type === BLOCK_TYPE.close ? parseSectionClose(block.content) : undefined
     if (close === undefined) throw this.#damaged('the block is not the end of a partition')
-    if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
-    if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex')))
-      throw this.#damaged('the checksum of the partition does not match its keys')
+    if (!this.#wasChecked) {
+      const { count } = check
+      if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
+      if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex')))
+        throw this.#damaged('the checksum of the partition does not match its keys')
+    }
     this.sections.push({ ...begin, ...close })
     this.#begun = undefined
-  }
-
-  #decode(content: Buffer): SavedKey[] {
-    try {
-      return decodeSavedKeys(content)
-    } catch (error) {
-      throw error instanceof DecodeError ? this.#damaged(error.message) : error
-    }
   }
 
   async #readPreamble(): Promise<void> {

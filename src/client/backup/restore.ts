@@ -1,15 +1,20 @@
 import { GoKeyDbError } from '../database/index.js'
+import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
-import { keysOf, openChain } from './chain.js'
+import { BlockWriter } from './block-writer.js'
+import type { BlockTotals } from './block-writer.js'
+import { openChain, pagesOf } from './chain.js'
 import type { Backup, Chain } from './chain.js'
-import { isMark, RESTORE_MARK, survey, walk } from './cluster.js'
+import { isMark, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import type { Files } from './files.js'
-import { hasSameValue, join, tapped } from './key-streams.js'
+import { hasSameValue } from './key-streams.js'
+import { keyName } from './lost-keys.js'
+import { countKeys, joinDiffering, tapped } from './pages.js'
 import { timeText } from './progress.js'
 import type { Observer } from './progress.js'
-import { keyName, post, Writes } from './writes.js'
+import { walk } from './walk.js'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
@@ -49,16 +54,17 @@ export async function restore(
   const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
   let isMarked = false
   try {
-    await changeMark(cluster, { op: 'set', value: text })
+    await changeMark(cluster, text)
     isMarked = true
     if (found.keyCount > 0) await deleteOthers(cluster, chain, found, observer)
     const counts = await load(cluster, chain, found, observer)
     await compare(cluster, chain, found.clusterId, observer)
-    await changeMark(cluster, { op: 'delete' })
+    await changeMark(cluster, undefined)
     return { chain, ...counts }
   } catch (cause) {
-    if (!isMarked && cause instanceof GoKeyDbError && cause.outcome === 'unchanged')
-      throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
+    const refusal = cause instanceof BackupError ? cause.cause : undefined
+    if (!isMarked && refusal instanceof GoKeyDbError && refusal.outcome === 'unchanged')
+      throw new BackupError(`${refusal.message}\nNothing was changed.`, { cause })
     throw new BackupError(
       `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`,
       { cause, hasChangedCluster: true }
@@ -66,14 +72,25 @@ export async function restore(
   }
 }
 
-async function changeMark(cluster: Cluster, operation: object): Promise<void> {
-  await post(
-    cluster,
-    JSON.stringify({ db: RESTORE_MARK.database, operations: [{ ...operation, key: RESTORE_MARK.key }] })
-  )
+/** Returns once all that `write` has added is applied. */
+async function written(cluster: Cluster, write: (writer: BlockWriter) => Promise<void>): Promise<BlockTotals> {
+  const writer = new BlockWriter(cluster, { replace: true })
+  try {
+    await write(writer)
+    return await writer.end()
+  } finally {
+    await writer.abort()
+  }
 }
 
-const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
+/** Sets the mark, or deletes it. As a block, so that a late copy cannot bring it back. */
+async function changeMark(cluster: Cluster, text: string | undefined): Promise<void> {
+  const [key, value] = [Buffer.from(RESTORE_MARK.key), text === undefined ? undefined : Buffer.from(text)]
+  await written(cluster, (writer) => writer.add([{ ...RESTORE_MARK, key, value, expiresAtMs: undefined }]))
+}
+
+const hasEnded = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, timeMs: number): boolean =>
+  expiresAtMs <= timeMs
 
 /**
  * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen
@@ -87,31 +104,26 @@ async function deleteOthers(
   observer: Observer
 ): Promise<void> {
   let seenCount = 0
-  await walk(
-    cluster,
-    {
-      clusterId,
-      first: 0,
-      saved: () => keysOf(chain),
-      visit: async (_export, { live, saved }) => {
-        const counted = tapped(live, ({ length }) => {
-          observer.progress('deleting other keys', (seenCount += length), keyCount, 'keys')
-        })
-        const others = join(saved, counted, (wanted, found) =>
-          found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs))
-            ? undefined
-            : { ...found, value: undefined }
-        )
-        const writes = new Writes(cluster, { mayExist: true })
-        try {
-          for await (const batch of others) await writes.add(batch)
-        } finally {
-          await writes.end()
+  await written(cluster, (writer) =>
+    walk(
+      cluster,
+      {
+        clusterId,
+        saved: () => pagesOf(chain),
+        visit: async (_export, { live, saved }) => {
+          const counted = tapped(live, (page) => {
+            observer.progress('deleting other keys', (seenCount += countKeys(page)), keyCount, 'keys')
+          })
+          const others = joinDiffering(saved, counted, (wanted, found) =>
+            found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs))
+              ? undefined
+              : { ...found, value: undefined, expiresAtMs: undefined }
+          )
+          for await (const batch of others) await writer.add(batch)
         }
       },
-      leave: async () => {}
-    },
-    observer
+      observer
+    )
   )
 }
 
@@ -125,24 +137,20 @@ async function load(
   found: Survey,
   observer: Observer
 ): Promise<Omit<RestoreResult, 'chain'>> {
-  const writes = new Writes(cluster, { mayExist: found.keyCount > 0 })
-  let [keyCount, endedCount] = [0, 0]
-  try {
-    for await (const batch of keysOf(chain)) {
-      const living = batch.filter((saved) => !hasEnded(saved, found.timeMs))
-      endedCount += batch.length - living.length
-      await writes.add(living)
-      observer.progress(
-        'restoring',
-        (keyCount += living.length) + endedCount,
-        (chain.at(-1) as Backup).keyCount,
-        'keys'
+  const { keyCount } = chain.at(-1) as Backup
+  let endedCount = 0
+  const { writtenCount, expiredCount } = await written(cluster, async (writer) => {
+    for await (const page of pagesOf(chain)) {
+      const count = countKeys(page, (at) => hasEnded(at, found.timeMs))
+      endedCount += count
+      await writer.addSorted(
+        count === 0 ? page : encodeSavedKeys(decodeSavedKeys(page).filter((saved) => !hasEnded(saved, found.timeMs)))
       )
+      const { totals } = writer
+      observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
     }
-  } finally {
-    await writes.end()
-  }
-  return { keyCount, endedCount }
+  })
+  return { keyCount: writtenCount, endedCount: endedCount + expiredCount }
 }
 
 /** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
@@ -153,12 +161,11 @@ async function compare(cluster: Cluster, chain: Chain, clusterId: string, observ
     cluster,
     {
       clusterId,
-      first: 0,
-      saved: () => keysOf(chain),
+      saved: () => pagesOf(chain),
       visit: async ({ timeMs }, { live, saved }) => {
         count = doneCount
-        const counted = tapped(saved, ({ length }) => {
-          observer.progress('reading back', (count += length), (chain.at(-1) as Backup).keyCount, 'keys')
+        const counted = tapped(saved, (page) => {
+          observer.progress('reading back', (count += countKeys(page)), (chain.at(-1) as Backup).keyCount, 'keys')
         })
         // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
         const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
@@ -166,7 +173,7 @@ async function compare(cluster: Cluster, chain: Chain, clusterId: string, observ
           (found !== undefined &&
             hasSameValue(wanted, found) &&
             (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
-        const wrongs = join(counted, live, (wanted, found) => {
+        const wrongs = joinDiffering(counted, live, (wanted, found) => {
           if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
           return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
         })

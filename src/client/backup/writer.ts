@@ -68,8 +68,12 @@ export class BackupWriter {
 
   /** Keeps none of the keys for a later block, because they are views of much larger pages. */
   async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
-    for (const block of inGroups(keys, { sizeBytesTarget: BLOCK_BYTES_TARGET }))
-      await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
+    for (const block of inGroups(keys, BLOCK_BYTES_TARGET)) await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
+  }
+
+  /** Writes a page of an export as one block. */
+  async page(keys: Buffer): Promise<void> {
+    if (keys.length > 0) await this.#block(BLOCK_TYPE.keys, keys)
   }
 
   close(close: SectionClose): Promise<void> {

@@ -10,6 +10,8 @@ const PROXY_STATUSES: readonly number[] = [502, 503, 504]
 
 export interface Answer extends Omit<Incoming, 'body'> {
   readonly body: Uint8Array
+  /** From `Nodes.ask`: whether an earlier attempt at this write may have taken effect. */
+  readonly isInDoubt?: boolean
 }
 
 /** One request to one node. It fails if the node is silent for too long while it is waited for. */

@@ -33,6 +33,11 @@ export class Attempts {
     this.endMs = nowMs() + this.timeoutMs
   }
 
+  /** Whether a failed attempt may have taken effect. */
+  get isInDoubt(): boolean {
+    return this.#isInDoubt
+  }
+
   /** Notes why an attempt has failed. */
   note(error: GoKeyDbError): void {
     const raisesDoubt = error.outcome === 'unknown' && this.#effect !== 'read'

@@ -49,6 +49,8 @@ export interface Request extends Outgoing {
   readonly effect: Effect
   /** The codes of errors that are returned as answers, not thrown. */
   readonly answerCodes?: readonly string[]
+  /** Finds an error in a successful answer, with which the attempt then fails. */
+  readonly failureIn?: (answer: Answer) => GoKeyDbError | undefined
   /** For how long the node may hold the request back on purpose, in ms. */
   readonly waitMs?: number
   /** The deadline that the node is given, in ms. Default: a third of the time. `none` is for a route without one. */
@@ -126,14 +128,17 @@ export class Nodes {
    * @throws {GoKeyDbError} if the request is refused, if the time is over, or at once if no node has ever been reached
    */
   ask(request: Request, options: RequestOptions = {}): Promise<Answer> {
-    return this.#failOver(request, options, async (node, attemptMs) =>
-      (await this.open(node, request, attemptMs, options.signal)).read(request.answerCodes)
-    )
+    return this.#failOver(request, options, async (node, { attemptMs, isInDoubt }) => {
+      const answer = await (await this.open(node, request, attemptMs, options.signal)).read(request.answerCodes)
+      const failure = request.failureIn?.(answer)
+      if (failure !== undefined) throw failure
+      return { ...answer, isInDoubt }
+    })
   }
 
   /** The entries of `/v1/members`. */
   members(options: RequestOptions): Promise<readonly JsonObject[]> {
-    return this.#failOver(MEMBERS, options, (node, attemptMs) => this.#members(node, attemptMs, options.signal))
+    return this.#failOver(MEMBERS, options, (node, { attemptMs }) => this.#members(node, attemptMs, options.signal))
   }
 
   /**
@@ -141,7 +146,7 @@ export class Nodes {
    * next request goes to another.
    */
   async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
-    const [node, exchange] = await this.#failOver(request, { signal }, async (each, attemptMs) => {
+    const [node, exchange] = await this.#failOver(request, { signal }, async (each, { attemptMs }) => {
       return [each, await this.open(each, request, attemptMs, signal, 200)] as const
     })
     exchange.silenceMsMax = silenceMs
@@ -236,7 +241,7 @@ export class Nodes {
   async #failOver<Result>(
     { effect, waitMs = 0 }: Request,
     { signal, timeoutMs = this.timeoutMs }: RequestOptions,
-    attempt: (node: Node, attemptMs: number) => Promise<Result>
+    attempt: (node: Node, attempts: Attempts) => Promise<Result>
   ): Promise<Result> {
     const attempts = new Attempts(effect, timeoutMs)
     attempts.endMs += waitMs
@@ -245,7 +250,7 @@ export class Nodes {
       const node = this.#current
       const sentMs = nowMs()
       try {
-        const result = await attempt(node, attempts.attemptMs)
+        const result = await attempt(node, attempts)
         this.succeeded(node)
         return result
       } catch (error) {

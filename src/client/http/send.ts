@@ -25,7 +25,7 @@ export interface Outgoing {
   /** With the query, if there is one. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>> | undefined
-  readonly body?: string | undefined
+  readonly body?: string | Uint8Array<ArrayBuffer> | undefined
 }
 
 /** An answer that has begun. */

@@ -7,6 +7,7 @@ import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { backUp, restore } from '../../../src/client/backup/index.js'
+import { decoded } from '../../../src/client/backup/pages.js'
 import { BackupReader } from '../../../src/client/backup/reader.js'
 import type { Client } from '../../client/http/test-client.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
@@ -22,8 +23,8 @@ const KEY_COUNT = 40_000
 /** More than fit into two pages. */
 const ACCOUNT_COUNT = 5000
 const BALANCE = 100
-/** Of about 1,000 that restore `KEY_COUNT` keys. */
-const PASSED_BATCH_COUNT = 50
+/** Of at least 10 requests that restore `KEY_COUNT` keys, after three that ask for the time or set the mark. */
+const PASSED_REQUEST_COUNT = 6
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
 /** For each of the four partitions after the split, eight keys that are spread over its buckets, in their order. */
@@ -57,7 +58,7 @@ async function checkMoments(path: string, acknowledged: readonly number[]): Prom
   const file = await open(path)
   const reader = new BackupReader({ name: path, file })
   const values = new Map<string, number>()
-  for await (const keys of reader.keys())
+  for await (const keys of decoded(reader.pages()))
     for (const { key, value = [] } of keys)
       values.set(Buffer.from(key).toString(), Number(Buffer.from(value).toString()))
   await file.close()
@@ -134,11 +135,15 @@ export function backUpThroughFaults(): Promise<string> {
         await cluster.kill(await holderOf(cluster, asked))
       }
     ]
+    // Pages are read side by side, but the faults come one after the other.
+    let lastFault: Promise<unknown> = Promise.resolve()
     const meddler: Meddler = async (request, send) => {
       if (!isLaterPage(request)) return await send()
-      const count = writers.roundCount()
-      await eventually('the writers go on between two pages', () => writers.roundCount() > count + 20)
-      await faults.shift()?.(request.path)
+      await (lastFault = lastFault.then(async () => {
+        const count = writers.roundCount()
+        await eventually('the writers go on between two pages', () => writers.roundCount() > count + 20)
+        return await faults.shift()?.(request.path)
+      }))
       return await send()
     }
     const notes: string[] = []
@@ -156,11 +161,11 @@ export function backUpThroughFaults(): Promise<string> {
   })
 }
 
-/** A proxy holds up the restore's later batches, so that it cannot end before it is killed. */
+/** A proxy holds up the restore's later blocks, so that it cannot end before it is killed. */
 async function killARestore(path: string, url: string): Promise<void> {
-  let batchCount = 0
+  let requestCount = 0
   const proxy = createServer((request, response) => {
-    if (request.url?.startsWith('/v1/batch') === true && ++batchCount > PASSED_BATCH_COUNT) return
+    if (request.url?.startsWith('/v1/blocks') === true && ++requestCount > PASSED_REQUEST_COUNT) return
     request.pipe(
       forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (answer) => {
         answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
@@ -177,7 +182,7 @@ async function killARestore(path: string, url: string): Promise<void> {
     `--url=127.0.0.1:${(proxy.address() as AddressInfo).port}`
   ])
   try {
-    await eventually('the restore is held up', () => batchCount > PASSED_BATCH_COUNT)
+    await eventually('the restore is held up', () => requestCount > PASSED_REQUEST_COUNT)
   } finally {
     await doomed.kill()
     proxy.close().closeAllConnections()
@@ -203,15 +208,15 @@ export function restoreThroughFaults(): Promise<string> {
     const { keyCount } = await meddled(
       cluster.urlsFrom(master),
       async (request, send) => {
-        if (request.path === '/v1/batch' && ++requestCount === 200) await cluster.kill(master)
+        if (request.path.startsWith('/v1/blocks') && ++requestCount === PASSED_REQUEST_COUNT) await cluster.kill(master)
         return await send()
       },
       (nodes, files, observer) => restore(nodes, files, { paths: [path], replace: true }, observer)
     )
-    expect.ok(requestCount > 200)
+    expect.ok(requestCount > PASSED_REQUEST_COUNT)
     expect.is(await hashOf(client), expectedHash(KEY_COUNT))
     expect.is(await client.get(65_535, 'gokeydb:restore'), undefined)
     client.close()
-    return `${keyCount} keys in ${requestCount} transactions`
+    return `${keyCount} keys in ${requestCount} requests`
   })
 }

@@ -17,9 +17,11 @@ import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
-import { backUp, restore } from '../../../src/client/backup/index.js'
-import { survey, walk } from '../../../src/client/backup/cluster.js'
-import { noKeys } from '../../../src/client/backup/key-streams.js'
+import { backUp, BlockWriter, readKeys, restore } from '../../../src/client/backup/index.js'
+import type { KeySelection } from '../../../src/client/backup/index.js'
+import { survey } from '../../../src/client/backup/cluster.js'
+import { walk } from '../../../src/client/backup/walk.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
 import { runCommandLine } from '../../../src/cli/index.js'
 import { hostOf } from '../../cli/in-process.js'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
@@ -28,7 +30,7 @@ import type { RunningNode } from '../../../src/program/start-node.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from '../../server/http/real-node.js'
 import { eventually, json, temporaryDirectory } from '../../process/processes.js'
-import { batch, isLaterPage, isPage, meddled, scanLines } from './helpers.js'
+import { batch, isLaterPage, isPage, keysSent, meddled, scanLines } from './helpers.js'
 import type { Meddler } from './helpers.js'
 
 const DATABASES = [0, 1, 7, 9, 1025, 65_535]
@@ -292,11 +294,10 @@ suite('backups of a node', ({ test, before, after }) => {
 
   test('that fail leave the older file alone, and can be resumed after the number of partitions has changed', async () => {
     copyFileSync(at('full'), at('nightly'))
-    let pageCount = 0
     expect.match(
       await failure(
         backUpWith(async (request, send) => {
-          if (isPage(request) && ++pageCount > 2) throw new Error('cut off')
+          if (isPage(request) && request.path.includes('first=512')) throw new Error('cut off')
           return await send()
         }, at('nightly'))
       ),
@@ -336,6 +337,7 @@ suite('backups of a node', ({ test, before, after }) => {
   })
 
   test('that overlap never write to one file, also with --resume', async () => {
+    let isOverlapped = false
     const resumed = (meddler: Meddler): Promise<unknown> =>
       meddled([source.url], meddler, (cluster, files, observer) =>
         backUp(cluster, files, { to: at('overlap'), bases: [], resume: true }, observer)
@@ -344,7 +346,8 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.match(
       await failure(
         resumed(async (request, send) => {
-          if (isPage(request) && published === undefined) {
+          if (isPage(request) && !isOverlapped) {
+            isOverlapped = true
             await resumed((_request, sendLater) => sendLater())
             published = readFileSync(at('overlap'))
           }
@@ -403,17 +406,17 @@ suite('backups of a node', ({ test, before, after }) => {
   })
 
   test('whose restore was interrupted leave a mark, which stops backups until the restore is repeated', async () => {
-    const refusedAt = (part: string): Promise<string> =>
+    const refusedAt = (isRefused: (saved: SavedKey) => boolean): Promise<string> =>
       failure(
         restoreWith(async (request, send) => {
-          if (`${request.path}${request.body}`.includes(part))
+          if (keysSent(request).some(isRefused))
             throw new GoKeyDbError('full', { code: 'disk_full', outcome: 'unchanged' })
           return await send()
         })
       )
-    expect.is(await refusedAt('/v1/batch'), 'full\nNothing was changed.')
+    expect.is(await refusedAt(() => true), 'full\nNothing was changed.')
     await batch(target.client, 9, [set('own')])
-    for (const stopAt of ['"op":"delete"', '"db":7']) {
+    for (const stopAt of [({ value }: SavedKey) => value === undefined, ({ database }: SavedKey) => database === 7]) {
       expect.match(await refusedAt(stopAt), /^full\n.*Repeat it with --replace/)
       await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
       await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
@@ -426,7 +429,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.match(
       await failure(
         restoreWith(async (request, send) => {
-          isLoaded ||= /"db":7,.*"op":"set"/.test(request.body ?? '')
+          isLoaded ||= keysSent(request).some(({ database, value }) => database === 7 && value !== undefined)
           if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
           return await send()
         })
@@ -440,7 +443,7 @@ suite('backups of a node', ({ test, before, after }) => {
     await batch(target.client, 1, [set('own'), set('lasting', 'other', { expiresAt: LATER_MS })])
     const writes: Array<Parameters<Meddler>[0]> = []
     await restoreWith(async (request, send) => {
-      if (request.effect !== 'read' && request.body?.includes('gokeydb:restore') !== true) writes.push(request)
+      if (request.effect !== 'read') writes.push(request)
       return await send()
     })
     expect.ok((await contents(target)) === original)
@@ -451,28 +454,72 @@ suite('backups of a node', ({ test, before, after }) => {
       [target.url],
       (_request, send) => send(),
       async (cluster) => {
-        for (const request of writes.toReversed()) await cluster.ask(request)
+        for (const { failureIn: _, ...request } of writes.toReversed()) await cluster.ask(request)
       }
     )
     expect.ok((await contents(target)) === newer, 'the late writes have changed nothing')
   })
 
-  test('are restored over a key that vanishes just then, but not over one that keeps changing', async () => {
-    const beforeEachWrite = (operation: object): Promise<unknown> =>
-      restoreWith(async (request, send) => {
-        if (/"db":1,.*"op":"set"/.test(request.body ?? '')) await batch(target.client, 1, [operation])
+  test('are read whole, by database or by prefix, each key once although an export is lost', async () => {
+    await restoresTo(original, 'full')
+    const selections: KeySelection[] = [
+      {},
+      { database: 0 },
+      { database: 7, prefix: Buffer.from('n') },
+      { database: 1, prefix: Buffer.from('\xff', 'latin1') },
+      { prefix: Buffer.from('\xff', 'latin1') },
+      { prefix: Buffer.from('key1') },
+      { database: 9 }
+    ]
+    const notes: string[] = []
+    for (const selection of selections) {
+      const lines: string[] = []
+      const take = async (keys: readonly SavedKey[]): Promise<void> => {
+        for (const { database, key, expiresAtMs, value = [] } of keys) {
+          const [name, text] = [key, value].map((bytes) => Buffer.from(bytes).toString('latin1'))
+          lines.push(`${database} ${name} ${expiresAtMs ?? 'never'} ${text}`)
+        }
+      }
+      let laterCount = 0
+      const meddler: Meddler = async (request, send) => {
+        if (isLaterPage(request) && ++laterCount === 1)
+          await fetch(`${target.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
         return await send()
-      })
-    expect.match(await failure(beforeEachWrite(set('\0'))), 'of database 1 keeps changing; stop the clients')
-    await beforeEachWrite({ op: 'delete', key: '\0' })
-    expect.ok((await contents(target)) === original)
+      }
+      await meddled(
+        [target.url],
+        meddler,
+        (cluster, _files, observer) => readKeys(cluster, selection, take, observer),
+        notes
+      )
+      const prefix = Buffer.from(selection.prefix ?? []).toString('latin1')
+      const starts = DATABASES.filter((db) => (selection.database ?? db) === db).map((db) => `${db} ${prefix}`)
+      const wanted = original.split('\n').filter((line) => starts.some((start) => line.startsWith(start)))
+      expect.ok(lines.sort().join('\n') === wanted.join('\n'), `${lines.length} of ${wanted.length} keys`)
+    }
+    expect.match(notes.join(), 'is read again')
+  })
+
+  test('have each key once if a partition is read in several stretches', async () => {
+    const keys = Array.from({ length: 7000 }, (_, index) => Buffer.from(`many${index}`))
+    await meddled(
+      [target.url],
+      (_request, send) => send(),
+      async (cluster) => {
+        const writer = new BlockWriter(cluster, { replace: false })
+        await writer.add(keys.map((key) => ({ database: 0, key, value: key, expiresAtMs: undefined })))
+        await writer.end()
+      }
+    )
+    await ends(0, 'saved 9265 keys', ['backup', at('many')], target)
+    await restoresTo(original, 'full')
   })
 
   test('report keys that were written beside a restore', async () => {
     const [quiet, notes]: [string[], string[]] = [[], []]
     await restoreWith((_request, send) => send(), quiet)
     await restoreWith(async (request, send) => {
-      if (request.body?.includes('"db":1025') === true) await batch(target.client, 9, [set('stray')])
+      if (keysSent(request).some(({ database }) => database === 1025)) await batch(target.client, 9, [set('stray')])
       return await send()
     }, notes)
     expect.equal(quiet, [])
@@ -490,7 +537,7 @@ suite('backups of a node', ({ test, before, after }) => {
       request.pipe(
         forward(
           `${target.url}${request.url}`,
-          { method: request.method, headers: { 'content-type': 'application/json' } },
+          { method: request.method, headers: { 'content-type': request.headers['content-type'] ?? '' } },
           (answer) => {
             if (fault === 4) response.destroy()
             answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
@@ -548,14 +595,9 @@ suite('backups of a node', ({ test, before, after }) => {
       },
       async (cluster, _files, observer) => {
         const visit = async (): Promise<void> => {
-          await eventually('the export is read again and again', async () => pageCount >= 2)
+          await eventually('the export is read again and again', async () => pageCount >= 3)
         }
-        await walk(
-          cluster,
-          { clusterId: (await survey(cluster)).clusterId, first: 1023, saved: noKeys, visit, leave: async () => {} },
-          observer,
-          20
-        )
+        await walk(cluster, { clusterId: (await survey(cluster)).clusterId, first: 1023, visit }, observer, 20)
       }
     )
   })

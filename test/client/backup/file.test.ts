@@ -5,8 +5,9 @@ import { syncName, targetOf } from '../../../src/client/backup/files.js'
 import { BLOCK_HEAD_BYTES, CHECKSUM_BYTES, PREAMBLE } from '../../../src/client/backup/format.js'
 import type { SectionClose } from '../../../src/client/backup/format.js'
 import { BackupError } from '../../../src/client/backup/index.js'
-import { changesBetween, KeyCursor, Tally, withChanges } from '../../../src/client/backup/key-streams.js'
-import type { Keys } from '../../../src/client/backup/key-streams.js'
+import { changesBetween, join as joinKeys, Tally, withChanges } from '../../../src/client/backup/key-streams.js'
+import type { Choice, Keys } from '../../../src/client/backup/key-streams.js'
+import { decoded, encoded, joinDiffering, PageCursor } from '../../../src/client/backup/pages.js'
 import { BackupReader } from '../../../src/client/backup/reader.js'
 import type { Input } from '../../../src/client/backup/reader.js'
 import { BackupWriter } from '../../../src/client/backup/writer.js'
@@ -59,7 +60,7 @@ async function written(parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promis
     const tally = new Tally()
     await writer.begin({ partition, first, last, index: 5, revision: 4, timeMs: 1 })
     for (const keys of blocks) {
-      tally.add(keys)
+      tally.add(encodeSavedKeys(keys), keys.length)
       await writer.keys(keys)
     }
     await writer.close({ records: tally.count, keys: tally.count, sha256: tally.sha256(), ...close })
@@ -79,7 +80,7 @@ function keysIn(bytes: Buffer): Promise<SavedKey[]> {
   const read = async (into: Buffer, at: number, size: number, position: number): Promise<object> => ({
     bytesRead: bytes.subarray(position, position + size).copy(into, at)
   })
-  return all(new BackupReader({ name: 'FILE', file: { read } } as Input).keys())
+  return all(decoded(new BackupReader({ name: 'FILE', file: { read } } as Input).pages()))
 }
 
 const refusal = (bytes: Buffer): Promise<string> =>
@@ -258,17 +259,32 @@ suite('streams of keys', ({ test }) => {
     }
   })
 
+  test('encoded streams differ in the same keys as decoded ones, however the pages fall', async () => {
+    const differing: Choice = (one, other) =>
+      one !== undefined && other !== undefined && encodeSavedKeys([one]).equals(encodeSavedKeys([other]))
+        ? undefined
+        : (other ?? one)
+    for (let round = 0; round < 100; round++) {
+      const left = someState()
+      const right = round % 2 === 0 ? someState() : left.filter(() => random.below(20) > 0)
+      expect.equal(
+        await all(joinDiffering(encoded(inBatches(left)), encoded(inBatches(right)), differing)),
+        await all(joinKeys(inBatches(left), inBatches(right), differing))
+      )
+    }
+  })
+
   test('a cursor gives exactly the keys of the buckets that are asked for', async () => {
     for (let round = 0; round < 50; round++) {
       const state = someState()
-      const cursor = await new KeyCursor(inBatches(state)).skipTo(1)
+      const cursor = await new PageCursor(encoded(inBatches(state))).skipTo(1)
       for (const [first, last] of [
         [1, 2],
         [3, 3],
         [4, 1023]
       ] as const)
         expect.equal(
-          await all(cursor.upTo(last)),
+          await all(decoded(cursor.upTo(last))),
           state.filter(({ bucket }) => bucket >= first && bucket <= last)
         )
     }

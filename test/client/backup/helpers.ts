@@ -1,6 +1,8 @@
 import { Files } from '../../../src/client/backup/index.js'
 import type { Cluster, Observer } from '../../../src/client/backup/index.js'
 import { Nodes } from '../../../src/client/http/index.js'
+import { decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
 import type { Client } from '../http/test-client.js'
 
 type Request = Parameters<Cluster['ask']>[0]
@@ -10,6 +12,9 @@ export type Meddler = (request: Request, send: () => Promise<Answer>) => Promise
 
 export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/exports')
 export const isLaterPage = (request: Request): boolean => isPage(request) && request.path.includes('cursor=')
+/** The keys that a request writes as blocks. */
+export const keysSent = ({ body }: Request): SavedKey[] =>
+  Buffer.isBuffer(body) ? decodeSentBlocks(body).flatMap(({ keys }) => decodeSavedKeys(keys)) : []
 
 /** Runs a backup or a restore whose requests pass through `meddler`. Its notes are added to `notes`. */
 export async function meddled<Result>(

@@ -8,18 +8,17 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { publish, targetOf } from '../../../src/client/backup/files.js'
 import { checkFile } from '../../../src/client/backup/chain.js'
 import { RESTORE_MARK } from '../../../src/client/backup/index.js'
 import { Tally } from '../../../src/client/backup/key-streams.js'
 import { BackupWriter } from '../../../src/client/backup/writer.js'
-import { Writes } from '../../../src/client/backup/writes.js'
 import { runCommandLine } from '../../../src/cli/index.js'
 import { hostOf } from '../../cli/in-process.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
-import { encodeSavedKeys } from '../../../protocols/kv/index.js'
+import { decodeSavedKeys, decodeSentBlocks, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -48,11 +47,18 @@ async function run(
   files: readonly string[],
   { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: MadeUp = {}
 ): Promise<string> {
-  const server = createServer(({ method, url = '' }, response) => {
+  const server = createServer((request, response) => {
+    const { method, url = '' } = request
     const refuse = (status: number, code: string): void => {
       response.writeHead(status).end(JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } }))
     }
     if (url.startsWith('/v1/kv')) return refuse(404, 'key_missing')
+    if (url.startsWith('/v1/blocks'))
+      return void buffer(request).then((body) => {
+        const counts = decodeSentBlocks(body).map(({ keys }) => decodeSavedKeys(keys).length)
+        const blocks = counts.map((written) => ({ written, kept: 0, expired: 0, deleted: 0 }))
+        return response.end(JSON.stringify({ timeMs: 1, blocks }))
+      })
     if (method !== 'GET')
       return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0, aheadMs: 0 }))
     const next = page()
@@ -113,27 +119,6 @@ suite('the safeguards of backups', ({ test }) => {
     expect.match(await run('restore', [path]), /^0 /)
     for (const found of [saved('key', 'other'), { ...KEY, expiresAtMs: 5 }]) {
       expect.match(await run('restore', [path], { page: () => ({ keys: [found] }) }), /^5 [^]*missing or different/)
-    }
-  })
-
-  test('a restore has only a few writes under way', async () => {
-    for (const [value, countMax] of [
-      ['v', 32],
-      ['v'.repeat(600_000), 2]
-    ] as const) {
-      let count = 0
-      const writes = new Writes(
-        {
-          ask: () =>
-            new Promise(() => {
-              count++
-            })
-        },
-        { mayExist: false }
-      )
-      void writes.add(Array.from({ length: countMax + 2 }, (_, database) => saved('key', value, database)))
-      await nextTurn()
-      expect.is(count, countMax)
     }
   })
 

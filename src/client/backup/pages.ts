@@ -1,0 +1,96 @@
+/**
+ * Streams of encoded keys, in the order of `compareSavedKeys`. Most keys pass from a replica into a file and back
+ * without being decoded.
+ */
+import { decodeSavedKeys, encodeSavedKeys, SavedKeyCursor, savedKeyBytes } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { merge } from './key-streams.js'
+import type { Choice, Keys } from './key-streams.js'
+
+/** A page has whole keys, and may be empty. */
+export type Pages = AsyncIterable<Buffer>
+
+const NO_KEYS = Buffer.alloc(0)
+
+export async function* noPages(): Pages {}
+
+export async function* decoded(pages: Pages): Keys {
+  for await (const page of pages) yield decodeSavedKeys(page)
+}
+
+export async function* encoded(keys: Keys): Pages {
+  for await (const batch of keys) yield encodeSavedKeys(batch)
+}
+
+export async function* tapped(pages: Pages, tap: (page: Buffer) => void): Pages {
+  for await (const page of pages) {
+    tap(page)
+    yield page
+  }
+}
+
+/** @throws {DecodeError} */
+export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => boolean = () => true): number {
+  let count = 0
+  for (const cursor = new SavedKeyCursor(page); cursor.next();) if (isCounted(cursor)) count++
+  return count
+}
+
+/** Reads a stream one range of buckets after the other. */
+export class PageCursor {
+  readonly #source: AsyncIterator<Buffer>
+  #rest: Buffer = NO_KEYS
+
+  constructor(pages: Pages) {
+    this.#source = pages[Symbol.asyncIterator]()
+  }
+
+  /** The next keys of buckets up to `last`. Empty if there are no more. */
+  async next(last?: number): Promise<Buffer> {
+    while (this.#rest.length === 0) {
+      const step = await this.#source.next()
+      if (step.done === true) return NO_KEYS
+      this.#rest = step.value
+    }
+    const page = this.#rest
+    const end = last === undefined ? page.length : endOfBucket(page, last)
+    this.#rest = page.subarray(end)
+    return page.subarray(0, end)
+  }
+
+  async *upTo(last: number): Pages {
+    for (let page = await this.next(last); page.length > 0; page = await this.next(last)) yield page
+  }
+
+  async skipTo(first: number): Promise<this> {
+    while ((await this.next(first - 1)).length > 0);
+    return this
+  }
+}
+
+function endOfBucket(page: Buffer, last: number): number {
+  let end = 0
+  for (const cursor = new SavedKeyCursor(page); cursor.next() && cursor.bucket <= last;) end = cursor.end
+  return end
+}
+
+/** Like `join`, but decodes only pages that differ. So `pick` may not be called for keys that are equal in both. */
+export async function* joinDiffering(left: Pages, right: Pages, pick: Choice): Keys {
+  const cursors = { left: new PageCursor(left), right: new PageCursor(right) }
+  let [one, other] = [await cursors.left.next(), await cursors.right.next()]
+  while (one.length > 0 || other.length > 0) {
+    // An encoded key says where it ends, so equal bytes end between two keys on both sides.
+    const common = Math.min(one.length, other.length)
+    let [leftBytes, rightBytes] = [common, common]
+    if (common === 0 || one.compare(other, 0, common, 0, common) !== 0) {
+      const [lefts, rights] = [decodeSavedKeys(one), decodeSavedKeys(other)]
+      const { picked, leftCount, rightCount } = merge(lefts, rights, pick)
+      if (picked.length > 0) yield picked
+      ;[leftBytes, rightBytes] = [bytesOf(lefts.slice(0, leftCount)), bytesOf(rights.slice(0, rightCount))]
+    }
+    one = leftBytes < one.length ? one.subarray(leftBytes) : await cursors.left.next()
+    other = rightBytes < other.length ? other.subarray(rightBytes) : await cursors.right.next()
+  }
+}
+
+const bytesOf = (keys: readonly SavedKey[]): number => keys.reduce((sum, saved) => sum + savedKeyBytes(saved), 0)

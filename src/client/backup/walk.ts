@@ -1,0 +1,164 @@
+/** Reads a cluster's exports side by side, and gives out their pages in order (`DESIGN.md`, "Reading side by side"). */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BUCKET_COUNT } from '../../base/index.js'
+import { GoKeyDbError, isTemporary, pauseMs } from '../database/index.js'
+import { hold, readPage, release } from './cluster.js'
+import type { Cluster, HeldExport, KeySelection, Stretch } from './cluster.js'
+import { BackupError } from './errors.js'
+import { sectionName } from './format.js'
+import { noPages, PageCursor } from './pages.js'
+import type { Pages } from './pages.js'
+import type { Observer } from './progress.js'
+
+/**
+ * How many exports, stretches of each, and pages of each stretch are read beyond the one in use. Together they limit
+ * the requests to 9, of the 16 that a node takes, and the pages in memory to 30.
+ */
+const AHEAD = { exports: 2, stretches: 2, pages: 3 } as const
+/** The keys of a stretch if the buckets are even: about the pages that it may read ahead. */
+const STRETCH_KEY_COUNT = 6000
+/** A node releases an export that is not read within its first 15 s, or for 60 s later on. */
+const RENEW_EVERY_MS = 5000
+/** Database 1 is not in bucket 0, so this page keeps an export without reading the disk. */
+const NO_KEYS = { first: 0, last: 0, database: 1 } as const
+/** How often one partition is begun. More losses than these in a row are not bad luck. */
+const ATTEMPTS_MAX = 8
+
+/** Reads a cluster, partition by partition, beside the keys of a backup. */
+export interface Walk {
+  readonly clusterId: string
+  /** The buckets. Default: all. */
+  readonly first?: number
+  readonly last?: number
+  readonly selection?: KeySelection
+  /** Begins to read the backup's keys. It is called again if a partition is begun again. */
+  saved?(): Pages
+  /** Called as soon as an export is held, which may be long before its `visit`. Its error ends the walk there. */
+  held?(): Promise<void>
+  /** Has to read both streams to their ends. They have the keys of the export's buckets. */
+  visit(exported: HeldExport, pages: { readonly live: Pages; readonly saved: Pages }): Promise<void>
+  /**
+   * Called after `visit`, when the export is released. If it was lost, the same buckets are visited again, perhaps
+   * divided otherwise.
+   */
+  leave?(outcome: 'read' | 'lost'): Promise<void>
+}
+
+/** Begins at once, and stays `count` items ahead of its reader. An error is thrown in its place in the stream. */
+function readAhead<Item>(source: AsyncIterator<Item>, count: number): AsyncIterable<Item> {
+  const next = (): Promise<IteratorResult<Item>> => {
+    const step = source.next()
+    step.catch(() => {}) // thrown where it is awaited; if the reader stops before that, it does not matter
+    return step
+  }
+  const steps = Array.from({ length: count }, next)
+  async function* items(): AsyncGenerator<Item> {
+    for (let step = await steps.shift(); step?.done === false; step = await steps.shift()) {
+      steps.push(next())
+      yield step.value
+    }
+  }
+  return items()
+}
+
+async function* flattened(stretches: AsyncIterable<Pages>): Pages {
+  for await (const pages of stretches) yield* pages
+}
+
+/** The exports from one bucket on. It keeps them, however long their reader is busy with files or writes. */
+class OpenExports {
+  readonly #cluster: Cluster
+  readonly #plan: Walk
+  readonly #held = new Set<HeldExport>()
+  readonly #closed = new AbortController()
+  readonly #renewal: NodeJS.Timeout
+
+  constructor(cluster: Cluster, plan: Walk, renewEveryMs: number) {
+    this.#cluster = cluster
+    this.#plan = plan
+    this.#renewal = setInterval(() => {
+      // If an export is lost, its reader finds that out with the next page.
+      for (const exported of this.#held) readPage(cluster, exported, NO_KEYS, this.#closed.signal).catch(() => {})
+    }, renewEveryMs)
+  }
+
+  async *from(first: number, last: number): AsyncGenerator<{ readonly exported: HeldExport; readonly live: Pages }> {
+    while (first <= last) {
+      const exported = await hold(this.#cluster, first, this.#plan.clusterId, this.#closed.signal)
+      this.#held.add(exported)
+      await this.#plan.held?.()
+      const stretches = this.#stretches(exported, Math.min(last, exported.last))
+      yield { exported, live: flattened(readAhead(stretches, AHEAD.stretches)) }
+      first = exported.last + 1
+    }
+  }
+
+  async release(exported: HeldExport): Promise<void> {
+    if (this.#held.delete(exported)) await release(this.#cluster, exported)
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#renewal)
+    this.#closed.abort()
+    await Promise.all([...this.#held].map((exported) => this.release(exported)))
+  }
+
+  /** Each page names the next, so only stretches of different buckets can be read together. */
+  async *#stretches(exported: HeldExport, last: number): AsyncGenerator<Pages> {
+    const bucketCount = exported.last - exported.first + 1
+    const width = Math.ceil(bucketCount * Math.min(1, STRETCH_KEY_COUNT / exported.keys))
+    for (let first = exported.first; first <= last; first += width) {
+      const stretch = { ...this.#plan.selection, first, last: Math.min(last, first + width - 1) }
+      yield readAhead(this.#pages(exported, stretch), AHEAD.pages)
+    }
+  }
+
+  async *#pages(exported: HeldExport, stretch: Stretch): AsyncGenerator<Buffer> {
+    for (let cursor: string | undefined; cursor !== 'end';) {
+      const page = await readPage(this.#cluster, exported, { ...stretch, cursor }, this.#closed.signal)
+      cursor = page.cursor
+      yield page.keys
+    }
+  }
+}
+
+/** Asks for buckets, never for partitions, so splits and merges cannot make it leave a key out or read one twice. */
+export async function walk(
+  cluster: Cluster,
+  plan: Walk,
+  observer: Observer,
+  renewEveryMs = RENEW_EVERY_MS
+): Promise<void> {
+  let { first = 0 } = plan
+  const { last = BUCKET_COUNT - 1 } = plan
+  for (let attempt = 1; first <= last;) {
+    const cursor = await new PageCursor(plan.saved?.() ?? noPages()).skipTo(first)
+    const exports = new OpenExports(cluster, plan, renewEveryMs)
+    try {
+      for await (const { exported, live } of readAhead(exports.from(first, last), AHEAD.exports)) {
+        const loss = await plan.visit(exported, { live, saved: cursor.upTo(exported.last) }).then(() => {}, asLoss)
+        await exports.release(exported)
+        await plan.leave?.(loss === undefined ? 'read' : 'lost')
+        if (loss === undefined) {
+          ;[first, attempt] = [exported.last + 1, 1]
+          continue
+        }
+        if (attempt++ === ATTEMPTS_MAX)
+          throw new BackupError(`${sectionName(exported)} was begun ${ATTEMPTS_MAX} times in vain: ${loss.message}`, {
+            cause: loss
+          })
+        observer.note(`${sectionName(exported)} is read again: ${loss.message}`)
+        break
+      }
+    } finally {
+      await exports.close()
+    }
+    if (first <= last) await sleep(pauseMs(attempt))
+  }
+}
+
+/** @throws the error, unless a new export may help */
+function asLoss(error: unknown): GoKeyDbError {
+  if ((error instanceof GoKeyDbError && error.code === 'export_gone') || isTemporary(error)) return error
+  throw error
+}

@@ -1,0 +1,120 @@
+/** The writer against a made-up cluster, which applies blocks in any order and fails as it is told. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { Prng } from '../../../src/base/index.js'
+import { BlockWriter } from '../../../src/client/backup/index.js'
+import type { Cluster, NewKey } from '../../../src/client/backup/index.js'
+import { Nodes } from '../../../src/client/http/index.js'
+import { BLOCKS_BODY_BYTES_MAX, checkBlock, decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.js'
+import type { SentBlock } from '../../../protocols/kv/index.js'
+import { expect, suite } from '../../harness.js'
+
+const MINUTE_MS = 60_000
+const DONE = { written: 1, kept: 0, expired: 0, deleted: 0 }
+const failed = (code: string, outcome: string): object => ({ error: { code, message: code, outcome } })
+const newKey = (key: string, value = 'v', database = 0): NewKey => ({
+  database,
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  expiresAtMs: undefined
+})
+
+/** Two nodes, `a` and `b`. */
+function clusterOf(resultOf: (block: SentBlock, node: string) => object | Promise<object>): Cluster {
+  return new Nodes({
+    urls: ['http://a:1', 'http://b:1'],
+    fetch: async (url, { body }) => {
+      expect.ok((body as Buffer).length <= BLOCKS_BODY_BYTES_MAX)
+      const results = decodeSentBlocks(body as Buffer).map(async (block) => resultOf(block, new URL(url).hostname))
+      return Response.json({ timeMs: 1, blocks: await Promise.all(results) })
+    }
+  })
+}
+
+async function writeOne(resultOf: Parameters<typeof clusterOf>[0]): Promise<unknown> {
+  const writer = new BlockWriter(clusterOf(resultOf), { replace: false })
+  await writer.add([newKey('key')])
+  return await writer.end().then(({ writtenCount }) => writtenCount, String)
+}
+
+suite('the writer of blocks', ({ test }) => {
+  test('lets the last of equal keys win, or the first, in whatever order the requests arrive', async () => {
+    for (const replace of [true, false]) {
+      const random = new Prng(`equal keys ${replace}`)
+      const [stored, wanted] = [new Map<string, number>(), new Map<string, number>()]
+      const cluster = clusterOf(async (block) => {
+        checkBlock({ ...block, slot: Uint8Array.of(1) })
+        for (let count = random.below(40); count > 0; count--) await nextTurn()
+        const counts = { ...DONE, written: 0 }
+        for (const { database, key, value = [] } of decodeSavedKeys(block.keys)) {
+          const name = `${database} ${Buffer.from(key).toString()}`
+          const isKept = block.mode === 'keep' && stored.has(name)
+          if (!isKept) stored.set(name, parseInt(Buffer.from(value.slice(0, 8)).toString()))
+          counts[isKept ? 'kept' : 'written']++
+        }
+        return counts
+      })
+      const writer = new BlockWriter(cluster, { replace })
+      for (let index = 0; index < 1500; index++) {
+        const [database, key] = [random.below(3), `k${random.below(100)}`]
+        if (replace || !wanted.has(`${database} ${key}`)) wanted.set(`${database} ${key}`, index)
+        await writer.add([newKey(key, String(index).padEnd(20_000), database)])
+      }
+      const { writtenCount, keptCount } = await writer.end()
+      expect.equal(Object.fromEntries(stored), Object.fromEntries(wanted))
+      expect.equal([writtenCount, keptCount], replace ? [1500, 0] : [wanted.size, 1500 - wanted.size])
+    }
+  })
+
+  test('has only a few requests under way, in slots of their own, and then takes no more keys', async () => {
+    const slots: number[] = []
+    const cluster = clusterOf(({ slot }) => new Promise(() => void slots.push(slot)))
+    const writer = new BlockWriter(cluster, { replace: true })
+    const value = 'v'.repeat(1024 * 1024)
+    let addedCount = 0
+    const adding = (async () => {
+      for (; addedCount < 100; addedCount++) await writer.add([newKey(`k${addedCount}`, value, 1)])
+    })().catch(String)
+    while (slots.length < 6) await nextTurn()
+    await nextTurn()
+    expect.equal([slots, addedCount], [[0, 1, 2, 3, 4, 5], 17])
+    await writer.abort()
+    expect.match((await adding) ?? '', 'given up')
+  })
+
+  test('repeats a block unchanged, and at the next node if that one fails all blocks', async () => {
+    const sent: SentBlock[] = []
+    const result = await writeOne((block, node) => {
+      sent.push(block)
+      return node === 'a' ? failed('write_unknown', 'unknown') : DONE
+    })
+    expect.equal([result, sent], [1, [sent[0], sent[0]]])
+  })
+
+  test('repeats only the blocks that have failed', async () => {
+    const sequences: number[] = []
+    const cluster = clusterOf(({ sequence }) =>
+      sequences.push(sequence) === 2 ? failed('overloaded', 'unchanged') : DONE
+    )
+    const writer = new BlockWriter(cluster, { replace: false })
+    await writer.add([1, 2, 3].map((database) => newKey('key', 'v', database)))
+    expect.equal([(await writer.end()).writtenCount, sequences], [3, [1, 2, 3, 2]])
+  })
+
+  test('gives a late block a new deadline, unless an earlier copy may have been applied and forgotten', async () => {
+    const lateBy = (lateMs: number, isInDoubt: boolean): Promise<unknown> => {
+      let lateAtMs: number | undefined
+      return writeOne(({ deadlineMs }, node) => {
+        lateAtMs ??= deadlineMs + lateMs
+        if (isInDoubt && node === 'a') return failed('write_unknown', 'unknown')
+        return deadlineMs < lateAtMs ? { lateAtMs } : DONE
+      })
+    }
+    expect.is(await lateBy(5 * MINUTE_MS - 1, true), 1)
+    expect.is(await lateBy(60 * MINUTE_MS, false), 1)
+    expect.match(String(await lateBy(5 * MINUTE_MS, true)), 'may or may not have been written')
+  })
+
+  test('fails with an error that no repetition helps against', async () => {
+    expect.is(await writeOne(() => failed('disk_full', 'unchanged')), 'BackupError: disk_full')
+  })
+})
