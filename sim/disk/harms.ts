@@ -57,6 +57,7 @@ export function doHarm(
   if (harm === 'missing-segment') return isOld ? files.alter(segment, () => undefined) : undefined
   if (harm === 'cut-segment') return isOld ? files.alter(segment, (bytes) => bytes.subarray(0, at)) : undefined
   return files.alter(segment, (bytes) => {
+    if (at >= bytes.length) return bytes // an earlier step has cut the file
     if (harm === 'value-bit') flipIn(bytes, at)
     else bytes.fill(0, Math.max(0, at - random.below(isOld ? 2 * length : at - offset + 1)), at + 1)
     return bytes
