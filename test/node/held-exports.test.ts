@@ -68,6 +68,8 @@ suite('the export of a backup', ({ test }) => {
     expect.match(await read(world, 'nonsense'), 'id: is not that of an export')
     expect.match(await read(world, id, Buffer.alloc(8, 0xff)), 'the cursor is not one of this export')
     expect.match(await read(world, id, Buffer.alloc(2000)), 'cursor: is not that of a page')
+    const buckets = { first: toBucket(2), last: toBucket(1) }
+    expect.match(JSON.stringify(await ask(world, 'c', { step: 'read', id, cursor: undefined, buckets })), 'bad_request')
     world.node('b').disk.availableBytes /= 4
     await world.run(2000)
     expect.match(await read(world, id), 'is getting full')
