@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { harmlessJson } from '../../base/index.js'
 
 /**
  * The backslash, control characters, line separators, and the invisible characters that change the direction of text.
@@ -25,12 +26,8 @@ export function escapedText(bytes: Buffer): string {
 export const harmlessText = (text: string): string =>
   text.replace(UNSAFE, (character) => ('\\\n\t'.includes(character) ? character : escapeOf(character)))
 
-/**
- * One line of JSON. `JSON.stringify` alone leaves the control characters from U+007F on as they are, and some terminals
- * obey them.
- */
-export const jsonLine = (value: unknown): string =>
-  `${JSON.stringify(value).replace(UNSAFE, (character) => (character === '\\' ? character : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`))}\n`
+/** One line of JSON that a terminal only shows. */
+export const jsonLine = (value: unknown): string => `${harmlessJson(value)}\n`
 
 /** The bytes of a text with the escapes `\xNN`, `\n`, `\r`, `\t` and `\\`. Undefined if it has any other backslash. */
 export function unescapedBytes(text: string): Buffer | undefined {
