@@ -1,4 +1,4 @@
-/** What `backup`, `restore` and `verify` share. Their work is done in `src/client/backup`. */
+/** What `backup`, `restore`, `verify`, `import` and `export` share. Their work is done in `src/client`. */
 import { BackupError, Files } from '../../client/backup/index.js'
 import type { Observer } from '../../client/backup/index.js'
 import { GoKeyDbError, TIMEOUT_MS_MAX } from '../../client/database/index.js'
@@ -10,7 +10,7 @@ import { harmlessText } from '../output/escapes.js'
 import { Streams } from '../output/streams.js'
 import type { Stdio } from '../output/streams.js'
 import { Terminal } from '../output/terminal.js'
-import { barText, countText, messageOf, sizeText } from '../output/text.js'
+import { barText, countText, durationText, messageOf, sizeText } from '../output/text.js'
 import type { Arguments } from '../parsing/arguments.js'
 import type { Context } from '../parsing/command.js'
 import type { Flags } from '../parsing/flag.js'
@@ -18,6 +18,8 @@ import type { Flags } from '../parsing/flag.js'
 /** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
 const REDRAW_EVERY_MS = 100
 const LINE_EVERY_MS = 10_000
+/** A rate that is measured over fewer ms than this says little. */
+const RATE_AFTER_MS = 500
 /** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
 const TIMEOUT_MS_DEFAULT = 60_000
 
@@ -86,11 +88,10 @@ export class BackupRun {
     this.#context.stdio[stream].write(`${harmlessText(line)}\n`)
   }
 
-  /** @returns the exit code: 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
-  async perform(work: (run: BackupRun) => Promise<void>): Promise<number> {
+  /** @returns the exit code: that of `work` or 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
+  async perform(work: (run: BackupRun) => Promise<number | void>): Promise<number> {
     try {
-      await work(this)
-      return EXIT.done
+      return (await work(this)) ?? EXIT.done
     } catch (error) {
       const advice = error instanceof GoKeyDbError && error.code === 'unreachable' ? ADDRESS_ADVICE : ''
       this.say(`${messageOf(error)}${advice}`, 'stderr')
@@ -106,6 +107,8 @@ export class BackupRun {
 class Progress implements Observer {
   readonly #terminal: Terminal
   #shownAtMs: number
+  /** The first report of the present step, from which its rate is measured. */
+  #first = { step: '', done: 0, atMs: 0 }
 
   constructor(stderr: Stdio['stderr']) {
     this.#terminal = new Terminal(stderr)
@@ -114,14 +117,23 @@ class Progress implements Observer {
 
   progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void {
     const { redraw, say, nowMs } = this.#terminal
+    if (step !== this.#first.step) this.#first = { step, done, atMs: nowMs() }
     if (nowMs() < this.#shownAtMs + (redraw === undefined ? LINE_EVERY_MS : REDRAW_EVERY_MS)) return
     this.#shownAtMs = nowMs()
     const share = Math.min(1, done / Math.max(1, total))
-    const text = harmlessText(
-      `${Math.floor(100 * share)} %, ${step}, ${unit === 'keys' ? countText(done, 'key') : sizeText(done)}`
-    )
+    const elapsedMs = nowMs() - this.#first.atMs
+    const perSecond = elapsedMs < RATE_AFTER_MS ? 0 : Math.round((1000 * (done - this.#first.done)) / elapsedMs)
+    const isKnown = total !== Infinity
+    const parts = [
+      isKnown && `${Math.floor(100 * share)} %`,
+      step,
+      unit === 'keys' ? countText(done, 'key') : sizeText(done),
+      perSecond > 0 && `${unit === 'keys' ? perSecond : sizeText(perSecond)}/s`,
+      perSecond > 0 && isKnown && `${durationText((1000 * Math.max(0, total - done)) / perSecond)} left`
+    ]
+    const text = harmlessText(parts.filter((part) => part !== false).join(', '))
     if (redraw === undefined) say(text)
-    else redraw(`${barText(share)} ${text}`)
+    else redraw(isKnown ? `${barText(share)} ${text}` : text)
   }
 
   note(sentence: string): void {

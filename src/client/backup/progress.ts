@@ -1,6 +1,6 @@
 /** How a long piece of work tells what it does. */
 export interface Observer {
-  /** @param done and `total` count the unit. `total` may be an estimate */
+  /** @param done and `total` count the unit. `total` may be an estimate, and is Infinity if it is unknown */
   progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void
   /** A sentence about something unusual. */
   note(sentence: string): void
