@@ -74,6 +74,7 @@ const MODULES = [
   'client/http',
   'client/lab',
   'client/backup',
+  'client/transfer',
   'embedded',
   'testing',
   'cli'
@@ -146,6 +147,11 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:'],
     pure: false
   },
+  'client/transfer': {
+    modules: ['base', 'protocols', 'client/database', 'client/http', 'client/backup'],
+    packages: ['node:', 'classic-level'],
+    pure: false
+  },
   // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
   embedded: {
     modules: ['client/database'],
@@ -163,6 +169,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'base',
       'protocols',
       'client/backup',
+      'client/transfer',
       'net/certificates',
       'net/sockets',
       'config',
@@ -240,7 +247,9 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/net/certificates/watcher.ts',
   'src/net/certificates/x509.ts',
   'src/net/sockets/certified-names.ts',
-  'src/client/backup/progress.ts'
+  'src/client/backup/progress.ts',
+  'src/client/transfer/sources/etcd.ts',
+  'src/client/transfer/sources/redis.ts'
 ])
 
 /**

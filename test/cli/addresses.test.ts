@@ -33,7 +33,9 @@ const WITHOUT_ADDRESS = [
   'batch',
   'lock k -- ls',
   'backup f',
-  'restore f'
+  'restore f',
+  'import f',
+  'export'
 ]
 
 /** The nodes that a line names, or its problems. */

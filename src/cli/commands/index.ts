@@ -5,7 +5,9 @@ import { completionCommand } from './completion.js'
 import { configCommand } from './config.js'
 import { delCommand } from './del.js'
 import { doctorCommand } from './doctor.js'
+import { exportCommand } from './export.js'
 import { getCommand } from './get.js'
+import { importCommand } from './import.js'
 import { incrCommand } from './incr.js'
 import { inviteCommand } from './invite.js'
 import { joinCommand } from './join.js'
@@ -55,6 +57,8 @@ export const COMMANDS = {
   backup: backupCommand,
   restore: restoreCommand,
   verify: verifyCommand,
+  import: importCommand,
+  export: exportCommand,
   token: tokenCommand,
   invite: inviteCommand,
   revoke: revokeCommand,

@@ -1,15 +1,15 @@
-/** How `backup`, `verify` and `restore` name the keys whose values were lost when a backup was taken. */
+/** How `backup`, `verify`, `restore` and `export` name the keys whose values were lost. */
 import { isUtf8 } from 'node:buffer'
 import { keyName } from '../../client/backup/index.js'
 import type { LostKeys } from '../../client/backup/index.js'
 import { countText } from '../output/text.js'
 
 /** Empty if no value was lost. */
-export function lostLines({ count, named }: LostKeys, isIncremental: boolean): readonly string[] {
+export function lostLines({ count, named }: LostKeys, isIncremental: boolean, what = 'backup'): readonly string[] {
   if (count === 0) return []
   const outcome = isIncremental
     ? 'A restore gives each the older value from the bases, or leaves it out if they have none'
-    : 'The backup lacks them, so keep any older backup that has them'
+    : `The ${what} lacks them, so keep any older ${what} that has them`
   return [
     `the cluster had lost the values of ${countText(count, 'key')}. ${outcome}:`,
     ...named.map((name) => `  ${keyName(name)}`),

@@ -63,7 +63,7 @@ interface Written {
 
 const NOTHING: Written = { sections: [], first: 0 }
 
-const valueLost = (saved: SavedKey): BackupError =>
+export const valueLost = (saved: SavedKey): BackupError =>
   new BackupError(
     `no replica has a good copy of the key ${keyName(saved)}; set or delete it ("gokeydb scrub" lists all such keys), or add --skip-lost to save all other keys`
   )
@@ -71,7 +71,7 @@ const valueLost = (saved: SavedKey): BackupError =>
 const mayBeLostOrMark = ({ isDeleted, database }: SavedKeyCursor): boolean =>
   isDeleted || database === RESTORE_MARK.database
 
-const halfRestored = (): BackupError =>
+export const halfRestored = (): BackupError =>
   new BackupError(
     `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`
   )

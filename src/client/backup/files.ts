@@ -77,7 +77,7 @@ export class Files {
     await unlink(partialPath).catch(unlessMissing)
     return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
       throw new BackupError(
-        `the backup cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`,
+        `the file cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`,
         { cause }
       )
     })
@@ -125,7 +125,9 @@ export async function isAt(file: FileHandle, path: string): Promise<boolean> {
 /** Gives the complete backup its name. Until then, an older file of that name is untouched. */
 export async function publish(file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()
-  const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
+  const replaced = new BackupError(
+    `${partialPath} was removed or replaced, perhaps by another command that writes the same file`
+  )
   if (!(await isAt(file, partialPath))) throw replaced
   // Another run may put its empty file there right now. So the file is checked again under a name that no other run
   // uses.

@@ -1,0 +1,66 @@
+import { DATABASE_MAX } from '../../../protocols/kv/index.js'
+import { exportKeys } from '../../client/transfer/index.js'
+import { looksLikeAddress } from '../asking/addresses.js'
+import { BackupRun, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { ESCAPED_FLAG } from '../data/data-command.js'
+import { lostFacts, lostLines } from '../data/lost-keys.js'
+import { jsonLine } from '../output/escapes.js'
+import { countText, sizeText } from '../output/text.js'
+import { defineCommand } from '../parsing/command.js'
+
+export const exportCommand = defineCommand({
+  usage: 'export [FILE]',
+  summary: 'writes keys as lines of JSON, which "import" reads',
+  details: `  gokeydb export all.ndjson
+  gokeydb export --db 0 --prefix user: | jq -r .key
+
+Without FILE, the lines go to stdout. They are in no particular order. An older FILE is replaced
+only once the new one is complete. It needs an administrator's rights.
+
+Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
+  completes: 'file',
+  flags: {
+    db: { value: 'NUMBER', help: 'only the keys of this database (all databases)' },
+    prefix: { value: 'PREFIX', help: 'only the keys that begin with this' },
+    escaped: ESCAPED_FLAG,
+    'skip-lost': { help: 'goes on without the keys of which no replica has a good copy, and names them' },
+    json: { help: 'prints the result as a line of JSON; on stderr, if the keys go to stdout' },
+    ...CLUSTER_FLAGS
+  },
+  parse(args) {
+    const [path = '-', ...extra] = args.words
+    for (const word of extra) args.refuse(word, `is one argument too many; ${args.usage}`)
+    if (path === '') args.refuse('export', `needs the name of a file, or none for stdout; ${args.usage}`)
+    if (looksLikeAddress(path) || path.includes('://'))
+      args.refuse(path, `looks like an address; a node's goes after --url, and the keys go to a file; ${args.usage}`)
+    const selection = { database: args.whole('db', 0, DATABASE_MAX), prefix: args.allBytes('prefix')[0] }
+    return { path, selection, skipLost: args.has('skip-lost'), json: args.has('json'), ...readCluster(args) }
+  },
+  run: ({ path, selection, skipLost, json, ...cluster }, context) =>
+    new BackupRun(context).perform(async (run) => {
+      let [hasPrinted, isClosed] = [false, false]
+      const print = async (bytes: Buffer): Promise<void> => {
+        run.progress.clear()
+        hasPrinted = true
+        isClosed = !(await run.streams.print(bytes))
+        if (isClosed) throw new Error('the reader of stdout has ended')
+      }
+      const request = { ...selection, to: path === '-' ? print : path, skipLost }
+      const exported = await exportKeys(await run.connect(cluster), run.files, request, run.progress).catch(
+        (error: unknown) => {
+          if (isClosed) return undefined // as with `| head`
+          if (hasPrinted) run.say('what was written to stdout is not complete:', 'stderr')
+          throw error
+        }
+      )
+      if (exported === undefined) return
+      const { keyCount, sizeBytes, lost } = exported
+      const lines = json
+        ? [jsonLine({ file: path, keyCount, sizeBytes, ...lostFacts(lost) }).trimEnd()]
+        : [
+            `exported ${countText(keyCount, 'key')} ${run.took}: ${path === '-' ? 'stdout' : path}, ${sizeText(sizeBytes)}`,
+            ...lostLines(lost, false, 'export')
+          ]
+      for (const line of lines) run.say(line, path === '-' ? 'stderr' : 'stdout')
+    })
+})

@@ -1,0 +1,104 @@
+import { readFile } from 'node:fs/promises'
+import { DATABASE_MAX } from '../../../protocols/kv/index.js'
+import { certificateProblemOf } from '../../client/http/index.js'
+import type { ClientCertificate } from '../../client/http/index.js'
+import { importKeys, parseSource, PASSWORD_VARIABLE } from '../../client/transfer/index.js'
+import type { Source } from '../../client/transfer/index.js'
+import { looksLikeAddress } from '../asking/addresses.js'
+import { BackupRun, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { ESCAPED_FLAG } from '../data/data-command.js'
+import { ImportReport } from '../data/import-report.js'
+import type { Arguments } from '../parsing/arguments.js'
+import { defineCommand } from '../parsing/command.js'
+
+const TLS_FLAGS = ['source-ca', 'source-cert', 'source-key'] as const
+
+export const importCommand = defineCommand({
+  usage: 'import SOURCE',
+  summary: 'copies keys from Redis, Valkey, etcd, LevelDB or lines of JSON',
+  details: `  gokeydb import redis://HOST:6379         all databases; redis://HOST/2 for one; rediss:// for TLS
+  gokeydb import etcd://HOST:2379 --db 1   etcds:// for TLS
+  gokeydb import ./directory --db 1        a LevelDB, which is not changed
+  gokeydb import keys.ndjson               what "gokeydb export" writes; - for stdin
+
+An address may have USER:PASSWORD@ before its host. Other users of this machine can see a command
+line, so better put the password into ${PASSWORD_VARIABLE}.
+See docs/how-to/from-redis.md and docs/how-to/from-etcd.md.
+
+Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it,
+6 done, except for what cannot be taken and is named on stderr.`,
+  completes: 'file',
+  flags: {
+    replace: { help: 'overwrites the keys that the cluster has already; without it, they are kept' },
+    'dry-run': { help: 'only reads the source, and names what cannot be taken; it needs no cluster' },
+    db: { value: 'NUMBER', help: "puts all keys into this database (the source's own, or else 0)" },
+    prefix: { value: 'PREFIX', help: 'takes only the keys that begin with this' },
+    escaped: ESCAPED_FLAG,
+    json: { help: 'prints the result as a line of JSON' },
+    'source-ca': { value: 'FILE', help: "the authority of the source's certificate, as PEM" },
+    'source-cert': { value: 'FILE', help: 'a client certificate for the source, as PEM' },
+    'source-key': { value: 'FILE', help: 'the key of that certificate' },
+    ...CLUSTER_FLAGS
+  },
+  parse(args) {
+    const source = readSource(args)
+    const database = args.whole('db', 0, DATABASE_MAX)
+    if (database !== undefined && source?.hasManyDatabases === true)
+      args.refuse('--db', 'says where the keys go, and would mix all databases; name the one to read: redis://HOST/0')
+    for (const name of TLS_FLAGS.filter((each) => args.has(each) && source?.isTls === false))
+      args.refuse(`--${name}`, 'needs a source with TLS: rediss:// or etcds://')
+    if (args.has('source-cert') !== args.has('source-key'))
+      args.refuse('--source-cert', 'and --source-key are given together')
+    return {
+      source: source as Source,
+      selection: { database, prefix: args.allBytes('prefix')[0] ?? Buffer.alloc(0) },
+      tlsPaths: TLS_FLAGS.map((name) => args.texts(name)[0]),
+      replace: args.has('replace'),
+      dryRun: args.has('dry-run'),
+      json: args.has('json'),
+      ...readCluster(args)
+    }
+  },
+  run: ({ source, selection, tlsPaths, replace, dryRun, json, ...address }, context) =>
+    new BackupRun(context).perform(async (run) => {
+      const { stdin } = context.stdio
+      const report = new ImportReport(run, { source: source.name, replace, dryRun, json })
+      const { note, onRefusal } = report
+      const tls = await readTls(tlsPaths)
+      const cluster = dryRun ? undefined : await run.connect(address)
+      // A wrong address or token shows before the source is read, and while it is certain that nothing has changed.
+      await cluster?.ask({ method: 'GET', path: '/v1/rights', effect: 'read' })
+      if (source.name === 'stdin' && stdin.isTTY === true) note('reading lines from the terminal; Ctrl-D ends it')
+      const batches = source.read({ ...selection, ...tls, stdin, timeoutMs: address.timeoutMs, note })
+      return report.finish(await importKeys(batches, { cluster, replace, onRefusal }, run.progress))
+    })
+})
+
+/** No message quotes the source, which may have a password. */
+function readSource(args: Arguments): Source | undefined {
+  const [text = '', ...extra] = args.words
+  if (text === '') return args.refuse('import', `needs an address, a directory, a file, or - for stdin; ${args.usage}`)
+  if (extra.length > 0) return args.refuse('import', `takes one source; name the node to ask with --url; ${args.usage}`)
+  if (looksLikeAddress(text))
+    return args.refuse('SOURCE', "a source's address begins with redis:// or etcd://, and a node's goes after --url")
+  const source = parseSource(text, args.variable(PASSWORD_VARIABLE))
+  return typeof source === 'string' ? args.refuse('SOURCE', source) : source
+}
+
+async function readTls(
+  paths: ReadonlyArray<string | undefined>
+): Promise<{ readonly ca: string | undefined; readonly certificate: ClientCertificate | undefined }> {
+  const [ca, cert, key] = await Promise.all(
+    paths.map(async (path, index) => {
+      if (path === undefined) return undefined
+      // The path is not quoted, because it may be the key itself.
+      const text = await readFile(path, 'utf8').catch(() => '')
+      if (text.includes('-----BEGIN ')) return text
+      throw new Error(`the file that --${TLS_FLAGS[index]} names cannot be read, or is not PEM`)
+    })
+  )
+  const certificate = cert === undefined || key === undefined ? undefined : { cert, key }
+  const problem = certificate && certificateProblemOf(certificate)
+  if (problem !== undefined) throw new Error(`--source-cert, --source-key: ${problem}`)
+  return { ca, certificate }
+}

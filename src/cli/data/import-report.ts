@@ -1,0 +1,88 @@
+/** What `import` prints, and its exit code. */
+import { keyName } from '../../client/backup/index.js'
+import { bytesJson } from '../../client/http/index.js'
+import { REASONS } from '../../client/transfer/index.js'
+import type { ImportResult, Reason, Refusal } from '../../client/transfer/index.js'
+import { jsonLine } from '../output/escapes.js'
+import { countText, listText, messageOf } from '../output/text.js'
+import type { BackupRun } from './backup-run.js'
+import { EXIT } from './exit-codes.js'
+
+/** `--json` lists this many refusals. On stderr, all are named. */
+const LISTED_MAX = 1000
+
+interface Asked {
+  readonly source: string
+  readonly replace: boolean
+  readonly dryRun: boolean
+  readonly json: boolean
+}
+
+export class ImportReport {
+  readonly #run: BackupRun
+  readonly #asked: Asked
+  readonly #listed: Refusal[] = []
+  readonly #notes: string[] = []
+
+  constructor(run: BackupRun, asked: Asked) {
+    this.#run = run
+    this.#asked = asked
+  }
+
+  readonly note = (sentence: string): void => {
+    if (this.#notes.length < LISTED_MAX) this.#notes.push(sentence)
+    this.#run.say(sentence, 'stderr')
+  }
+
+  readonly onRefusal = (refusal: Refusal): void => {
+    const { line, database = 0, key, problem } = refusal
+    if (this.#listed.length < LISTED_MAX) this.#listed.push(refusal)
+    const place = [line === undefined ? [] : `line ${line}`, key === undefined ? [] : keyName({ database, key })].flat()
+    this.#run.say(`not taken: ${place.join(', ') || this.#asked.source}: ${problem}`, 'stderr')
+  }
+
+  /** @returns the exit code */
+  finish(result: ImportResult): number {
+    const { source, dryRun, json } = this.#asked
+    const { failure, ...counts } = result
+    const refusedCount = Object.values(result.refusedCounts).reduce((sum, count) => sum + count, 0)
+    const isUnchanged = dryRun || result.readCount === 0
+    const message =
+      failure && `${failure.side === 'source' ? `${source} cannot be read: ` : ''}${messageOf(failure.error)}`
+    if (message !== undefined) {
+      const outcome = isUnchanged
+        ? 'Nothing was changed.'
+        : `The import has stopped after writing at least ${countText(result.writtenCount, 'key')}. The same command can be repeated.`
+      this.#run.say(`${message}\n${outcome}`, 'stderr')
+    }
+    if (json) {
+      const refused = this.#listed.map(({ line, database, key, reason, problem }) => ({
+        line,
+        db: database,
+        ...bytesJson('key', key),
+        reason,
+        problem
+      }))
+      const error = message === undefined ? undefined : { message, outcome: isUnchanged ? 'unchanged' : 'unknown' }
+      this.#run.say(jsonLine({ source, dryRun, ...counts, refusedCount, refused, notes: this.#notes, error }).trimEnd())
+    } else if (failure === undefined) for (const line of this.#linesOf(result, refusedCount)) this.#run.say(line)
+    if (failure !== undefined) return isUnchanged ? EXIT.failed : EXIT.unknown
+    return refusedCount === 0 ? EXIT.done : EXIT.partly
+  }
+
+  #linesOf(result: ImportResult, refusedCount: number): string[] {
+    const { source, replace, dryRun } = this.#asked
+    const { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts } = result
+    const reasons = Object.entries(refusedCounts).map(([reason, count]) => `${count} ${REASONS[reason as Reason]}`)
+    const kept = replace ? 'that came twice' : 'that existed already; --replace overwrites such keys'
+    return [
+      dryRun
+        ? `read ${countText(readCount, 'key')} that can be taken from ${source} ${this.#run.took}; nothing was written`
+        : `imported ${countText(writtenCount, 'key')} from ${source} ${this.#run.took}`,
+      keptCount > 0 && `kept ${countText(keptCount, 'key')} ${kept}`,
+      expiredCount > 0 && `left out ${countText(expiredCount, 'key')} that had expired`,
+      vanishedCount > 0 && `${countText(vanishedCount, 'key')} expired or got deleted in the source meanwhile`,
+      refusedCount > 0 && `${refusedCount} cannot be taken: ${listText(reasons)}`
+    ].filter((line) => line !== false)
+  }
+}

@@ -1,0 +1,98 @@
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+
+/** Why something of a source cannot be taken: the code in `--json`, and the words of the summary. */
+export const REASONS = {
+  value_too_large: 'with a value above 1 MiB',
+  key_too_large: 'with a key above 1 KiB',
+  key_empty: 'with an empty key',
+  database_too_high: `in a database above ${DATABASE_MAX}`,
+  type_unsupported: 'of another type than string',
+  malformed: 'malformed'
+} as const
+
+export type Reason = keyof typeof REASONS
+
+/** Where something is in its source. A malformed line has no key. */
+export interface Place {
+  readonly line?: number | undefined
+  readonly database?: number
+  readonly key?: Uint8Array
+}
+
+export interface Refusal extends Place {
+  readonly reason: Reason
+  /** A part of a sentence: `it is a hash`. */
+  readonly problem: string
+}
+
+export interface Entry {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  /** In ms since 1970. */
+  readonly expiresAtMs: number | undefined
+}
+
+/** Which keys of a source are wanted, and where they go. */
+export interface Selection {
+  /** Empty for all keys. */
+  readonly prefix: Buffer
+  /** Undefined if each key goes into the database that it has in the source, or into 0 if the source has none. */
+  readonly database: number | undefined
+}
+
+export const hasPrefix = (key: Uint8Array, prefix: Buffer): boolean =>
+  prefix.length === 0 || (key.length >= prefix.length && prefix.compare(key, 0, prefix.length) === 0)
+
+/** The least key above all that have this prefix. Undefined if there is none. */
+export function prefixEnd(prefix: Buffer): Buffer | undefined {
+  const last = prefix.findLastIndex((byte) => byte < 0xff)
+  return last < 0 ? undefined : Buffer.concat([prefix.subarray(0, last), Buffer.of(prefix.readUInt8(last) + 1)])
+}
+
+/** What a source has read in one step. The limits of the store are checked here, for all sources. */
+export class Batch {
+  readonly entries: Entry[] = []
+  readonly refusals: Refusal[] = []
+  /** Keys that the source had listed, but that were deleted or had expired before they were read. */
+  vanishedCount = 0
+  /** How much of the source has been read so far, from 0 to 1. Undefined if its size is unknown. */
+  share: number | undefined
+  readonly #selection: Selection
+
+  constructor(selection: Selection) {
+    this.#selection = selection
+  }
+
+  /** Takes an entry, refuses it, or passes over it if it is not selected. */
+  add(entry: Entry, line?: number): void {
+    const { key, value, expiresAtMs } = entry
+    if (!this.admits(entry, value.length, line)) return
+    const { database = entry.database } = this.#selection
+    // The store cuts a client's expiry to its last time too.
+    this.entries.push({ database, key, value, expiresAtMs: expiresAtMs && Math.min(expiresAtMs, TIME_MS_MAX) })
+  }
+
+  /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is refused. */
+  admits({ database, key }: Pick<Entry, 'database' | 'key'>, valueBytes: number, line?: number): boolean {
+    if (!hasPrefix(key, this.#selection.prefix)) return false
+    const fault = faultOf(this.#selection.database ?? database, key.length, valueBytes)
+    if (fault !== undefined) this.refuse({ line, database, key }, ...fault)
+    return fault === undefined
+  }
+
+  refuse(place: Place, reason: Reason, problem: string): void {
+    // Copied, because the key may be a view of a much larger buffer.
+    const key = place.key && { key: Buffer.from(place.key.subarray(0, KEY_SIZE_BYTES_MAX)) }
+    this.refusals.push({ ...place, ...key, reason, problem })
+  }
+}
+
+function faultOf(database: number, keyBytes: number, valueBytes: number): readonly [Reason, string] | undefined {
+  if (keyBytes === 0) return ['key_empty', 'the key is empty']
+  if (keyBytes > KEY_SIZE_BYTES_MAX) return ['key_too_large', `the key has more than ${KEY_SIZE_BYTES_MAX} bytes`]
+  if (valueBytes > VALUE_SIZE_BYTES_MAX)
+    return ['value_too_large', `the value has ${valueBytes} bytes, and the limit is ${VALUE_SIZE_BYTES_MAX}`]
+  if (database > DATABASE_MAX) return ['database_too_high', `the highest database is ${DATABASE_MAX}`]
+  return undefined
+}

@@ -1,0 +1,81 @@
+import { unlink } from 'node:fs/promises'
+import {
+  BackupError,
+  halfRestored,
+  isAt,
+  isLost,
+  isMark,
+  LostKeys,
+  publish,
+  readKeys,
+  syncName,
+  targetOf,
+  valueLost
+} from '../backup/index.js'
+import type { Cluster, Files, KeySelection, Observer } from '../backup/index.js'
+import type { Entry } from './batch.js'
+import { lineOf } from './ndjson.js'
+
+type Sink = (bytes: Buffer) => Promise<void>
+
+export interface ExportRequest extends KeySelection {
+  /** A path, or where the lines go. */
+  readonly to: string | Sink
+  /** Whether the export goes on without the keys whose values the cluster has lost. Otherwise it fails. */
+  readonly skipLost: boolean
+}
+
+export interface ExportResult {
+  readonly keyCount: number
+  readonly sizeBytes: number
+  readonly lost: LostKeys
+}
+
+/** Writes a line of JSON for each key. A file gets its name only when it is complete. */
+export async function exportKeys(
+  cluster: Cluster,
+  files: Files,
+  request: ExportRequest,
+  observer: Observer
+): Promise<ExportResult> {
+  const { to } = request
+  if (typeof to !== 'string') return await write(cluster, request, to, observer)
+  const target = await targetOf(to)
+  const file = await files.partial(target)
+  let result: ExportResult
+  try {
+    result = await write(cluster, request, (bytes) => file.appendFile(bytes), observer)
+    await publish(file, target)
+  } catch (cause) {
+    if (await isAt(file, target.partialPath)) await unlink(target.partialPath)
+    throw new BackupError(`${(cause as Error).message}\nNothing was exported, and an older ${to} is untouched.`, {
+      cause
+    })
+  }
+  await syncName(target)
+  return result
+}
+
+async function write(cluster: Cluster, request: ExportRequest, sink: Sink, observer: Observer): Promise<ExportResult> {
+  const result = { keyCount: 0, sizeBytes: 0, lost: new LostKeys() }
+  await readKeys(
+    cluster,
+    request,
+    async (keys) => {
+      let text = ''
+      for (const saved of keys) {
+        if (isMark(saved)) throw halfRestored()
+        if (!isLost(saved)) {
+          text += lineOf(saved as Entry)
+          result.keyCount++
+        } else if (request.skipLost) result.lost.add([saved])
+        else throw valueLost(saved)
+      }
+      const bytes = Buffer.from(text)
+      result.sizeBytes += bytes.length
+      if (bytes.length > 0) await sink(bytes)
+    },
+    observer
+  )
+  return result
+}

@@ -1,0 +1,61 @@
+import { BlockWriter } from '../backup/index.js'
+import type { Cluster, Observer } from '../backup/index.js'
+import type { Reason, Refusal } from './batch.js'
+import type { Batches } from './sources/source.js'
+
+export interface ImportRequest {
+  /** Undefined for a dry run, which only reads the source. */
+  readonly cluster: Cluster | undefined
+  /** Whether keys that the cluster has are overwritten. */
+  readonly replace: boolean
+  readonly onRefusal: (refusal: Refusal) => void
+}
+
+export interface ImportResult {
+  /** The keys that could be taken. Unless it is a dry run or has failed, the next three add up to this. */
+  readonly readCount: number
+  readonly writtenCount: number
+  readonly keptCount: number
+  readonly expiredCount: number
+  readonly vanishedCount: number
+  readonly refusedCounts: Readonly<Partial<Record<Reason, number>>>
+  /** Why the import has stopped before the end of its source. */
+  readonly failure?: { readonly side: 'source' | 'cluster'; readonly error: unknown }
+}
+
+/** Reads a source into a cluster. A failure is part of the result, because the counts matter then too. */
+export async function importKeys(
+  batches: Batches,
+  { cluster, replace, onRefusal }: ImportRequest,
+  observer: Observer
+): Promise<ImportResult> {
+  const writer = cluster && new BlockWriter(cluster, { replace })
+  const refusedCounts: Partial<Record<Reason, number>> = {}
+  let [readCount, vanishedCount, seenCount] = [0, 0, 0]
+  let side: 'source' | 'cluster' = 'source'
+  const result = (): ImportResult => {
+    const { writtenCount = 0, keptCount = 0, expiredCount = 0 } = writer?.totals ?? {}
+    return { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts }
+  }
+  try {
+    for await (const { entries, refusals, share, vanishedCount: count } of batches) {
+      for (const refusal of refusals) {
+        refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
+        onRefusal(refusal)
+      }
+      readCount += entries.length
+      vanishedCount += count
+      seenCount += entries.length + refusals.length + count
+      side = 'cluster'
+      await writer?.add(entries)
+      side = 'source'
+      observer.progress(writer ? 'importing' : 'reading', seenCount, share ? seenCount / share : Infinity, 'keys')
+    }
+    side = 'cluster'
+    await writer?.end()
+    return result()
+  } catch (error) {
+    await writer?.abort()
+    return { ...result(), failure: { side, error } }
+  }
+}

@@ -1,0 +1,205 @@
+/** A running etcd, 3.4 or newer, through the JSON gateway on its client port. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pauseMs } from '../../database/index.js'
+import { parseObject, senderOf } from '../../http/index.js'
+import type { JsonObject } from '../../http/index.js'
+import { Batch, prefixEnd } from '../batch.js'
+import { connectionProblemOf, hostText, PASSWORD_ADVICE } from './source.js'
+import type { Batches, Server, SourceOptions } from './source.js'
+
+/**
+ * etcd limits a page only by its number of keys, so that number follows the size of the last page. Small pages are
+ * slow, because etcd counts the rest of the range for each. Large ones take its memory if the values become large.
+ */
+const PAGE_KEY_COUNT = { first: 16, max: 2048 }
+const PAGE_BYTES_TARGET = 8 * 1024 * 1024
+/** A larger answer is dropped, and fewer keys are asked for. etcd advises against values above 10 MiB. */
+const ANSWER_BYTES_MAX = 4 * PAGE_BYTES_TARGET
+const LEASE_REQUEST_COUNT_MAX = 16
+const LEASES_REMEMBERED_MAX = 100_000
+/** The status codes of gRPC. */
+const CODE = { deadline: 4, denied: 7, exhausted: 8, outOfRange: 11, unavailable: 14, unauthenticated: 16 } as const
+/** As a key, the least one; as the end of a range, no end. */
+const ZERO = Buffer.of(0)
+
+/** Bytes are base64, numbers of 64 bits are strings, and what is empty or 0 is left out. */
+interface Page {
+  readonly header: { readonly revision: string }
+  readonly kvs?: ReadonlyArray<{ readonly key: string; readonly value?: string; readonly lease?: string }>
+  readonly more?: boolean
+  /** Of this page and all later ones. */
+  readonly count?: string
+}
+
+class EtcdError extends Error {
+  readonly code: number
+
+  constructor(code: number, message: string, cause?: unknown) {
+    super(message, { cause })
+    this.code = code
+  }
+}
+
+export async function* read(server: Server, options: SourceOptions): Batches {
+  const gateway = new Gateway(server, options)
+  const expiries = new Map<string, number | undefined>()
+  const end = (prefixEnd(options.prefix) ?? ZERO).toString('base64')
+  let from = options.prefix.length === 0 ? ZERO : options.prefix
+  let [limit, doneCount] = [PAGE_KEY_COUNT.first, 0]
+  let revision: string | undefined
+  try {
+    await gateway.logIn()
+    for (;;) {
+      const request = { key: from.toString('base64'), range_end: end, limit, revision }
+      const answer = await gateway.ask('/v3/kv/range', request).catch((error: unknown) => {
+        if (!(error instanceof EtcdError)) throw error
+        if (error.code === CODE.exhausted && limit > 1) limit = Math.ceil(limit / 8)
+        else if (error.code === CODE.outOfRange && revision !== undefined && error.message.includes('compacted')) {
+          options.note(
+            `etcd has compacted revision ${revision}, so the keys after the first ${doneCount} are those of a later one`
+          )
+          revision = undefined
+        } else throw error
+      })
+      if (answer === undefined) continue
+      const { header, kvs = [], more = false, count = '0' } = answer.json as unknown as Page
+      revision ??= header.revision
+      await learnExpiries(gateway, kvs, expiries)
+      const batch = new Batch(options)
+      for (const { key, value = '', lease } of kvs) {
+        const expiresAtMs = lease === undefined ? undefined : expiries.get(lease)
+        if (lease !== undefined && expiresAtMs === undefined) batch.vanishedCount++
+        else
+          batch.add({ database: 0, key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64'), expiresAtMs })
+      }
+      batch.share = (doneCount + kvs.length) / Math.max(1, doneCount + Number(count))
+      doneCount += kvs.length
+      yield batch
+      const last = kvs.at(-1)
+      if (!more || last === undefined) return
+      from = Buffer.concat([Buffer.from(last.key, 'base64'), ZERO])
+      limit = Math.min(PAGE_KEY_COUNT.max, 2 * limit, Math.ceil((limit * PAGE_BYTES_TARGET) / answer.sizeBytes))
+    }
+  } finally {
+    gateway.close()
+  }
+}
+
+/** Adds the times at which the leases of a page expire, or undefined for those that are gone. */
+async function learnExpiries(
+  gateway: Gateway,
+  kvs: NonNullable<Page['kvs']>,
+  expiries: Map<string, number | undefined>
+): Promise<void> {
+  if (expiries.size > LEASES_REMEMBERED_MAX) expiries.clear()
+  const unknown = [...new Set(kvs.flatMap(({ lease }) => (lease === undefined || expiries.has(lease) ? [] : lease)))]
+  const learn = async (lease: string): Promise<void> => {
+    const seconds = Number((await gateway.ask('/v3/lease/timetolive', { ID: lease })).json['TTL'] ?? 0)
+    // etcd rounds down, and a key must not expire early.
+    expiries.set(lease, seconds < 0 ? undefined : Date.now() + 1000 * (seconds + 1))
+  }
+  while (unknown.length > 0) await Promise.all(unknown.splice(0, LEASE_REQUEST_COUNT_MAX).map(learn))
+}
+
+interface Answer {
+  readonly json: JsonObject
+  readonly sizeBytes: number
+}
+
+class Gateway {
+  readonly #server: Server
+  readonly #timeoutMs: number
+  readonly #sender: ReturnType<typeof senderOf>
+  #token: string | undefined
+  #hasAnswered = false
+  #isClosed = false
+
+  constructor(server: Server, { ca, certificate, timeoutMs }: SourceOptions) {
+    this.#server = server
+    this.#timeoutMs = timeoutMs
+    this.#sender = senderOf({ ca, certificate })
+  }
+
+  async logIn(): Promise<void> {
+    const { user: name, password } = this.#server
+    if (name === '') return
+    this.#token = undefined
+    this.#token = String((await this.#post('/v3/auth/authenticate', { name, password })).json['token'])
+  }
+
+  /** Repeats a request while etcd restarts or elects a leader, and after its token has expired. */
+  async ask(path: string, body: object): Promise<Answer> {
+    const endMs = performance.now() + this.#timeoutMs
+    let isTokenStale = false
+    for (let attempt = 1; ; attempt++) {
+      try {
+        if (isTokenStale) await this.logIn()
+        isTokenStale = false
+        return await this.#post(path, body)
+      } catch (error) {
+        if (!(error instanceof EtcdError) || !this.#hasAnswered || this.#isClosed || performance.now() > endMs)
+          throw error
+        if (error.code === CODE.unauthenticated || /auth store|auth token/.test(error.message)) isTokenStale = true
+        else if (error.code !== CODE.unavailable && error.code !== CODE.deadline) throw error
+        await sleep(pauseMs(attempt))
+      }
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#sender.close()
+  }
+
+  async #post(path: string, body: object): Promise<Answer> {
+    const { isTls } = this.#server
+    const headers = this.#token === undefined ? {} : { authorization: this.#token }
+    const signal = AbortSignal.timeout(this.#timeoutMs)
+    const chunks: Uint8Array[] = []
+    let [status, sizeBytes] = [0, 0]
+    try {
+      const url = `${isTls ? 'https' : 'http'}://${hostText(this.#server)}`
+      const incoming = await this.#sender.send(
+        url,
+        { method: 'POST', path, headers, body: JSON.stringify(body) },
+        signal
+      )
+      status = incoming.status
+      for await (const chunk of incoming.body) {
+        if ((sizeBytes += chunk.length) > ANSWER_BYTES_MAX) break
+        chunks.push(chunk)
+      }
+    } catch (error) {
+      const problem = signal.aborted
+        ? `it has not answered within ${this.#timeoutMs / 1000} s`
+        : connectionProblemOf((error as Error).cause ?? error)
+      const advice = !isTls && /hang up|ECONNRESET|Parse Error/.test(problem) ? '; if it wants TLS, write etcds://' : ''
+      throw new EtcdError(CODE.unavailable, `${problem}${advice}`, error)
+    }
+    if (sizeBytes > ANSWER_BYTES_MAX)
+      throw new EtcdError(CODE.exhausted, `one of its values has more than ${ANSWER_BYTES_MAX} bytes`)
+    const text = Buffer.concat(chunks)
+    const json = parseObject(text)
+    if (status === 200 && json?.['header'] !== undefined) {
+      this.#hasAnswered = true
+      return { json, sizeBytes }
+    }
+    const { code, message } = json ?? {}
+    if (typeof code === 'number' && typeof message === 'string')
+      throw new EtcdError(code, `${message}${adviceOn(code, message)}`)
+    if (text.includes('CommonName'))
+      throw new Error(
+        "etcd's gateway takes no client certificate with a common name while users are enabled; use one without, and a password"
+      )
+    throw new EtcdError(
+      status >= 500 ? CODE.unavailable : 0,
+      `${path} has answered ${status}; this must be the client port of etcd 3.4 or newer, with enable-grpc-gateway`
+    )
+  }
+}
+
+function adviceOn(code: number, message: string): string {
+  if (code === CODE.denied)
+    return '; use a user who may read all keys, or give the keys that this one may read with --prefix'
+  return /user name|password/.test(message) ? `; ${PASSWORD_ADVICE}` : ''
+}

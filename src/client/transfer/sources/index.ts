@@ -1,0 +1,109 @@
+/** All sources. A new one is a file in this folder and a row here. Its module is loaded only when it is read. */
+import { stat } from 'node:fs/promises'
+import { hostText } from './source.js'
+import type { Batches, Server, SourceOptions } from './source.js'
+
+interface ServerKind {
+  /** With an `s` at its end, a scheme means TLS. */
+  readonly schemes: readonly string[]
+  readonly portDefault: number
+  /** Whether `/N` at the end of the address names one of its databases. */
+  readonly hasDatabases: boolean
+  load(): Promise<{ read(server: Server, options: SourceOptions): Batches }>
+}
+
+interface PathKind {
+  readonly isDirectory: boolean
+  load(): Promise<{ read(path: string, options: SourceOptions): Batches }>
+}
+
+const SOURCES: ReadonlyArray<ServerKind | PathKind> = [
+  { schemes: ['redis', 'valkey'], portDefault: 6379, hasDatabases: true, load: () => import('./redis.js') },
+  { schemes: ['etcd'], portDefault: 2379, hasDatabases: false, load: () => import('./etcd.js') },
+  { isDirectory: true, load: () => import('./level.js') },
+  { isDirectory: false, load: () => import('./lines.js') }
+]
+
+export interface Source {
+  /** For messages. It has no password. */
+  readonly name: string
+  /** Whether all of a server's databases are read. */
+  readonly hasManyDatabases: boolean
+  readonly isTls: boolean
+  read(options: SourceOptions): Batches
+}
+
+/**
+ * Has no effects.
+ * @param text an address, a path, or `-` for stdin
+ * @param password counts if the address has none
+ * @returns the source, or what is wrong with the text. That does not quote it
+ */
+export function parseSource(text: string, password = ''): Source | string {
+  const [, scheme] = /^([a-z][a-z\d+.-]+):\//i.exec(text) ?? []
+  return scheme === undefined ? pathSource(text) : serverSource(text, scheme.toLowerCase(), password)
+}
+
+function serverSource(text: string, scheme: string, passwordDefault: string): Source | string {
+  const kinds = SOURCES.filter((each) => 'schemes' in each)
+  const kind = kinds.find(({ schemes }) => schemes.some((each) => scheme === each || scheme === `${each}s`))
+  if (kind === undefined) {
+    const known = kinds.flatMap(({ schemes }) => schemes.map((each) => `${each}://, ${each}s://`))
+    return `is no address that can be read; those begin with ${known.join(', ')}. For a file with such a name, write ./ before it`
+  }
+  const wrong = `must be ${scheme}://[USER:PASSWORD@]HOST[:PORT]${kind.hasDatabases ? '[/DATABASE]' : ''}; in a password, write / ? # % as %2F %3F %23 %25`
+  if (!URL.canParse(text)) return wrong
+  const url = new URL(text)
+  const path = (kind.hasDatabases ? /^(?:\/(\d{1,9})?)?$/ : /^\/?$/).exec(url.pathname)
+  const [user, password] = [decoded(url.username), decoded(url.password)]
+  if (path === null || url.hostname === '' || /[?#]/.test(text) || user === undefined || password === undefined)
+    return wrong
+  const server: Server = {
+    host: url.hostname.replace(/^\[|]$/g, ''),
+    port: url.port === '' ? kind.portDefault : Number(url.port),
+    isTls: !kind.schemes.includes(scheme),
+    user,
+    password: password === '' ? passwordDefault : password,
+    database: path[1] === undefined ? undefined : Number(path[1])
+  }
+  return {
+    name: `${scheme}://${hostText(server)}${server.database === undefined ? '' : `/${server.database}`}`,
+    hasManyDatabases: kind.hasDatabases && server.database === undefined,
+    isTls: server.isTls,
+    async *read(options) {
+      yield* (await kind.load()).read(server, options)
+    }
+  }
+}
+
+function decoded(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return undefined
+  }
+}
+
+function pathSource(path: string): Source {
+  return {
+    // An address without its scheme is taken for a path.
+    name: path === '-' ? 'stdin' : path.replace(/:.*@/s, ':…@'),
+    hasManyDatabases: false,
+    isTls: false,
+    async *read(options) {
+      const isDirectory = path !== '-' && (await stat(path).catch(refusePath)).isDirectory()
+      const kind = SOURCES.find((each) => 'isDirectory' in each && each.isDirectory === isDirectory) as PathKind
+      yield* (await kind.load()).read(path, options)
+    }
+  }
+}
+
+/** The system's message would quote the path. */
+function refusePath(error: unknown): never {
+  const { code } = error as NodeJS.ErrnoException
+  throw new Error(
+    code === 'ENOENT'
+      ? "there is no such file or directory; a server's address begins with redis:// or etcd://"
+      : `it cannot be opened (${code})`
+  )
+}

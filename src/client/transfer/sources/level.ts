@@ -1,0 +1,123 @@
+/** The directory of a LevelDB, as `level` writes it. LevelDB changes what it opens, so a copy is read. */
+import { constants, existsSync, rmSync } from 'node:fs'
+import { access, copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { ClassicLevel } from 'classic-level'
+import { withSpaceAdvice } from '../../backup/index.js'
+import { Batch, prefixEnd } from '../batch.js'
+import type { Batches, SourceOptions } from './source.js'
+
+const BATCH_KEY_COUNT = 2000
+const BATCH_BYTES = 1024 * 1024
+const DATA_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
+const IN_USE = 'another process has it open; stop that process first'
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+/** Above every key that the store can take. */
+const LAST_KEY = Buffer.alloc(2048, 0xff)
+
+export async function* read(path: string, options: SourceOptions): Batches {
+  const names = await readdir(path)
+  if (names.some((name) => name.startsWith('OPTIONS-'))) throw new Error('it is a RocksDB or a Pebble, not a LevelDB')
+  if (!names.includes('CURRENT')) throw new Error('it has no file CURRENT, so it is not the directory of a LevelDB')
+  if (existsSync(join(path, '..', 'database-exists.json')))
+    throw new Error('it belongs to a node of GoKeyDB; start that node, and use "gokeydb export"')
+  const scratch = await mkdtemp(join(tmpdir(), 'gokeydb-import-'))
+  const onSignal = (signal: NodeJS.Signals): void => {
+    rmSync(scratch, { recursive: true, force: true, maxRetries: 3 })
+    process.kill(process.pid, signal)
+  }
+  for (const signal of SIGNALS) process.once(signal, onSignal)
+  try {
+    yield* batchesIn(await copied(path, scratch), options)
+  } catch (cause) {
+    // `level` keeps LevelDB's own message in the cause.
+    throw new Error(withSpaceAdvice((cause as Error).cause ?? cause).replaceAll(join(scratch, 'copy'), path), { cause })
+  } finally {
+    await rm(scratch, { recursive: true, force: true })
+    for (const signal of SIGNALS) process.off(signal, onSignal)
+  }
+}
+
+/** The data files with their sizes and times. */
+async function filesOf(path: string): Promise<Array<readonly [name: string, size?: number, changedMs?: number]>> {
+  const files = []
+  for (const name of (await readdir(path)).filter((each) => DATA_FILE.test(each)).sort()) {
+    const { size, mtimeMs } = await stat(join(path, name))
+    files.push([name, size, mtimeMs] as const)
+  }
+  return files
+}
+
+/** Links would be quicker. But LevelDB overwrites a table that a crash has left, and would do so through its link. */
+async function copied(path: string, scratch: string): Promise<string> {
+  const copy = join(scratch, 'copy')
+  await mkdir(copy)
+  const lock = await locked(path, join(scratch, 'lock'))
+  try {
+    const files = await filesOf(path)
+    for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
+    // The lock may be missing, and LevelDB's ports to other languages use another kind.
+    if (String(await filesOf(path)) !== String(files)) throw new Error(IN_USE)
+  } finally {
+    await lock?.close()
+  }
+  return copy
+}
+
+/**
+ * Takes the lock of the source, by opening an empty database whose lock file is a link to it. Undefined if this user
+ * cannot lock it, as on a disk that is read-only.
+ */
+async function locked(path: string, empty: string): Promise<ClassicLevel | undefined> {
+  await mkdir(empty)
+  try {
+    await access(join(path, 'LOCK'), constants.W_OK)
+    await symlink(resolve(path, 'LOCK'), join(empty, 'LOCK'))
+  } catch {
+    return undefined
+  }
+  const lock = new ClassicLevel(empty)
+  await lock.open().catch((error: unknown) => {
+    throw (error as { cause?: { code?: string } }).cause?.code === 'LEVEL_LOCKED' ? new Error(IN_USE) : error
+  })
+  return lock
+}
+
+async function* batchesIn(copy: string, options: SourceOptions): Batches {
+  const level = new ClassicLevel<Buffer, Buffer>(copy, {
+    createIfMissing: false,
+    keyEncoding: 'buffer',
+    valueEncoding: 'buffer'
+  })
+  await level.open()
+  try {
+    const { prefix } = options
+    const end = prefixEnd(prefix)
+    const sizeBytes = await level.approximateSize(prefix, end ?? LAST_KEY)
+    const iterator = level.iterator({
+      ...(prefix.length > 0 && { gte: prefix }),
+      ...(end && { lt: end }),
+      highWaterMarkBytes: BATCH_BYTES
+    })
+    let batch = new Batch(options)
+    // LevelDB passes over damage in its log, and says so only in this file.
+    for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
+      /(\d+\.log): dropping (\d+) bytes/g
+    ))
+      batch.refuse({}, 'malformed', `${bytes} bytes of ${name} are damaged, and their writes are missing`)
+    for (let found; (found = await iterator.nextv(BATCH_KEY_COUNT)).length > 0; batch = new Batch(options)) {
+      for (const [key, value] of found) batch.add({ database: 0, key, value, expiresAtMs: undefined })
+      for (const [key] of found.filter(([each]) => each.length > 0 && each.every((byte) => byte === 0)))
+        options.note(
+          `gokeydb/level looks for the key 0x${key.toString('hex')} under one more zero byte; if you use it, put that key again`
+        )
+      const [last] = found.at(-1) as [Buffer, Buffer]
+      batch.share = (await level.approximateSize(prefix, last)) / Math.max(1, sizeBytes)
+      yield batch
+    }
+    yield batch
+  } finally {
+    await level.close()
+  }
+}

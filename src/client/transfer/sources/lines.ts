@@ -1,0 +1,93 @@
+/** NDJSON from a file or from stdin. */
+import { isUtf8 } from 'node:buffer'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { Batch } from '../batch.js'
+import { entryIn, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
+import type { Batches, SourceOptions } from './source.js'
+
+const CHUNK_BYTES = 256 * 1024
+const LF = 0x0a
+
+/** The first bytes of files that people are likely to try, as Latin-1. Each of their lines would be refused. */
+const OTHER_FORMATS: ReadonlyArray<readonly [beginning: RegExp, advice: string]> = [
+  [/^.\x8b/s, 'it is compressed; unpack it on the way: gunzip -c FILE | gokeydb import -'],
+  [/^(REDIS|VALKEY)\d{3}/, 'it is an RDB file; start a Redis with it, and import from redis://'],
+  [/^GOKEYDB-BACKUP/, 'it is a backup, which "gokeydb restore" reads'],
+  [/^\xff\xfe/, 'it is UTF-16; convert it to UTF-8']
+]
+
+export async function* read(path: string, options: SourceOptions): Batches {
+  const sizeBytes = path === '-' ? 0 : (await stat(path)).size
+  const chunks = path === '-' ? options.stdin : createReadStream(path, { highWaterMark: CHUNK_BYTES })
+  const lines = new Lines()
+  let doneBytes = 0
+  for await (const chunk of chunks as AsyncIterable<Buffer>) {
+    if (doneBytes === 0) {
+      const other = OTHER_FORMATS.find(([beginning]) => beginning.test(chunk.toString('latin1', 0, 16)))
+      if (other !== undefined) throw new Error(other[1])
+    }
+    doneBytes += chunk.length
+    const batch = new Batch(options)
+    lines.add(chunk, batch)
+    batch.share = sizeBytes === 0 ? undefined : doneBytes / sizeBytes
+    yield batch
+  }
+  const batch = new Batch(options)
+  lines.end(batch)
+  yield batch
+}
+
+/** Cuts chunks into lines. Of a line that is too long, it keeps only the size. */
+class Lines {
+  #number = 0
+  #begun: Buffer[] = []
+  #begunBytes = 0
+
+  add(chunk: Buffer, batch: Batch): void {
+    const [first, last] = [chunk.indexOf(LF), chunk.lastIndexOf(LF)]
+    if (first >= 0) {
+      this.#keep(chunk.subarray(0, first))
+      this.#finish(batch, NOT_JSON)
+    }
+    if (last > first) {
+      const whole = chunk.subarray(first + 1, last)
+      if (isUtf8(whole)) for (const line of whole.toString().split('\n')) this.#take(line, batch, NOT_JSON)
+      else
+        for (const line of whole.toString('latin1').split('\n')) {
+          this.#keep(Buffer.from(line, 'latin1'))
+          this.#finish(batch, NOT_JSON)
+        }
+    }
+    this.#keep(chunk.subarray(last + 1))
+  }
+
+  /** A last line without a line break counts if it is complete. */
+  end(batch: Batch): void {
+    this.#finish(batch, 'it is cut off, so the rest of the input is probably missing')
+  }
+
+  #keep(part: Buffer): void {
+    this.#begunBytes += part.length
+    if (this.#begunBytes > LINE_BYTES_MAX) this.#begun = []
+    else this.#begun.push(part)
+  }
+
+  #finish(batch: Batch, ifNotJson: string): void {
+    const [bytes, sizeBytes] = [Buffer.concat(this.#begun), this.#begunBytes]
+    this.#begun = []
+    this.#begunBytes = 0
+    if (sizeBytes > LINE_BYTES_MAX)
+      batch.refuse({ line: ++this.#number }, 'value_too_large', `it has ${sizeBytes} bytes, more than any key needs`)
+    else if (isUtf8(bytes)) this.#take(bytes.toString().replace(/^\ufeff/, ''), batch, ifNotJson)
+    else batch.refuse({ line: ++this.#number }, 'malformed', ifNotJson === NOT_JSON ? 'it is not UTF-8' : ifNotJson)
+  }
+
+  #take(text: string, batch: Batch, ifNotJson: string): void {
+    const line = ++this.#number
+    if (text.trim() === '') return
+    const entry = entryIn(text)
+    if (typeof entry !== 'string') batch.add(entry, line)
+    else batch.refuse({ line }, 'malformed', entry === NOT_JSON ? ifNotJson : entry)
+  }
+}

@@ -1,0 +1,159 @@
+/** As much of a Redis client as an import needs: pipelines in RESP2. */
+import { connect, isIP } from 'node:net'
+import type { Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import { connectionProblemOf, hostText } from './source.js'
+import type { Server, SourceOptions } from './source.js'
+
+/** An error reply. It is no `Error`, whose stack would cost more than all else that is done for a key. */
+export class Refused {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/** A status is a string, and a bulk string is a `Buffer`. */
+export type Reply = string | number | Buffer | null | Refused | readonly Reply[]
+/** Each character is one byte. */
+export type Command = readonly string[]
+
+/** Longer bulk strings are cut to this size, at which they are too large for the store too. */
+const BULK_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 1
+const LINE_BYTES_MAX = 64 * 1024
+const [CR, LF] = [0x0d, 0x0a]
+const NOT_REDIS = 'the answer is not that of a Redis; check the port'
+
+/** Takes the chunks of a connection, wherever they are cut. */
+export class ReplyReader {
+  /** The complete replies. The caller removes them. */
+  readonly replies: Reply[] = []
+  readonly #arrays: Array<{ readonly items: Reply[]; readonly length: number }> = []
+  #rest: Buffer | undefined
+  /** A bulk string that began in an earlier chunk. `sizeBytes` includes its line break. */
+  #bulk: { readonly kept: Buffer; readonly sizeBytes: number; doneBytes: number } | undefined
+
+  /** @throws {Error} if this is not RESP2 */
+  add(chunk: Buffer): void {
+    const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk])
+    this.#rest = undefined
+    for (let at = this.#fill(bytes, 0); at < bytes.length;) {
+      let end = at
+      while (end < bytes.length && bytes[end] !== LF) end++
+      if (end === bytes.length) {
+        if (end - at > LINE_BYTES_MAX) throw new Error(NOT_REDIS)
+        this.#rest = bytes.subarray(at)
+        return
+      }
+      if (bytes[end - 1] !== CR) throw new Error(NOT_REDIS)
+      at = this.#begin(
+        String.fromCharCode(bytes[at] as number),
+        bytes.toString('latin1', at + 1, end - 1),
+        bytes,
+        end + 1
+      )
+    }
+  }
+
+  /** @returns the position after what it has used */
+  #begin(type: string, line: string, bytes: Buffer, at: number): number {
+    const number = Number(line)
+    if (type === '+') this.#complete(line)
+    else if (type === '-') this.#complete(new Refused(line))
+    else if (!Number.isInteger(number) || !':$*'.includes(type)) throw new Error(NOT_REDIS)
+    else if (type === ':') this.#complete(number)
+    else if (number < 0) this.#complete(null)
+    else if (type === '$') {
+      this.#bulk = { kept: Buffer.allocUnsafe(Math.min(number, BULK_BYTES_MAX)), sizeBytes: number + 2, doneBytes: 0 }
+      return this.#fill(bytes, at)
+    } else if (number === 0) this.#complete([])
+    else this.#arrays.push({ items: [], length: number })
+    return at
+  }
+
+  #fill(bytes: Buffer, at: number): number {
+    const bulk = this.#bulk
+    if (bulk === undefined) return at
+    const end = Math.min(bytes.length, at + bulk.sizeBytes - bulk.doneBytes)
+    if (bulk.doneBytes < bulk.kept.length) bytes.copy(bulk.kept, bulk.doneBytes, at, end)
+    bulk.doneBytes += end - at
+    if (bulk.doneBytes === bulk.sizeBytes) {
+      this.#bulk = undefined
+      this.#complete(bulk.kept)
+    }
+    return end
+  }
+
+  #complete(reply: Reply): void {
+    const array = this.#arrays.at(-1)
+    if (array === undefined) this.replies.push(reply)
+    else if (array.items.push(reply) === array.length) {
+      this.#arrays.pop()
+      this.#complete(array.items)
+    }
+  }
+}
+
+export class RedisConnection {
+  readonly #socket: Socket
+  readonly #chunks: AsyncIterator<Buffer>
+  readonly #reader = new ReplyReader()
+  readonly #server: Server
+  readonly #timeoutMs: number
+
+  constructor(server: Server, { ca, certificate, timeoutMs }: SourceOptions) {
+    const { host, port, isTls } = server
+    const tls = certificate && { cert: Buffer.from(certificate.cert), key: Buffer.from(certificate.key) }
+    this.#socket = isTls
+      ? connectTls({ host, port, ca, ...tls, ...(isIP(host) === 0 && { servername: host }) })
+      : connect({ host, port })
+    this.#socket
+      .setNoDelay()
+      .on('error', () => {}) // `send` gets it from the chunks
+      .on('timeout', () => this.#socket.destroy(new Error(`it was silent for ${timeoutMs / 1000} s`)))
+    this.#chunks = this.#socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>
+    this.#server = server
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Sends the commands in one piece, and returns a reply for each. One call at a time. */
+  async send(commands: readonly Command[]): Promise<Reply[]> {
+    let text = ''
+    for (const words of commands) {
+      text += `*${words.length}\r\n`
+      for (const word of words) text += `$${word.length}\r\n${word}\r\n`
+    }
+    this.#socket.setTimeout(this.#timeoutMs).write(text, 'latin1')
+    const { replies } = this.#reader
+    try {
+      while (replies.length < commands.length) {
+        const next = await this.#chunks.next()
+        if (next.done === true) throw new Error('it has closed the connection')
+        this.#reader.add(next.value)
+      }
+    } catch (cause) {
+      const { isTls } = this.#server
+      const last = replies.at(-1)
+      // Redis closes a connection after "DENIED" and after "ERR max number of clients reached".
+      const problem =
+        last instanceof Refused && /^(DENIED|ERR max)/.test(last.text) ? last.text : connectionProblemOf(cause)
+      const advice =
+        !isTls && this.#socket.bytesRead === 0 && /closed|ECONNRESET/.test(problem)
+          ? '; if it wants TLS, write rediss://'
+          : ''
+      throw new Error(`${hostText(this.#server)}: ${problem}${advice}`, { cause })
+    }
+    this.#socket.setTimeout(0)
+    return replies.splice(0, commands.length)
+  }
+
+  async ask(...command: Command): Promise<Reply> {
+    return (await this.send([command]))[0] as Reply
+  }
+
+  close(): void {
+    this.#socket.destroy()
+  }
+}

@@ -1,0 +1,138 @@
+/** Logs in at a Redis, and finds out which servers and databases have its keys. */
+import { RedisConnection, Refused } from './redis-connection.js'
+import type { Reply } from './redis-connection.js'
+import { hostText, PASSWORD_ADVICE } from './source.js'
+import type { Server, SourceOptions } from './source.js'
+
+const SLOT_COUNT = 16_384
+const RESHARDING = 'repeat the import when its slots have stopped moving'
+
+/** One server with keys: a Redis by itself, or a master of a cluster. */
+export interface Holder {
+  readonly server: Server
+  /** Its slots as `CLUSTER NODES` lists them. Undefined outside a cluster. */
+  readonly slots: string | undefined
+  readonly databases: ReadonlyArray<{ readonly database: number; readonly keyCount: number }>
+}
+
+/** @throws {Error} if the reply is an error */
+export function accepted(reply: Reply | undefined, command: string): Exclude<Reply, Refused> {
+  if (!(reply instanceof Refused)) return reply ?? null
+  const advice = reply.text.startsWith('NOAUTH')
+    ? `; ${PASSWORD_ADVICE}`
+    : reply.text.startsWith('NOPERM')
+      ? '; the user needs "~* +@read +select +info", and in a cluster "+cluster|nodes"'
+      : /^(MOVED|ASK|TRYAGAIN) /.test(reply.text)
+        ? `; the cluster has changed, so ${RESHARDING}`
+        : ''
+  throw new Error(`${command} was refused: ${reply.text}${advice}`)
+}
+
+export const textOf = (reply: Reply | undefined): string =>
+  Buffer.isBuffer(reply) ? reply.toString() : typeof reply === 'string' ? reply : ''
+
+export async function logIn(server: Server, options: SourceOptions): Promise<RedisConnection> {
+  const connection = new RedisConnection(server, options)
+  const { user, password } = server
+  if (user === '' && password === '') return connection
+  // As in redis-cli, a single word before the @ is the password.
+  const words = [user, password].filter((word) => word !== '').map((word) => Buffer.from(word).toString('latin1'))
+  try {
+    const reply = await connection.ask('AUTH', ...words)
+    if (!(reply instanceof Refused)) return connection
+    // The reply is not quoted, because a server without AUTH repeats the arguments.
+    throw new Error(
+      reply.text.startsWith('DENIED')
+        ? `${hostText(server)} is in protected mode, and takes only connections from its own machine`
+        : `${hostText(server)} has refused the password, or needs none; ${PASSWORD_ADVICE}`
+    )
+  } catch (error) {
+    connection.close()
+    throw error
+  }
+}
+
+async function withConnection<Result>(
+  server: Server,
+  options: SourceOptions,
+  use: (connection: RedisConnection) => Promise<Result>
+): Promise<Result> {
+  const connection = await logIn(server, options)
+  try {
+    return await use(connection)
+  } finally {
+    connection.close()
+  }
+}
+
+const infoOf = async (connection: RedisConnection): Promise<string> =>
+  textOf(accepted(await connection.ask('INFO'), 'INFO'))
+
+/** The masters with slots. A node shows only its own slots that move, in brackets. */
+async function mastersOf(
+  connection: RedisConnection,
+  asked: Server
+): Promise<Array<{ readonly server: Server; readonly slots: string; readonly isAsked: boolean }>> {
+  const lines = textOf(accepted(await connection.ask('CLUSTER', 'NODES'), 'CLUSTER NODES')).split(/\r?\n/)
+  return lines.flatMap((line) => {
+    const [, address = '', flags = '', , , , , , ...slots] = line.trim().split(' ')
+    if (slots.length === 0 || !flags.split(',').includes('master')) return []
+    const [, ip = '', port, name = ''] = /^([^@,]*):(\d+)(?:@\d+)?(?:,([^,]*))?/.exec(address) ?? []
+    const isAsked = flags.includes('myself')
+    const server = isAsked ? asked : { ...asked, host: name || ip, port: Number(port) }
+    return [{ server, slots: slots.join(' '), isAsked }]
+  })
+}
+
+/** @throws {Error} unless a master of a cluster has exactly the slots that it had, and none of them moves */
+export async function checkSlots({ server, slots }: Omit<Holder, 'databases'>, options: SourceOptions): Promise<void> {
+  if (slots === undefined) return
+  const masters = await withConnection(server, options, (connection) => mastersOf(connection, server))
+  if (slots.includes('[') || masters.find(({ isAsked }) => isAsked)?.slots !== slots)
+    throw new Error(`slots of ${hostText(server)} are moving or have moved, so keys may be missed; ${RESHARDING}`)
+}
+
+function holderOf(server: Server, slots: string | undefined, info: string): Holder {
+  const databases = [...info.matchAll(/^db(\d+):keys=(\d+)/gm)].map(([, database, keyCount]) => ({
+    database: Number(database),
+    keyCount: Number(keyCount)
+  }))
+  const { database } = server
+  if (database === undefined) return { server, slots, databases }
+  return {
+    server,
+    slots,
+    databases: [databases.find((each) => each.database === database) ?? { database, keyCount: 0 }]
+  }
+}
+
+/** @throws {Error} unless the holders together have all keys */
+export async function holdersOf(first: Server, options: SourceOptions): Promise<Holder[]> {
+  const { info, masters } = await withConnection(first, options, async (connection) => {
+    const info = await infoOf(connection)
+    return { info, masters: /^cluster_enabled:1/m.test(info) ? await mastersOf(connection, first) : undefined }
+  })
+  if (/^\w+_mode:sentinel/m.test(info)) throw new Error('this is a Sentinel; name the master that it watches')
+  if (masters === undefined) {
+    if (/^master_link_status:down/m.test(info))
+      throw new Error('this replica is not connected to its master, and may lack keys; name the master')
+    // Another GoKeyDB lists only the connection's database, and some proxies list none.
+    if (first.database === undefined && (!/^# Keyspace/m.test(info) || /^gokeydb_version:/m.test(info)))
+      throw new Error('this server does not list its databases; name one, as in redis://HOST/0')
+    return [holderOf(first, undefined, info)]
+  }
+  const holders: Holder[] = []
+  for (const master of masters) {
+    await checkSlots(master, options)
+    holders.push(holderOf(master.server, master.slots, await withConnection(master.server, options, infoOf)))
+  }
+  const slotCount = masters
+    .flatMap(({ slots }) => slots.split(' ').map((range) => range.split('-').map(Number)))
+    .reduce((sum, [low = 0, high = low]) => sum + high - low + 1, 0)
+  if (slotCount !== SLOT_COUNT)
+    throw new Error(`the masters of this cluster have ${slotCount} of its ${SLOT_COUNT} slots; repair it first`)
+  options.note(
+    `this is a Redis Cluster; all its masters are read: ${holders.map(({ server }) => hostText(server)).join(', ')}`
+  )
+  return holders
+}

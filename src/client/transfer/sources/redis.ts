@@ -1,0 +1,128 @@
+/** A running Redis or Valkey, or a whole cluster of them. */
+import { Batch } from '../batch.js'
+import { Refused } from './redis-connection.js'
+import type { RedisConnection, Reply } from './redis-connection.js'
+import { accepted, checkSlots, holdersOf, logIn, textOf } from './redis-servers.js'
+import type { Batches, Server, SourceOptions } from './source.js'
+
+/** The keys of one `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms. */
+const SCAN_COUNT = 1000
+/** One pipeline asks for values until they have this many bytes. */
+const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
+/** What `PTTL` and `PEXPIRETIME` answer. */
+const [LASTING, MISSING] = [-1, -2]
+
+interface Reading {
+  readonly connection: RedisConnection
+  readonly database: number
+  /** `PEXPIRETIME` came with Redis 7.0. */
+  readonly expiryCommand: 'PEXPIRETIME' | 'PTTL'
+  readonly options: SourceOptions
+}
+
+const wordOf = (key: Buffer): string => key.toString('latin1')
+const isWrongType = (reply: Reply | undefined): boolean =>
+  reply instanceof Refused && reply.text.startsWith('WRONGTYPE')
+
+export async function* read(first: Server, options: SourceOptions): Batches {
+  const holders = await holdersOf(first, options)
+  const keyCount = holders.flatMap(({ databases }) => databases).reduce((sum, each) => sum + each.keyCount, 0)
+  let doneCount = 0
+  for (const { server, databases } of holders) {
+    const connection = await logIn(server, options)
+    try {
+      const probe = await connection.ask('PEXPIRETIME', `${wordOf(options.prefix)}?`)
+      const isUnknown = probe instanceof Refused && probe.text.startsWith('ERR')
+      for (const { database, keyCount: count } of databases) {
+        if (database !== 0) accepted(await connection.ask('SELECT', String(database)), `SELECT ${database}`)
+        const reading: Reading = { connection, database, expiryCommand: isUnknown ? 'PTTL' : 'PEXPIRETIME', options }
+        const endCount = doneCount + count
+        for await (const keys of scan(reading)) {
+          // A step looks at about that many keys, however few of them have the prefix.
+          doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
+          for await (const batch of batchesOf(keys, reading)) {
+            batch.share = doneCount / Math.max(1, keyCount)
+            yield batch
+          }
+        }
+      }
+    } finally {
+      connection.close()
+    }
+  }
+  for (const holder of holders) await checkSlots(holder, options)
+}
+
+/** Lists each key that exists throughout at least once. */
+async function* scan({ connection, options }: Reading): AsyncGenerator<readonly Buffer[]> {
+  const match = options.prefix.length === 0 ? [] : ['MATCH', `${wordOf(options.prefix).replace(/[\\*?[\]]/g, '\\$&')}*`]
+  let cursor = '0'
+  do {
+    const reply = accepted(await connection.ask('SCAN', cursor, 'COUNT', String(SCAN_COUNT), ...match), 'SCAN')
+    const [next, keys] = reply as readonly [Buffer, readonly Buffer[]]
+    cursor = textOf(next)
+    yield keys
+  } while (cursor !== '0')
+}
+
+/** Asks for the sizes first, so that a value that is too large stays where it is, and a pipeline has a known size. */
+async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
+  const { connection, database, options } = reading
+  const sizes = await connection.send(keys.map((key) => ['STRLEN', wordOf(key)]))
+  let batch = new Batch(options)
+  await refuseTypes(
+    keys.filter((_, index) => isWrongType(sizes[index])),
+    batch,
+    reading
+  )
+  let [wanted, wantedBytes]: [Buffer[], number] = [[], 0]
+  for (const [index, key] of keys.entries()) {
+    if (isWrongType(sizes[index])) continue
+    const sizeBytes = Number(accepted(sizes[index], 'STRLEN'))
+    if (!batch.admits({ database, key }, sizeBytes)) continue
+    wanted.push(key)
+    if ((wantedBytes += sizeBytes) < PIPELINE_BYTES_TARGET) continue
+    await addStrings(wanted, batch, reading)
+    yield batch
+    ;[batch, wanted, wantedBytes] = [new Batch(options), [], 0]
+  }
+  await addStrings(wanted, batch, reading)
+  yield batch
+}
+
+async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Reading): Promise<void> {
+  const { connection, database, expiryCommand } = reading
+  const replies = await connection.send(
+    keys.map(wordOf).flatMap((word) => [
+      ['GET', word],
+      [expiryCommand, word]
+    ])
+  )
+  const baseMs = expiryCommand === 'PTTL' ? Date.now() : 0
+  const changed: Buffer[] = []
+  for (const [index, key] of keys.entries()) {
+    if (isWrongType(replies[2 * index])) {
+      changed.push(key)
+      continue
+    }
+    const value = accepted(replies[2 * index], 'GET')
+    const expiry = Number(accepted(replies[2 * index + 1], expiryCommand))
+    if (!Buffer.isBuffer(value) || expiry === MISSING) batch.vanishedCount++
+    else batch.add({ database, key, value, expiresAtMs: expiry === LASTING ? undefined : baseMs + expiry })
+  }
+  await refuseTypes(changed, batch, reading)
+}
+
+async function refuseTypes(keys: readonly Buffer[], batch: Batch, { connection, database }: Reading): Promise<void> {
+  const types = await connection.send(keys.map((key) => ['TYPE', wordOf(key)]))
+  for (const [index, key] of keys.entries()) {
+    const type = textOf(accepted(types[index], 'TYPE'))
+    if (type === 'none') batch.vanishedCount++
+    else
+      batch.refuse(
+        { database, key },
+        'type_unsupported',
+        type === 'string' ? 'its type has changed meanwhile' : `it is a ${type}`
+      )
+  }
+}
