@@ -101,6 +101,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   links: row('rest', 10, acceptance('links/main'), 'long and slow links, and Kubo (needs root, iproute2, micromamba)'),
   zones: row('rest', 15, acceptance('zones/main'), 'six nodes lose a zone under load, and what distance costs'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
+  import: row(
+    'rest',
+    30,
+    acceptance('import/main'),
+    'a real Redis and a real etcd arrive equal (needs redis-server, etcd)'
+  ),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   damage: row(
     'rest',

@@ -10,6 +10,7 @@ const SLOW: readonly string[] = [
   'architecture/harness.',
   'client/backup/commands.',
   'client/database/conformance.',
+  'client/transfer/commands.',
   'embedded/thread.',
   'cli/process/local.',
   'cli/process/data.',
