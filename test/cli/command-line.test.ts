@@ -60,7 +60,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'strat', problems: [`strat: ${UNKNOWN}; did you mean "start"?`] },
   { line: 'config=c.yaml', problems: [`argument 1: ${UNKNOWN}`] },
   { line: 'start node1', problems: ['node1: "start" takes options only'] },
-  { line: '-- --port 1', problems: [`--port: ${UNKNOWN}`] },
+  { line: '-- --bind 1', problems: [`--bind: ${UNKNOWN}`] },
   {
     line: 'local --nodes 3 --config c.yaml',
     problems: ['--nodes: contradicts --config, whose file names the nodes; keep one of them']
@@ -113,7 +113,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
   {
     line: 'start --dry-run',
-    problems: ['--dry-run: belongs to "scale", not to "start"; usage: gokeydb [start] [flags]']
+    problems: ['--dry-run: belongs to "scale" and "import", not to "start"; usage: gokeydb [start] [flags]']
   },
   { line: 'leave ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
