@@ -42,6 +42,7 @@ const SEED_COUNTS = {
   '--expect': 10,
   '--no-copies': 8,
   '--damage': 8,
+  '--blocks': 8,
   '--store': 10,
   '--revocations': 8,
   '--relays': 8,

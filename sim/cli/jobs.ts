@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import {
   accessScenario,
+  blocksScenario,
   damagingScenario,
   drawScenario,
   editingScenario,
@@ -44,6 +45,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `edits`: configuration files and commands disagree.
  * - `no-copies`: members without copies come and go.
  * - `damage`: records are damaged on every node.
+ * - `blocks`: clients write blocks while partitions split and merge.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
  * - `relays`: nodes behind NAT.
@@ -65,6 +67,7 @@ export type ScenarioKind =
   | 'expect'
   | 'no-copies'
   | 'damage'
+  | 'blocks'
   | 'access'
   | 'revocations'
   | 'relays'
@@ -144,6 +147,8 @@ function loadOrDraw(job: Job): Scenario {
       })
     case 'damage':
       return damagingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'blocks':
+      return blocksScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

@@ -169,6 +169,7 @@ export const STORE_PROMISES = {
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',
   backup:
     "an export for a backup has exactly the keys of one point of its partition's log, which is after all earlier answers",
+  block: 'a block is applied at most once, before any answer that says so, and the scrub finds no difference after it',
   counter: 'a counter raised N times shows N, whatever was repeated',
   fencing: 'no write with an old fencing token is applied',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */

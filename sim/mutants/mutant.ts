@@ -21,6 +21,7 @@ export type MutantArea =
   | 'store'
   | 'access'
   | 'damage'
+  | 'blocks'
 
 /** One change of one source file. */
 export interface Edit {
@@ -63,6 +64,7 @@ export interface Mutant extends Edit {
     | 'expect'
     | 'no-copies'
     | 'damage'
+    | 'blocks'
     | 'access'
     | 'revocations'
     | 'relays'

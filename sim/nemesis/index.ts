@@ -9,6 +9,7 @@ export {
 } from './draw-scenario.js'
 export type { DrawOptions } from './draw-scenario.js'
 export { accessScenario, revokingScenario } from './access.js'
+export { blocksScenario } from './blocks.js'
 export { damagingScenario } from './damage.js'
 export { editingScenario } from './edits.js'
 export { relayingScenario } from './relays.js'

@@ -16,18 +16,23 @@ export function onSegments(seed: string, scenario: Scenario): Scenario {
   if (scenario.segments !== undefined) return scenario
   const random = new Prng(`${seed}/segments`)
   return {
-    ...scenario,
+    ...withWideLinks(scenario),
     segments: {
       segmentBytes: (4 * KIB) << random.below(5),
       checkpointBytes: KIB << random.below(7),
       youngCount: random.below(4),
       tickUs: 125_000 << random.below(4),
       paddedOneIn: 1 << random.below(4)
-    },
-    network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
-    steps: scenario.steps.map(widened)
+    }
   }
 }
+
+/** The same scenario with links that can carry large values. */
+export const withWideLinks = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
+  steps: scenario.steps.map(widened)
+})
 
 function widened(step: Step): Step {
   const { action } = step

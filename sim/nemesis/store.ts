@@ -16,7 +16,8 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   locks: ['locks'],
   upgrade: ['upgrade', 'expiry', 'counters'],
   backups: ['backups', 'transactions', 'expiry'],
-  slots: ['slots']
+  slots: ['slots'],
+  blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups']
 }
 
 /** How wrong a wall clock is set: from a little to a month. */
@@ -61,8 +62,7 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
     name: `store ${seed}`,
     about: `${base.about} Clients use the store.`,
     clients: undefined,
-    // With so little history, watchers that were away are reset.
-    tuning: new Prng(`${seed}/history`).chance(1, 3) ? { ...base.tuning, historyBytes: 500 } : base.tuning,
+    tuning: withShortHistory(seed, base.tuning),
     store: {
       workloads,
       operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]),
@@ -74,6 +74,10 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
     )
   }
 }
+
+/** A third of the seeds keep so little history that watchers which were away are reset. */
+export const withShortHistory = (seed: string, tuning: Scenario['tuning']): Scenario['tuning'] =>
+  new Prng(`${seed}/history`).chance(1, 3) ? { ...tuning, historyBytes: 500 } : tuning
 
 function drawWallClock(random: Prng, node: string, durationUs: number): Drawn[] {
   return Array.from({ length: random.between(1, 4) }, (): Drawn => {

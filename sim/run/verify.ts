@@ -94,8 +94,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
       context.violate('liveness', `${clients.waitingCount} requests were never answered`)
     await checkReads(context)
-    // The checks that only wait would cost a run with damage more than all else, because its nodes go on scrubbing.
-    const isBrief = hasDamage(scenario)
+    // The checks that only wait would cost a short run with damage or blocks more than all else.
+    const isBrief = hasDamage(scenario) || scenario.store?.workloads.includes('blocks') === true
     const disagreement = isBrief ? undefined : await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)

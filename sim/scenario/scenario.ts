@@ -143,7 +143,8 @@ export const WORKLOADS = [
   'locks',
   'upgrade',
   'backups',
-  'slots'
+  'slots',
+  'blocks'
 ] as const
 export type Workload = (typeof WORKLOADS)[number]
 

@@ -1,6 +1,7 @@
 import { outcomeByCode } from '../../src/base/index.js'
 import type { KvErrorCode, PeerId } from '../../src/base/index.js'
 import type {
+  BlockAnswer,
   ClearAnswer,
   ClearRequest,
   CountAnswer,
@@ -12,11 +13,13 @@ import type {
   StoreOptions,
   TransactionAnswer
 } from '../../src/ports/index.js'
-import type { Transaction } from '../../protocols/kv/index.js'
+import type { Block, Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
+import { DEADLINE_MS_MAX } from './model/blocks.js'
 import { show } from './text.js'
+import { trueWallMs } from './wall-time.js'
 
-type Answer = TransactionAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer
+type Answer = TransactionAnswer | BlockAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer
 
 /** One request of a client, and its answer. */
 export interface Call<Request = unknown, Answered extends Answer = Answer> {
@@ -33,6 +36,7 @@ export interface Call<Request = unknown, Answered extends Answer = Answer> {
 }
 
 export type TransactionCall = Call<Transaction, TransactionAnswer>
+export type BlockCall = Call<Block, BlockAnswer>
 export type ScanCall = Call<ScanRequest, ScanAnswer>
 export type ClearCall = Call<ClearRequest, ClearAnswer>
 export type CountCall = Call<number, CountAnswer>
@@ -60,9 +64,16 @@ export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
+/** The one exception: some blocks have a deadline that is too far ahead. */
+const isRightlyRefused = ({ request, answer, calledUs }: Call): boolean =>
+  answer?.kind === 'failed' &&
+  answer.detail.code === 'bad_request' &&
+  ((request as Partial<Block>).deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
+
 /** Sends the workloads' requests to nodes, and records them with their answers and times. */
 export class StoreClients {
   readonly transactions: TransactionCall[] = []
+  readonly blocks: BlockCall[] = []
   readonly pages: ScanCall[] = []
   readonly clears: ClearCall[] = []
   readonly counts: CountCall[] = []
@@ -89,7 +100,7 @@ export class StoreClients {
   }
 
   /**
-   * In this method and the next four, `over` is called in an event of its own, when the answer has come or the process
+   * In this method and the next five, `over` is called in an event of its own, when the answer has come or the process
    * has ended.
    */
   transact(
@@ -101,6 +112,14 @@ export class StoreClients {
     this.transactions.push(
       this.#send(node, request, options, over, (store, answer) => {
         store.transact(request, options, answer)
+      })
+    )
+  }
+
+  writeBlock(node: VirtualNode, request: Block, options: StoreOptions, over: (call: BlockCall) => void): void {
+    this.blocks.push(
+      this.#send(node, request, options, over, (store, answer) => {
+        store.writeBlock(request, options, answer)
       })
     )
   }
@@ -174,7 +193,8 @@ export class StoreClients {
       call.returnedUs = events.nowUs
       if (answer.kind === 'failed') this.#lastFailed = call
       if (answer.kind === 'failed' && answer.detail.code === 'value_lost') this.#world.onValueLost(answer.detail.key)
-      if (answer.kind === 'failed' && NEVER_DESERVED.has(answer.detail.code)) this.#broken(describeCall(call))
+      if (answer.kind === 'failed' && NEVER_DESERVED.has(answer.detail.code) && !isRightlyRefused(call))
+        this.#broken(describeCall(call))
       end()
     })
     return call

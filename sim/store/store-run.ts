@@ -18,6 +18,7 @@ import { Totals } from './totals.js'
 import type { Stage } from './workloads/actor.js'
 import { runBackups } from './workloads/backups.js'
 import type { ReadExport } from './workloads/backups.js'
+import { BlockClients } from './workloads/blocks.js'
 import { runCounters } from './workloads/counters.js'
 import type { Counter } from './workloads/counters.js'
 import { Finale } from './workloads/finale.js'
@@ -60,6 +61,7 @@ export class StoreRun {
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
   #readExports: readonly ReadExport[] = []
+  #blockClients: BlockClients | undefined
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -121,6 +123,7 @@ export class StoreRun {
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
     if (this.#has('locks')) this.#locks = runLocks(stage)
+    if (this.#has('blocks')) this.#blockClients = new BlockClients(stage)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
       if (this.#has('upgrade')) this.#checkClusterVersion()
@@ -196,10 +199,13 @@ export class StoreRun {
     const isHealed = scenario.expect.heals && stage.busyCount === 0
     const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
     if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
+    const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
+    if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
+      this.#violate('liveness', this.#nowUs, `a calm cluster does not answer blocks: ${stage.clients.lastFailure}`)
     // The observer learns of commits from batches and reports, which may follow the answers.
     await world.run(1000)
     this.#model.advance()
-    time.check(this.#model, stage.clients, this.#report)
+    time.check(this.#model, stage.clients, this.#report, leapUs)
     if (isHealed && problem === undefined) this.#checkPromises(finale.values)
     for (const lock of this.#locks) this.#reportAny('fencing', fencingProblem(lock))
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
@@ -207,6 +213,7 @@ export class StoreRun {
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
+    if (this.#has('blocks')) this.#checkScrubs()
     checkAnswers(
       { model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue },
       stage.clients,
@@ -234,6 +241,15 @@ export class StoreRun {
 
   #reportAny(promise: Parameters<Report>[0], problem: string | undefined): void {
     if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
+  }
+
+  /** The scrub compares what it reads from the disks, so it must not miss a block that is not stored yet. */
+  #checkScrubs(): void {
+    for (const { name, driver } of this.#context.world.running()) {
+      const { differences = 0, readBytes = 0 } = driver?.status().integrity ?? {}
+      if (differences > 0) this.#reportAny('block', `the scrub of ${name} has found copies that differ`)
+      this.totals.add('blocks: bytes that scrubs read', readBytes)
+    }
   }
 
   #checkPromises(values: FinalValues): void {

@@ -3,6 +3,7 @@ import type { ReadExport } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import { checkExport } from './backups.js'
+import { checkBlocks } from './blocks.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
 import { checkRead } from './reads.js'
@@ -31,6 +32,7 @@ export function checkAnswers(
         })
   }
   const placed = checkWrites(evidence, clients)
+  checkBlocks(evidence, clients.blocks, placed)
   add([...placed.keys()], ({ floors }, call) => {
     for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
   })

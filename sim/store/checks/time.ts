@@ -73,9 +73,14 @@ export class TimeRules {
     return expiresAtMs !== undefined && expiresAtMs < trueWallMs(this.#calmUs) + SOON_MS
   }
 
-  /** No key ends early: no log's time is ahead of the true time, and no time to live counts from before its call. */
-  check(model: Model, clients: StoreClients, report: Report): void {
-    const early = model.times.find(({ loggedUs, timeMs }) => timeMs > trueWallMs(loggedUs) + this.errorMs)
+  /**
+   * No key ends early: no log's time is ahead of the true time, and no time to live counts from before its call.
+   * @param untilUs from this virtual time on, all wall clocks may be wrong
+   */
+  check(model: Model, clients: StoreClients, report: Report, untilUs: number): void {
+    const early = model.times.find(
+      ({ loggedUs, timeMs }) => loggedUs < untilUs && timeMs > trueWallMs(loggedUs) + this.errorMs
+    )
     if (early !== undefined)
       report(
         'expiry',

@@ -6,7 +6,7 @@ import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
-import type { ClearCall, StoreClients, TransactionCall } from '../clients.js'
+import type { Call, ClearCall, StoreClients, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
 import { bucketFor } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction } from '../model/model.js'
@@ -14,7 +14,7 @@ import { canonical, show, textOf } from '../text.js'
 import type { Evidence } from './evidence.js'
 
 /** For each answered write, the buckets that it has seen, and the step after which it saw them. */
-export type Placed = Map<TransactionCall | ClearCall, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
+export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
 function isTold({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {

@@ -1,8 +1,10 @@
 import { toPartitionId, toRevision } from '../../../src/base/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
 import { bucketOf, bucketRange } from '../../../src/core/placement/index.js'
-import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
+import { blockBucket, decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
 import type {
+  Block,
+  BlockResult,
   CommandEntry,
   LoggedWrite,
   Removal,
@@ -13,6 +15,8 @@ import type {
 import type { LoggedEntry, Logs } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
+import { blockName, evaluateBlock } from './blocks.js'
+import type { LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
@@ -69,6 +73,7 @@ const IDEMPOTENCY_MS = 600_000
 export class Model {
   readonly timelines = new Timelines()
   readonly transactions: AppliedTransaction[] = []
+  readonly blocks: LoggedBlock[] = []
   readonly clears: AppliedClear[] = []
   /** The changes of single keys. */
   readonly changes: Change[] = []
@@ -89,6 +94,11 @@ export class Model {
       readonly result: TransactionResult
       readonly untilMs: number
     }
+  >()
+  /** The newest block of each slot in each bucket. */
+  readonly #blockSlots = new Map<
+    string,
+    { readonly sequence: number; readonly result: BlockResult; readonly untilMs: number }
   >()
   /** How often each database was emptied in each bucket, by `nameOf`. Removals name it. */
   readonly #generations = new Map<string, number>()
@@ -214,7 +224,8 @@ export class Model {
 
   /** @returns false if the write is not for this partition */
   #write(partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
-    if (write.op === 'time' || write.op === 'block') return false
+    if (write.op === 'time') return false
+    if (write.op === 'block') return this.#block(partition, peer, write.block, aheadMs)
     if (write.op === 'clear') {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)
       return partition.holds(write.buckets.first)
@@ -256,6 +267,33 @@ export class Model {
       isRepetition,
       isShort: write.op !== 'transaction'
     })
+    return true
+  }
+
+  /** @returns false if the block is not for this partition */
+  #block(partition: Partition, peer: string, block: Block, aheadMs: number): boolean {
+    const bucket = blockBucket(block)
+    if (!partition.holds(bucket)) return false
+    const { revision, timeMs } = partition
+    const moment = this.#step(partition)
+    const copy = { ...moment, peer, bucket, name: blockName(block) }
+    const slot = `${bucket} ${textOf(block.slot)}`
+    const newest = this.#blockSlots.get(slot)
+    if (newest !== undefined && newest.untilMs > timeMs && block.sequence <= newest.sequence) {
+      const result = block.sequence === newest.sequence ? newest.result : ({ kind: 'superseded' } as const)
+      this.blocks.push({ ...copy, result, isApplied: false })
+      return true
+    }
+    const find = (database: number, key: string): Item | undefined => this.timelines.find(database, key)?.now
+    const { result, written } = evaluateBlock(block, { find, revision, timeMs, aheadMs })
+    this.blocks.push({ ...copy, result, isApplied: result.kind === 'block' })
+    if (result.kind !== 'block') return true
+    partition.revision = result.revision
+    for (const { database, key, item } of written)
+      this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+    // As for transactions, no copy arrives during the minute for which a slot may be kept longer.
+    this.#blockSlots.set(slot, { sequence: block.sequence, result, untilMs: timeMs + IDEMPOTENCY_MS })
+    this.#totals.add('blocks: in a log that is ahead of the clocks', aheadMs > 1000 ? 1 : 0)
     return true
   }
 

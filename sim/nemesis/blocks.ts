@@ -1,0 +1,42 @@
+import { Prng } from '../../src/base/index.js'
+import type { Scenario, Step, Workload } from '../scenario/index.js'
+import { cheapened, pick, scalingScenario } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { onSegments, withWideLinks } from './segments.js'
+import { withShortHistory } from './store.js'
+
+/** A seed has the faults of at most this many µs, so that thousands can be run. */
+const DURATION_US_MAX = 3_000_000
+
+/**
+ * Clients write blocks beside transactions and watches, among the faults of `scalingScenario` and a frozen node. Some
+ * seeds add scans, backups, clears, a frequent scrub, or the real log.
+ */
+export function blocksScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/blocks`)
+  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
+  const nodes = options.nodes ?? pick(random, [1, 2, 3, 3, 3, 3, 3, 4])
+  const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
+  const freeze: Step = {
+    id: base.steps.length + 1,
+    when: { kind: 'at', atUs: random.below(durationUs) },
+    action: { do: 'pause', node: 'any running', forUs: random.between(100_000, 1_500_000) }
+  }
+  const scrub = random.chance(1, 5) ? { scrubIntervalMs: 5500, scrubBytesPerSecond: 256 << 20 } : {}
+  const scenario: Scenario = {
+    ...base,
+    name: `blocks ${seed}`,
+    about: 'Clients write blocks, while partitions split and merge.',
+    tuning: { ...withShortHistory(seed, base.tuning), ...scrub },
+    clients: undefined,
+    store: {
+      workloads: ['blocks', 'transactions', 'expiry', 'watches', ...others],
+      operationsPerSecond: options.operationsPerSecond ?? 20,
+      timeoutUsMin: 200_000,
+      timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000])
+    },
+    steps: [...base.steps, freeze]
+  }
+  return random.chance(1, 4) ? onSegments(seed, scenario) : withWideLinks(scenario)
+}

@@ -1,0 +1,72 @@
+/** Pairs the blocks in the logs with the clients' calls, and checks that each takes effect at most once. */
+import { describeCall, outcomeOf } from '../clients.js'
+import type { BlockCall } from '../clients.js'
+import { groupBy } from '../group-by.js'
+import { blockName, DEADLINE_MS_MAX } from '../model/blocks.js'
+import type { LoggedBlock } from '../model/blocks.js'
+import { canonical, show } from '../text.js'
+import type { Evidence } from './evidence.js'
+import type { Placed } from './writes.js'
+
+export function checkBlocks(evidence: Evidence, calls: readonly BlockCall[], placed: Placed): void {
+  const { model, report, totals } = evidence
+  const callsByName = groupBy(calls, ({ request }) => blockName(request))
+  const copiesByName = groupBy(model.blocks, ({ name }) => name)
+  for (const [name, copies] of copiesByName) {
+    const [applied, again] = copies.filter(({ isApplied }) => isApplied)
+    if (again !== undefined)
+      report('block', again.loggedUs, `block ${name} was applied twice: ${show([applied, again])}`)
+    if (applied === undefined) continue
+    const same = callsByName.get(name) ?? []
+    if (!same.some((call) => allows(call, applied)))
+      report('block', applied.loggedUs, `no call allows ${show(applied)}: ${same.map(describeCall).join('; ')}`)
+    if (applied.result.kind !== 'block') continue
+    const { written, kept, expired, deleted } = applied.result
+    totals.addAll({
+      'blocks: applied': 1,
+      'blocks: keys written': written,
+      'blocks: keys kept': kept,
+      'blocks: keys that had expired': expired,
+      'blocks: keys deleted': deleted
+    })
+    for (const { result } of copies.slice(copies.indexOf(applied) + 1))
+      totals.add(`blocks: ${LATER_COPIES[result.kind]}`)
+  }
+  for (const call of calls) checkAnswer(evidence, call, copiesByName.get(blockName(call.request)) ?? [], placed)
+}
+
+const LATER_COPIES = {
+  block: 'copies that got the first result',
+  superseded: 'copies after the next block of their slot',
+  untimely: "copies after their slot's record"
+} as const
+
+function allows(call: BlockCall, { peer, loggedUs }: LoggedBlock): boolean {
+  if (call.peer !== peer || call.calledUs > loggedUs) return false
+  return outcomeOf(call) === 'unknown' || (call.answer?.kind === 'block' && loggedUs <= call.returnedUs)
+}
+
+/** Success means that the block was applied before, with this result. So it is never applied after success. */
+function checkAnswer(
+  { report, totals }: Evidence,
+  call: BlockCall,
+  copies: readonly LoggedBlock[],
+  placed: Placed
+): void {
+  const { request, answer, returnedUs } = call
+  const applied = copies.find(({ isApplied }) => isApplied)
+  const fail = (text: string): void => {
+    report('block', returnedUs, `${text}: ${describeCall(call)}`)
+  }
+  if (answer?.kind === 'block') {
+    if (applied === undefined || applied.loggedUs > returnedUs) fail('no log applies it before its answer')
+    else if (canonical(applied.result) !== canonical(answer)) fail(`by the log, the result is ${show(applied.result)}`)
+    else placed.set(call, [applied])
+  } else if (answer?.kind === 'late') {
+    const lateMs = answer.timeMs - request.deadlineMs
+    const isLogged = copies.some(({ result }) => result.kind === 'untimely' && result.timeMs === answer.timeMs)
+    if (lateMs <= 0 || !isLogged) fail('no log has it at that time, after its deadline')
+    else if (applied !== undefined && lateMs < DEADLINE_MS_MAX) fail(`it was applied, as ${show(applied)}`)
+    totals.add('blocks: answered as late')
+  } else totals.add(`blocks: calls ${outcomeOf(call)}`)
+}

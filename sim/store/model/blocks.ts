@@ -1,0 +1,69 @@
+/** What a block does and answers, written from the contract in `protocols/kv/blocks.ts`. */
+import { toRevision } from '../../../src/base/index.js'
+import { decodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { Block, BlockResult } from '../../../protocols/kv/index.js'
+import { textOf } from '../text.js'
+import { visible } from './timelines.js'
+import type { Item, Moment } from './timelines.js'
+
+/** One copy of a block in a committed log. */
+export interface LoggedBlock extends Moment {
+  readonly peer: string
+  readonly bucket: number
+  /** See `blockName`. */
+  readonly name: string
+  readonly result: BlockResult | { readonly kind: 'superseded' }
+  /** Whether this copy has taken effect. */
+  readonly isApplied: boolean
+}
+
+/** The same for all copies of a block. The workload uses no sequence number twice, in any bucket. */
+export const blockName = ({ slot, sequence }: Block): string => `${textOf(slot)} ${sequence}`
+
+/** The partition before the block. */
+interface Before {
+  readonly find: (database: number, key: string) => Item | undefined
+  readonly revision: number
+  /** The logged time, and how far it is ahead of the true time. */
+  readonly timeMs: number
+  readonly aheadMs: number
+}
+
+interface BlockEvaluation {
+  readonly result: BlockResult
+  readonly written: ReadonlyArray<{ readonly database: number; readonly key: string; readonly item: Item | undefined }>
+}
+
+/** How far a deadline may be ahead of the logged time. */
+export const DEADLINE_MS_MAX = 300_000
+
+/** For a block whose slot has no result for it. */
+export function evaluateBlock({ keys, mode, deadlineMs }: Block, before: Before): BlockEvaluation {
+  const { timeMs, aheadMs } = before
+  if (deadlineMs < timeMs || deadlineMs > timeMs + DEADLINE_MS_MAX)
+    return { result: { kind: 'untimely', timeMs }, written: [] }
+  const counts = { written: 0, kept: 0, expired: 0, deleted: 0 }
+  const written = decodeSavedKeys(keys).flatMap((saved): BlockEvaluation['written'] => {
+    const place = { database: saved.database, key: textOf(saved.key) }
+    const exists = visible(before.find(place.database, place.key)) !== undefined
+    const removal = exists && mode === 'replace' ? [{ ...place, item: undefined }] : []
+    if (saved.value === undefined) {
+      counts.deleted += removal.length
+      return removal
+    }
+    const expiresAtMs = saved.expiresAtMs === undefined ? undefined : saved.expiresAtMs + aheadMs
+    if ((expiresAtMs ?? Infinity) <= timeMs) {
+      counts.expired++
+      return removal
+    }
+    if (exists && mode === 'keep') {
+      counts.kept++
+      return []
+    }
+    counts.written++
+    const item = { value: textOf(saved.value), revision: before.revision + 1, expiresAtMs, isEnded: false }
+    return [{ ...place, item }]
+  })
+  const revision = toRevision(before.revision + Math.sign(written.length))
+  return { result: { kind: 'block', revision, ...counts }, written }
+}

@@ -1,0 +1,194 @@
+/**
+ * The workload `blocks`: clients write blocks over the keys of the other workloads, and into empty buckets. They repeat
+ * a block through other nodes, or give it up and use its slot for the next one. Copies of old blocks arrive late.
+ */
+import { compareSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { Block, Operation, SavedKey } from '../../../protocols/kv/index.js'
+import type { BlockCall } from '../clients.js'
+import { groupBy } from '../group-by.js'
+import { DEADLINE_MS_MAX } from '../model/blocks.js'
+import { bucketFor } from '../model/model.js'
+import { bytesOf, textOf } from '../text.js'
+import { trueWallMs } from '../wall-time.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import { LOOSE_KEYS, SPACES } from './spaces.js'
+
+const CLIENT_COUNT = 3
+const DAY_MS = 86_400_000
+/** From now on. Keys expire before they arrive, within seconds, or after the run. */
+const EXPIRIES_MS = [-1000, 2, 100, 400, 1200, DAY_MS, DAY_MS]
+/** From now on. Most are met, some are missed, and the last is too far ahead to be accepted. */
+const DEADLINES_MS = [1, 50, 500, ...Array.from({ length: 12 }, () => DEADLINE_MS_MAX / 2), 3 * DEADLINE_MS_MAX]
+/** Just beyond the size from which the real log keeps a value out of the database, and far beyond it. */
+const LARGE_VALUE_BYTES = [4100, 4100, 9000, 70_000]
+/** Longer than the record of a slot is kept. */
+const LEAP_MS = 12 * 60_000
+const SET_BACK_MS = 60_000
+const LATE_COPY_COUNT = 4
+const REPEAT_AFTER_US = 50_000
+
+type Place = Pick<SavedKey, 'bucket' | 'database' | 'key'>
+
+const placeOf = (database: number, key: string): Place => ({
+  bucket: bucketFor(database, key),
+  database,
+  key: bytesOf(key)
+})
+
+/** Keys that only blocks create. They lie among those of a space. */
+const ownKeys = (database: number, prefix: string): Place[] =>
+  ['a0', 'ac', 'b\x00', 'k1', 'k2', 'z'].map((ending) => placeOf(database, prefix + ending))
+
+/** A tag of database 0 in the bucket of database 1, so that a block can have keys of both. */
+function neighbourTag(): string {
+  for (let number = 0; ; number++) if (bucketFor(0, `{n${number}}`) === bucketFor(1, '')) return `{n${number}}`
+}
+
+/** The keys that one block may combine. */
+const sharedBuckets = (): Place[][] => [
+  ...groupBy(
+    [
+      ...SPACES.flatMap(({ database, prefix, keys }) => [
+        ...keys.map((key) => placeOf(database, textOf(key))),
+        ...ownKeys(database, prefix)
+      ]),
+      ...ownKeys(0, neighbourTag())
+    ],
+    ({ bucket }) => bucket
+  ).values()
+]
+
+class BlockWriter extends Actor {
+  /** The blocks that a node has reported as applied. */
+  readonly succeeded: Block[] = []
+  readonly #buckets: readonly Place[][]
+  #places: readonly Place[] = []
+  #sequence = 0
+
+  constructor(stage: Stage, name: string, buckets: readonly Place[][]) {
+    super(stage, name)
+    this.#buckets = buckets
+  }
+
+  /** One block, with late copies of it, and a request for one of its keys at about the same time. */
+  round(again: () => void): void {
+    const { random, stage } = this
+    const nowMs = Math.round(trueWallMs(stage.world.events.nowUs))
+    const block = this.draw(nowMs + this.pick(DEADLINES_MS), () => nowMs + this.pick(EXPIRIES_MS))
+    if (random.chance(1, 3))
+      this.after(this.pick([1000, 100_000, 1_000_000]), () => {
+        if (!stage.isClosing) this.#send(block, () => {})
+      })
+    if (random.chance(1, 2)) this.#touch(this.pick(this.#places))
+    if (random.chance(3, 4)) return this.insistOn(block, again)
+    this.#send(block, () => {})
+    again()
+  }
+
+  /** The next block in this client's slot: often in the bucket of the last one, and sometimes in an empty one. */
+  draw(deadlineMs: number, drawExpiryMs: () => number): Block {
+    const { random } = this
+    const choice = random.below(8)
+    if (choice === 0) this.#places = [placeOf(0, textOf(this.pick(LOOSE_KEYS)))]
+    else if (choice === 1) this.#places = ownKeys(0, `{${this.unique()}}`)
+    else if (choice < 6 || this.#places.length === 0) this.#places = this.pick(this.#buckets)
+    const mode = this.pick(['keep', 'replace', 'replace'] as const)
+    const hasExpiry = random.chance(1, 2)
+    const keys = random
+      .shuffle([...this.#places])
+      .slice(0, this.pick([1, 3, 6, 20]))
+      .map((place): SavedKey => {
+        if (mode === 'replace' && random.chance(1, 6)) return { ...place, value: undefined, expiresAtMs: undefined }
+        const expiresAtMs = hasExpiry && random.chance(1, 2) ? drawExpiryMs() : undefined
+        return { ...place, value: bytesOf(this.#value()), expiresAtMs }
+      })
+    this.#sequence += random.between(1, 2)
+    const sorted = encodeSavedKeys(keys.sort(compareSavedKeys))
+    return { slot: bytesOf(this.name), sequence: this.#sequence, deadlineMs, mode, keys: sorted }
+  }
+
+  #value(): string {
+    if (this.random.chance(1, 60)) return this.unique().padEnd(this.pick(LARGE_VALUE_BYTES), '~')
+    return this.random.chance(1, 10) ? this.pick(['', '7']) : this.unique()
+  }
+
+  #touch({ database, key }: Place): void {
+    const operation: Operation = this.random.chance(1, 2)
+      ? { op: 'get', key }
+      : { op: 'set', key, value: bytesOf(this.unique()) }
+    this.after(this.pick([300, 3000, 30_000]), () => {
+      if (!this.stage.isClosing)
+        this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, () => {})
+    })
+  }
+
+  #send(block: Block, over: (call: BlockCall) => void, avoided?: string): void {
+    this.withNode((node) => {
+      this.stage.clients.writeBlock(node, block, this.options(), over)
+    }, avoided)
+  }
+
+  /** Repeats a block through changing nodes until it has a result, or its deadline rules one out. */
+  insistOn(block: Block, over: () => void, avoided?: string): void {
+    this.#send(
+      block,
+      ({ answer, through }) => {
+        if (answer?.kind === 'block') this.succeeded.push(block)
+        if (answer !== undefined && (answer.kind !== 'failed' || answer.detail.code === 'bad_request')) over()
+        else
+          this.after(REPEAT_AFTER_US, () => {
+            this.insistOn(block, over, through)
+          })
+      },
+      avoided
+    )
+  }
+}
+
+export class BlockClients {
+  readonly #stage: Stage
+  readonly #writers: readonly BlockWriter[]
+
+  /** Starts the workload. */
+  constructor(stage: Stage) {
+    const buckets = sharedBuckets()
+    this.#stage = stage
+    this.#writers = Array.from({ length: CLIENT_COUNT }, (_, at) => new BlockWriter(stage, `block${at}`, buckets))
+    for (const writer of this.#writers)
+      writer.loop(1 / 3, (again) => {
+        writer.round(again)
+      })
+  }
+
+  /**
+   * All wall clocks leap beyond the records of the slots, which costs less than waiting. Then copies of successful
+   * blocks arrive, as from a node that was frozen so long. Sometimes the clocks are then set back, and another block is
+   * written to a log that is ahead of them.
+   * @returns whether all were answered within `limitMs`
+   */
+  async deliverOldCopies(limitMs: number): Promise<boolean> {
+    const { world } = this.#stage
+    const [writer] = this.#writers as [BlockWriter]
+    const { random } = writer
+    const write = async (blocks: readonly Block[]): Promise<boolean> => {
+      let openCount = blocks.length
+      for (const block of blocks) writer.insistOn(block, () => openCount--)
+      return await world.until(() => openCount === 0, limitMs)
+    }
+    const moveClocks = (byMs: number): void => {
+      for (const { clock } of world.nodes.values()) clock.wallErrorMs += byMs
+    }
+    moveClocks(LEAP_MS)
+    // The masters may or may not have removed the records by then.
+    await world.run(writer.pick([0, 0, 2000]))
+    const old = random.shuffle(this.#writers.flatMap(({ succeeded }) => succeeded)).slice(0, LATE_COPY_COUNT)
+    if (!(await write(old))) return false
+    if (random.chance(2, 3)) return true
+    const nowMs = Math.round(trueWallMs(world.events.nowUs)) + LEAP_MS
+    const draw = (): Block => writer.draw(nowMs + DEADLINE_MS_MAX / 2, () => nowMs + DAY_MS)
+    if (!(await write([draw()]))) return false
+    moveClocks(-SET_BACK_MS)
+    return await write([draw()])
+  }
+}
