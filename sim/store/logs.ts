@@ -17,6 +17,8 @@ const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
  */
 export class Logs {
   readonly #entries = new Map<string, LoggedEntry>()
+  /** The seals that committed merges have named, by partition. */
+  readonly #seals = new Map<number, { readonly index: number; readonly term: number }>()
   readonly #committedTerm: (partition: number, index: number) => number | undefined
 
   /**
@@ -49,6 +51,16 @@ export class Logs {
 
   /** The committed entry at an index, or undefined if there is none yet. */
   committed(partition: number, index: number): LoggedEntry | undefined {
-    return this.#entries.get(`${partition} ${index} ${this.#committedTerm(partition, index)}`)
+    const seal = this.#seals.get(partition)
+    const term = this.#committedTerm(partition, index) ?? (seal !== undefined && index <= seal.index ? seal.term : -1)
+    return this.#entries.get(`${partition} ${index} ${term}`)
+  }
+
+  /**
+   * A committed merge names the seal of its right half. So the entries of that term up to the seal are committed, even
+   * if every replica has merged before it reported or stored that.
+   */
+  absorbed(partition: number, seal: { readonly index: number; readonly term: number }): void {
+    this.#seals.set(partition, seal)
   }
 }

@@ -126,17 +126,19 @@ export class Model {
   advance(): void {
     for (let hasMoved = true; hasMoved;) {
       hasMoved = false
-      for (const partition of this.#partitions.values()) {
-        for (
-          let entry;
-          (entry = this.#logs.committed(partition.id, partition.index + 1)) !== undefined &&
-          this.#replay(partition, entry);
-        ) {
-          partition.passed(entry.index)
-          hasMoved = true
-        }
-      }
+      for (const partition of this.#partitions.values()) if (this.#follow(partition)) hasMoved = true
     }
+  }
+
+  /** Replays one partition's log as far as it can. @returns whether there was an entry to replay */
+  #follow(partition: Partition): boolean {
+    const before = partition.index
+    for (
+      let entry;
+      (entry = this.#logs.committed(partition.id, partition.index + 1)) !== undefined && this.#replay(partition, entry);
+    )
+      partition.passed(entry.index)
+    return partition.index > before
   }
 
   /** @returns false if the entry has to wait */
@@ -163,6 +165,8 @@ export class Model {
       this.#totals.add('logs: splits')
     } else if (command.kind === 'absorb' && command.last > partition.last) {
       const right = this.#partitions.get(command.right)
+      this.#logs.absorbed(command.right, command)
+      if (right !== undefined) this.#follow(right)
       if (right === undefined || right.index < command.index) return false
       partition.last = right.last
       partition.inherit(right)
