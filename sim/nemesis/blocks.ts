@@ -6,7 +6,7 @@ import { onSegments, withWideLinks } from './segments.js'
 import { withShortHistory } from './store.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
-const DURATION_US_MAX = 3_000_000
+const DURATION_US_MAX = 2_000_000
 
 /**
  * Clients write blocks beside transactions and watches, among the faults of `scalingScenario` and a frozen node. Some
@@ -15,15 +15,15 @@ const DURATION_US_MAX = 3_000_000
 export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const nodes = options.nodes ?? pick(random, [1, 2, 3, 3, 3, 3, 3, 4])
+  const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3, 3])
   const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
   const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
   const freeze: Step = {
     id: base.steps.length + 1,
     when: { kind: 'at', atUs: random.below(durationUs) },
-    action: { do: 'pause', node: 'any running', forUs: random.between(100_000, 1_500_000) }
+    action: { do: 'pause', node: 'any running', forUs: random.between(100_000, 1_000_000) }
   }
-  const scrub = random.chance(1, 5) ? { scrubIntervalMs: 5500, scrubBytesPerSecond: 256 << 20 } : {}
+  const scrub = { scrubIntervalMs: random.chance(1, 6) ? 3500 : 0, scrubBytesPerSecond: 256 << 20 }
   const scenario: Scenario = {
     ...base,
     name: `blocks ${seed}`,

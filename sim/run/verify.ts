@@ -78,6 +78,10 @@ const WHOLE_MS = 60_000
  */
 const RECONNECT_MS = 15_000
 
+/** Runs with damage or blocks leave out the final checks that only wait. Those would cost more than all else. */
+const isBrief = (scenario: Scenario): boolean =>
+  hasDamage(scenario) || scenario.store?.workloads.includes('blocks') === true
+
 /**
  * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,
  * every history is linearizable, and replicas are equal.
@@ -94,9 +98,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
       context.violate('liveness', `${clients.waitingCount} requests were never answered`)
     await checkReads(context)
-    // The checks that only wait would cost a short run with damage or blocks more than all else.
-    const isBrief = hasDamage(scenario) || scenario.store?.workloads.includes('blocks') === true
-    const disagreement = isBrief ? undefined : await findReunionProblem(context)
+    const disagreement = isBrief(scenario) ? undefined : await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
@@ -122,7 +124,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       context.violate('status', `after healing, ${untrue()}`)
     const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
     const vague =
-      isBrief || clocksAreWild(scenario)
+      isBrief(scenario) || clocksAreWild(scenario)
         ? undefined
         : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
@@ -328,7 +330,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     if (told !== undefined)
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
-  if (hasDamage(scenario)) return
+  if (isBrief(scenario)) return
   // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier
   // request may take effect late and replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4

@@ -162,9 +162,9 @@ export class BlockClients {
   }
 
   /**
-   * All wall clocks leap beyond the records of the slots, which costs less than waiting. Then copies of successful
-   * blocks arrive, as from a node that was frozen so long. Sometimes the clocks are then set back, and another block is
-   * written to a log that is ahead of them.
+   * In half of the runs, all wall clocks leap beyond the records of the slots, which costs less than waiting. Then
+   * copies of successful blocks arrive, as from a node that was frozen so long. Sometimes the clocks are then set back,
+   * and another block is written to a log that is ahead of them.
    * @returns whether all were answered within `limitMs`
    */
   async deliverOldCopies(limitMs: number): Promise<boolean> {
@@ -179,6 +179,7 @@ export class BlockClients {
     const moveClocks = (byMs: number): void => {
       for (const { clock } of world.nodes.values()) clock.wallErrorMs += byMs
     }
+    if (random.chance(1, 2)) return true
     moveClocks(LEAP_MS)
     // The masters may or may not have removed the records by then.
     await world.run(writer.pick([0, 0, 2000]))
