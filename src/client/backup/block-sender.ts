@@ -70,7 +70,7 @@ export class BlockSender {
   /**
    * Resolves once each block has been applied, and none of its copies can take effect any more.
    * @param applied is called once for each block
-   * @returns whether one attempt was enough
+   * @returns false if some blocks had to be sent again, or an attempt had an unknown outcome
    * @throws {GoKeyDbError | BackupError}
    */
   async send(blocks: readonly Unsent[], applied: (bucket: number, counts: BlockCounts) => void): Promise<boolean> {

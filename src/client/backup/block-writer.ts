@@ -76,7 +76,7 @@ export class BlockWriter {
   #idleTimer: NodeJS.Timeout | undefined
   readonly #unsent: Array<Unsent & { readonly keyCount: number }> = []
   #runningCount = 0
-  /** Halved whenever a request has to be repeated. */
+  /** Halved whenever a request is refused in part, or has an unknown outcome. */
   #runningCountMax = RUNNING_COUNT_MAX
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /** Never a `GoKeyDbError`, which a walk would take for a lost export, and begin again although the time is over. */
