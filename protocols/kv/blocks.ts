@@ -65,6 +65,12 @@ export type BlockResult =
 /** The bucket of a block's first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
+export function blockKeyCount({ keys }: Block): number {
+  const at = new SavedKeyCursor(keys)
+  while (at.next());
+  return at.count
+}
+
 /** The body of `POST /v1/blocks`. */
 export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuffer> {
   const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEAD_BYTES + keys.length, 0))
@@ -107,10 +113,9 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
 /**
  * Checks the limits of a block, and the order of its keys.
  * @param visit is called at each key
- * @returns the number of keys
  * @throws {DecodeError}
  */
-export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void): number {
+export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void): void {
   const { slot, sequence, deadlineMs, mode, keys } = block
   if (slot.length === 0 || slot.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
     throw new DecodeError(`its slot must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes`)
@@ -124,7 +129,7 @@ export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void):
     if (at.isDeleted && mode === 'keep') throw new DecodeError(`key ${at.count} is a deletion, which needs "replace"`)
     visit?.(at)
     const { database, keyAt, valueAt } = at
-    if (!at.next()) return at.count
+    if (!at.next()) return
     if (at.count > BLOCK_KEY_COUNT_MAX || keys.length > BLOCK_SIZE_BYTES_MAX)
       throw new DecodeError(`it has more than ${BLOCK_KEY_COUNT_MAX} keys or ${BLOCK_SIZE_BYTES_MAX} bytes; divide it`)
     if (at.bucket !== bucket) throw new DecodeError(`key ${at.count} is of another bucket than the first`)

@@ -5,7 +5,7 @@
  *
  *     kind(1) ‖ bucket(2) ‖ database(2) ‖ key size(2) ‖ value size(3) ‖ expiry(6, only for kind 1) ‖ key ‖ value
  */
-import { BUCKET_COUNT, DecodeError } from '../types/index.js'
+import { BUCKET_COUNT, DecodeError, viewOf } from '../types/index.js'
 import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
 
 const KIND = { lasting: 0, expiring: 1, deleted: 2 } as const
@@ -62,22 +62,33 @@ export class SavedKeyCursor {
   database = 0
   isDeleted = false
   expiresAtMs: number | undefined
-  /** Where in `bytes` the key begins, where the value begins, and where that ends. */
+  /** Where in `bytes` its head, its key and its value begin, and where it ends. */
+  start = 0
   keyAt = 0
   valueAt = 0
   end = 0
+  readonly #memory: ArrayBufferLike
+  readonly #offset: number
 
   constructor(input: Uint8Array) {
-    this.bytes = Buffer.from(input.buffer, input.byteOffset, input.length)
+    this.#memory = input.buffer
+    this.#offset = input.byteOffset
+    this.bytes = viewOf(this.#memory, this.#offset, input.length)
   }
 
   /** A view of the input, like `value`. */
   get key(): Uint8Array {
-    return this.bytes.subarray(this.keyAt, this.valueAt)
+    return viewOf(this.#memory, this.#offset + this.keyAt, this.valueAt - this.keyAt)
   }
 
   get value(): Uint8Array {
-    return this.bytes.subarray(this.valueAt, this.end)
+    return viewOf(this.#memory, this.#offset + this.valueAt, this.end - this.valueAt)
+  }
+
+  /** Goes to the key that had this `start`. `count` has no meaning afterwards. */
+  seek(start: number): void {
+    this.end = start
+    this.next()
   }
 
   /** @returns false if there is no further key @throws {DecodeError} */
@@ -94,6 +105,7 @@ export class SavedKeyCursor {
     this.database = pairAt(bytes, at + 3)
     this.isDeleted = kind === KIND.deleted
     this.expiresAtMs = kind === KIND.expiring ? bytes.readUIntBE(at + HEAD_BYTES, EXPIRY_BYTES) : undefined
+    this.start = at
     this.keyAt = keyAt
     this.valueAt = valueAt
     this.end = end

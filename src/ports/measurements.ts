@@ -43,6 +43,8 @@ export interface Measurements {
     readonly outcomes: readonly number[]
     readonly latencyMs: Histogram
   }>
+  /** The keys of the blocks that this node's clients have sent, by what became of them. */
+  readonly blockKeys: Readonly<Record<'written' | 'kept' | 'expired' | 'deleted', number>>
   readonly queues: readonly QueueUse[]
   /**
    * How often a replica here has become the master of its partition, and has ceased to be. The system partition is

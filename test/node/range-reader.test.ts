@@ -30,6 +30,7 @@ class Bench {
     }
   })
   readonly unflushed: Array<KvWrite & { value: KvWrite['value'] }> = []
+  readonly blocksOf = (): never[] => []
   readonly #completed = (completion: Completion): void => {
     if (completion.kind === 'ranges-read') this.reader.completed(completion)
   }
@@ -38,7 +39,7 @@ class Bench {
       effects: diskEffects(this.disk, { completed: this.#completed }),
       disk: this.disk,
       sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
-      overlay: this as Pick<ValueOverlay, 'unflushed'>,
+      overlay: this as Pick<ValueOverlay, 'unflushed' | 'blocksOf'>,
       turn: {
         input: (input) => {
           if (input.kind === 'work-done')

@@ -125,8 +125,11 @@ export const storageMutants: readonly Mutant[] = [
     about: "If a key's deletion is not flushed yet, the database is read, which still has the old value.",
     breaks: 'linearizable reads',
     file: 'src/core/kv/overlay.ts',
-    find: 'return this.#writes.get(text) ?? this.#cache.get(text)',
-    replace: lines('const write = this.#writes.get(text)', '    return write?.value === undefined ? undefined : write'),
+    find: 'return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)',
+    replace: lines(
+      'const write = this.#writes.get(text)',
+      '    return write === undefined ? this.#inBlocks(bucket, key) : write.value === undefined ? undefined : write'
+    ),
     seedsMax: 50
   },
   {

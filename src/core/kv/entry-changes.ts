@@ -1,12 +1,6 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import {
-  BLOCK_DEADLINE_MS_MAX,
-  SavedKeyCursor,
-  storedValue,
-  TIME_MS_MAX,
-  withExpiry
-} from '../../../protocols/kv/index.js'
+import { BLOCK_DEADLINE_MS_MAX, SavedKeyCursor, withExpiry } from '../../../protocols/kv/index.js'
 import type {
   Block,
   CommandResult,
@@ -15,6 +9,7 @@ import type {
   StoreResult,
   Transaction
 } from '../../../protocols/kv/index.js'
+import { AppliedBlock } from './applied-block.js'
 import type { Counts } from './counts.js'
 import { Evaluation } from './evaluation.js'
 import { encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
@@ -70,6 +65,10 @@ export class EntryChanges {
 
   get writes(): readonly KvWrite[] {
     return this.#records.writes
+  }
+
+  get blocks(): readonly AppliedBlock[] {
+    return this.#records.blocks
   }
 
   /** @param bucket the bucket of the write, which the partition owns */
@@ -164,25 +163,27 @@ export class EntryChanges {
   }
 
   #writeBlock({ keys, mode }: Block, bucket: Bucket): StoreResult {
-    const { timeMs } = this.#counts
-    const before = this.revision
+    const counts = this.#counts
+    const { timeMs } = counts
+    const wasEmpty = counts.keyCountIn(bucket) === 0
+    const revision = (this.revision + 1) as Revision // `#nextRevision` checks it before it is used
+    const block = new AppliedBlock(keys, { bucket, revision, timeMs, aheadMs: this.#options.aheadMs, wasEmpty })
     let [written, kept, expired, deleted] = [0, 0, 0, 0]
     for (const at = new SavedKeyCursor(keys); at.next();) {
-      const place = placeOf(this.#counts, bucket, at.database, at.key)
-      const stored = this.#records.read(bucket, place.record, place.text)
+      const place = placeOf(counts, bucket, at.database, at.key)
+      const stored = wasEmpty ? undefined : this.#records.read(bucket, place.record, place.text)
       const exists = stored !== undefined && !hasEnded(stored, timeMs)
-      const expiresAtMs =
-        at.expiresAtMs === undefined ? undefined : Math.min(TIME_MS_MAX, at.expiresAtMs + this.#options.aheadMs)
-      const isExpired = expiresAtMs !== undefined && expiresAtMs <= timeMs
-      const isSet = !isExpired && !at.isDeleted && !(exists && mode === 'keep')
-      if (isExpired) expired++
-      else if (isSet) written++
-      else if (!at.isDeleted) kept++
-      else if (exists) deleted++
-      if (!isSet && !(exists && mode === 'replace')) continue
-      if (this.revision === before) this.#nextRevision()
-      this.#change(place, stored, isSet ? storedValue(at.value, this.revision, expiresAtMs, undefined) : undefined)
+      const after = block.valueOf(at)
+      if (at.isDeleted) deleted += Number(exists)
+      else if (after === undefined) expired++
+      else if (exists && mode === 'keep') kept++
+      else written++
+      if (exists ? mode === 'keep' : after === undefined) continue
+      if (this.revision !== revision) this.#nextRevision()
+      if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+      this.#records.replaceInBlock(block, at, place, stored, after)
     }
+    if (block.keyCount > 0) this.#records.blocks.push(block)
     return { kind: 'block', revision: this.revision, written, kept, expired, deleted }
   }
 

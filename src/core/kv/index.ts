@@ -2,6 +2,7 @@
  * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values
  * that are applied but not in the database yet are kept in memory, in the `ValueOverlay`.
  */
+export type { AppliedBlock } from './applied-block.js'
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, recordKeyOf, repeatedResult, type Repeatable } from './idempotency.js'
@@ -25,11 +26,10 @@ export {
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
-export { IDEMPOTENCY_BYTES_MAX, KvState, type KvBoot } from './state.js'
+export { IDEMPOTENCY_BYTES_MAX, KvState, type AppliedCommands, type KvBoot } from './state.js'
 export {
   SESSION_LIMITS,
   type AppliedCommand,
-  type AppliedCommands,
   type AppliedResult,
   type KvChange,
   type KvWrite,

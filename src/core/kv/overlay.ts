@@ -1,5 +1,7 @@
-import { assert, keyText, type BatchNumber, type BucketRange } from '../../base/index.js'
-import { isExpiryText } from './record-keys.js'
+import { assert, keyText, type BatchNumber, type Bucket, type BucketRange } from '../../base/index.js'
+import { findInBlocks, type AppliedBlock } from './applied-block.js'
+import { KeyFilter } from './key-filter.js'
+import { isExpiryText, isValueRecord, recordText } from './record-keys.js'
 import { SizeCache } from './size-cache.js'
 import type { KvWrite, SizeReader, StoredValue } from './types.js'
 import { UnflushedWrite } from './unflushed-write.js'
@@ -7,11 +9,16 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
+/** So may the filter of keys, while blocks fill empty buckets. */
+const FILTER_SHARE = 1 / 4
+/** The filter is dropped after this many single writes without a block, so that they do not go on paying for it. */
+const FILTER_IDLE_COUNT = 65_536
 /**
  * This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too,
  * the rest moves at once.
  */
 const RELEASE_STEP_COUNT = 128
+const NO_BLOCKS: readonly AppliedBlock[] = []
 
 interface StoredWrites {
   readonly batch: BatchNumber
@@ -21,6 +28,8 @@ interface StoredWrites {
 /** Another cache of the applied state, which has to follow every change of it. */
 export interface OverlayObserver {
   written(write: KvWrite): void
+  /** Stands for all of `block.forEachWrite`. */
+  blockWritten(block: AppliedBlock): void
   /** The state has changed in another way than by writes. */
   forget(): void
 }
@@ -38,6 +47,13 @@ export class ValueOverlay {
   /** Writes that are in the database, and how many of them have been moved to the cache. */
   #releasing: StoredWrites | undefined
   #releasedCount = 0
+  /** By bucket, oldest first. A record that is in `#writes` is at least as new there as in any of these. */
+  readonly #blocks = new Map<Bucket, AppliedBlock[]>()
+  /** Those that are in a batch, oldest batch first. */
+  readonly #storedBlocks: Array<{ readonly batch: BatchNumber; readonly blocks: readonly AppliedBlock[] }> = []
+  readonly #filterBytes: number
+  #filter: KeyFilter | undefined
+  #filterIdleCount = 0
   readonly #cache: ValueCache
   readonly #sizes: SizeCache
   readonly #observer: OverlayObserver | undefined
@@ -49,6 +65,7 @@ export class ValueOverlay {
     this.#observer = observer
     this.#cache = new ValueCache(cacheBytesMax)
     this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
+    this.#filterBytes = FILTER_SHARE * cacheBytesMax
   }
 
   /** Bytes of the keys and values that are not in the database yet, or still wait for `releaseMore`. */
@@ -75,6 +92,39 @@ export class ValueOverlay {
     this.#writtenBytes += value?.value.length ?? 0
     this.#observer?.written(given)
     if (!isExpiryText(text)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
+    if (this.#filter !== undefined && ++this.#filterIdleCount > FILTER_IDLE_COUNT) this.#filter = undefined
+    this.#filter?.add(given.bucket, text)
+    return this.#enter(given)
+  }
+
+  /**
+   * Adds a block, which the caller has to put into a batch before any single write that is still waiting for one.
+   * @returns single writes for a batch, as `put` does: a record that had one gets the block's value there too
+   */
+  putBlock(block: AppliedBlock): UnflushedWrite[] {
+    const { bucket, sizeBytes } = block
+    this.#writtenBytes += sizeBytes
+    this.#sizeBytes += sizeBytes
+    this.#observer?.blockWritten(block)
+    this.#blocks.set(bucket, [...this.blocksOf(bucket), block])
+    if (block.wasEmpty && this.#filterBytes > 0) (this.#filter ??= new KeyFilter(this.#filterBytes)).cover(bucket)
+    this.#filterIdleCount = 0
+    const unstored: UnflushedWrite[] = []
+    block.forEachRecord((key, value) => {
+      const text = recordText(bucket, key)
+      if (isValueRecord(key)) {
+        this.#cache.drop(text)
+        this.#sizes.put(text, undefined)
+        this.#filter?.add(bucket, text)
+      }
+      const write = this.#writes.has(text) ? this.#enter({ bucket, key, text, value }) : undefined
+      if (write !== undefined) unstored.push(write)
+    })
+    return unstored
+  }
+
+  #enter(given: KvWrite): UnflushedWrite | undefined {
+    const { text, value } = given
     const before = this.#writes.get(text)
     if (before === undefined) {
       const write = new UnflushedWrite(given)
@@ -102,11 +152,18 @@ export class ValueOverlay {
     }
   }
 
+  /** Records that `batch` contains these blocks. */
+  storeBlocks(blocks: readonly AppliedBlock[], batch: BatchNumber): void {
+    this.#storedBlocks.push({ batch, blocks })
+  }
+
   /**
    * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call
    * `forget` before these keys are read again, because the cache may have older values of them.
    */
-  drop(writes: readonly UnflushedWrite[]): void {
+  drop(writes: readonly UnflushedWrite[], blocks: readonly AppliedBlock[] = []): void {
+    for (const block of blocks) this.#removeBlock(block)
+    this.#filter = undefined
     for (const write of writes) this.#remove(write)
     this.#sizes.clear()
   }
@@ -117,6 +174,8 @@ export class ValueOverlay {
    */
   replaceBuckets({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
+    for (const [bucket, blocks] of this.#blocks)
+      if (bucket >= first && bucket <= last) for (const block of blocks) this.#removeBlock(block)
     this.forget()
   }
 
@@ -124,23 +183,45 @@ export class ValueOverlay {
    * Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such
    * key.
    */
-  get(key: Uint8Array, text = keyText(key)): CachedValue | undefined {
-    return this.#writes.get(text) ?? this.#cache.get(text)
+  get(bucket: Bucket, key: Uint8Array, text = keyText(key)): CachedValue | undefined {
+    return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)
   }
 
-  /** Whether the record with this `recordText` has a write that the database may not have yet. */
-  isWritten(text: string): boolean {
-    return this.#writes.has(text)
+  #inBlocks(bucket: Bucket, key: Uint8Array): CachedValue | undefined {
+    return this.#blocks.size === 0 ? undefined : findInBlocks(this.blocksOf(bucket), bucket, key)
+  }
+
+  /** True only if there is certainly no such record. Then not even `get` is needed. */
+  lacks(bucket: Bucket, key: Uint8Array, text: string): boolean {
+    return this.#filter !== undefined && isValueRecord(key) && this.#filter.lacks(bucket, text)
+  }
+
+  /** Whether the record has a write that the database may not have yet. */
+  isWritten(bucket: Bucket, key: Uint8Array): boolean {
+    let isWritten = this.#writes.has(recordText(bucket, key))
+    // Unlike `find`, this also sees the order by expiry.
+    for (const block of this.blocksOf(bucket))
+      block.forEachRecord((record) => {
+        isWritten ||= Buffer.compare(record, key) === 0
+      })
+    return isWritten
   }
 
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
   /**
-   * All writes that are not in the database yet, and some that just arrived there, in no order. A later write of a key
-   * changes its object.
+   * All single writes that are not in the database yet, and some that just arrived there, in no order. A later write of
+   * a key changes its object.
    */
   get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()
+  }
+
+  /**
+   * The bucket's blocks that are not in the database yet, oldest first. `unflushed` is newer. The list never changes.
+   */
+  blocksOf(bucket: Bucket): readonly AppliedBlock[] {
+    return this.#blocks.get(bucket) ?? NO_BLOCKS
   }
 
   /**
@@ -159,6 +240,7 @@ export class ValueOverlay {
     this.releaseMore(Infinity)
     this.#cache.clear()
     this.#sizes.clear()
+    this.#filter = undefined
     this.#observer?.forget()
   }
 
@@ -167,6 +249,8 @@ export class ValueOverlay {
    * `releaseMore` continues.
    */
   release(batch: BatchNumber): void {
+    while ((this.#storedBlocks[0]?.batch ?? Infinity) <= batch)
+      for (const block of this.#storedBlocks.shift()?.blocks ?? []) this.#removeBlock(block)
     while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
       this.releaseMore(Infinity) // so that no backlog can grow
       this.#releasing = this.#batches.shift()
@@ -186,6 +270,18 @@ export class ValueOverlay {
       if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
     }
     if (this.#releasedCount === writes.length) this.#releasing = undefined
+  }
+
+  #removeBlock(block: AppliedBlock): void {
+    const blocks = this.blocksOf(block.bucket)
+    if (!blocks.includes(block)) return // its bucket was replaced
+    this.#sizeBytes -= block.sizeBytes
+    if (blocks.length === 1) this.#blocks.delete(block.bucket)
+    else
+      this.#blocks.set(
+        block.bucket,
+        blocks.filter((each) => each !== block)
+      )
   }
 
   #remove(write: UnflushedWrite): void {

@@ -10,8 +10,8 @@
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
  *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of a slot
  */
-import { DecodeError, keyText, type Bucket } from '../../base/index.js'
-import type { KeySpan } from '../../../protocols/kv/index.js'
+import { DecodeError, keyText, toRevision, type Bucket } from '../../base/index.js'
+import type { KeySpan, StoredValue } from '../../../protocols/kv/index.js'
 
 const ESCAPE = 0xff
 const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4 } as const
@@ -70,6 +70,16 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
   const key = withHead(KIND.expiry, EXPIRY_HEAD_BYTES, record)
   key.writeUIntBE(expiresAtMs, 2, 6)
   return key
+}
+
+/** The length of a record's `expiryRecordKey`. */
+export const expiryOrderBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
+
+/** What the order by expiry has for a record with this value. */
+export function orderValue({ value }: StoredValue): StoredValue {
+  const size = Buffer.allocUnsafe(4)
+  size.writeUInt32BE(value.length)
+  return { value: size, revision: toRevision(0) }
 }
 
 /** The first record key after all that hold clients' keys. */

@@ -1,7 +1,10 @@
-import { DecodeError, toRevision } from '../../base/index.js'
+import { DecodeError } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
+import type { SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { findInBlocks } from './applied-block.js'
+import type { AppliedBlock } from './applied-block.js'
 import type { Counts } from './counts.js'
-import { expiryRecordKey, recordText, valueRecordKey } from './record-keys.js'
+import { expiryOrderBytes, expiryRecordKey, orderValue, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 /** Where a client's key is stored. */
@@ -71,6 +74,8 @@ export const hasEnded = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, time
  */
 export class Records {
   readonly writes: KvWrite[] = []
+  /** A record that is in `writes` is newer there than in any of these. */
+  readonly blocks: AppliedBlock[] = []
   readonly #counts: Counts
   readonly #read: ValueReader
   /** The newest of `writes` for each record. They are entered only when something is read. */
@@ -84,8 +89,11 @@ export class Records {
   }
 
   /** The newest value of a record, even if it has ended. */
-  readonly read: ValueReader = (bucket, record, text) =>
-    this.#isWritten(text) ? this.#written.get(text) : this.#read(bucket, record, text)
+  readonly read: ValueReader = (bucket, record, text) => {
+    if (this.#isWritten(text)) return this.#written.get(text)
+    const found = findInBlocks(this.blocks, bucket, record)
+    return found === undefined ? this.#read(bucket, record, text) : found.value
+  }
 
   #isWritten(text: string): boolean {
     for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
@@ -103,14 +111,39 @@ export class Records {
   overwrite({ bucket, database, generation, record, text }: Place, after: StoredValue, sizeOf: SizeReader): boolean {
     const beforeBytes = sizeOf(text)
     if (beforeBytes === undefined || this.#isWritten(text)) return false
+    if (this.blocks.length > 0) return false
     this.#counts.count(bucket, database, generation, 0, after.value.length - beforeBytes)
     this.#write(bucket, record, text, undefined, after)
     return true
   }
 
   /** Writes or deletes a client's key. @param before what `read` returns for it */
-  replace(
-    { bucket, database, generation, key, record, text }: Place,
+  replace(place: Place, before: StoredValue | undefined, after: StoredValue | undefined): void {
+    this.#count(place, before, after)
+    this.#write(place.bucket, place.record, place.text, before, after)
+  }
+
+  /**
+   * Does what `replace` does, for the key of a block at which the cursor is. The caller has to add the block to
+   * `blocks` after its last key.
+   */
+  replaceInBlock(
+    block: AppliedBlock,
+    at: SavedKeyCursor,
+    place: Place,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    // A block cannot name the old entry in the order by expiry, nor be newer than a single write.
+    if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
+    this.#count(place, before, after)
+    block.add(at, place.generation, after?.expiresAtMs)
+    if (after?.expiresAtMs !== undefined)
+      this.#counts.countOthers(place.bucket, RECORD_OVERHEAD_BYTES + expiryOrderBytes(place.record), 0)
+  }
+
+  #count(
+    { bucket, database, generation, key }: Place,
     before: StoredValue | undefined,
     after: StoredValue | undefined
   ): void {
@@ -122,7 +155,6 @@ export class Records {
       keys,
       keys * key.length + valueBytesOf(after) - valueBytesOf(before)
     )
-    this.#write(bucket, record, text, before, after)
   }
 
   /** Writes or deletes the record of an idempotency key. */
@@ -155,12 +187,10 @@ export class Records {
     if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
     // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
     if (after?.expiresAtMs !== undefined) {
-      const size = Buffer.allocUnsafe(4)
-      size.writeUInt32BE(after.value.length)
       this.#order(
         bucket,
         expiryRecordKey(after.expiresAtMs, record),
-        { value: size, revision: toRevision(0) },
+        orderValue(after),
         before?.expiresAtMs !== after.expiresAtMs
       )
     }

@@ -9,6 +9,7 @@ import {
   type Slice
 } from '../../base/index.js'
 import type { Command, CommandEntry, CommandResult, Transaction } from '../../../protocols/kv/index.js'
+import type { AppliedBlock } from './applied-block.js'
 import { Counts } from './counts.js'
 import { EntryChanges } from './entry-changes.js'
 import { Evaluation } from './evaluation.js'
@@ -17,8 +18,9 @@ import { SessionTable } from './session-table.js'
 import {
   SESSION_LIMITS,
   type AppliedCommand,
-  type AppliedCommands,
   type AppliedResult,
+  type KvChange,
+  type KvWrite,
   type SessionLimits,
   type SizeReader,
   type ValueReader
@@ -45,6 +47,31 @@ export interface KvBoot {
   readonly limits?: SessionLimits
   /** Only tests change it, because all replicas must have the same limit. */
   readonly idempotencyBytesMax?: number
+}
+
+/**
+ * The effects of one call of `KvState.apply`. They have to be stored in one atomic batch, together with the applied
+ * index.
+ */
+export interface AppliedCommands {
+  /** In order. They come before `writes`. */
+  readonly blocks: readonly AppliedBlock[]
+  /** In order. If several change the same key, the last one counts. */
+  readonly writes: readonly KvWrite[]
+  /**
+   * In order. Undefined unless they were asked for. Keys and values are views of the log entry or of cached records.
+   */
+  readonly changes: readonly KvChange[] | undefined
+  /** One per command, in order. */
+  readonly results: readonly AppliedCommand[]
+  /**
+   * The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to
+   * be rewritten, or deleted if the sessions are gone.
+   */
+  readonly changedSessions: readonly PeerId[]
+  /** The partition's counters after the call. */
+  readonly revision: Revision
+  readonly keyCount: number
 }
 
 /** The initial state of the partition that a split creates. */
@@ -184,6 +211,7 @@ export class KvState {
     }
     this.#revision = entry.revision
     return {
+      blocks: entry.blocks,
       writes: entry.writes,
       changes: entry.changes,
       results,

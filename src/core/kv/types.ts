@@ -62,29 +62,6 @@ export interface AppliedCommand {
 }
 
 /**
- * The effects of one call of `KvState.apply`. They have to be stored in one atomic batch, together with the applied
- * index.
- */
-export interface AppliedCommands {
-  /** In order. If several change the same key, the last one counts. */
-  readonly writes: readonly KvWrite[]
-  /**
-   * In order. Undefined unless they were asked for. Keys and values are views of the log entry or of cached records.
-   */
-  readonly changes: readonly KvChange[] | undefined
-  /** One per command, in order. */
-  readonly results: readonly AppliedCommand[]
-  /**
-   * The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to
-   * be rewritten, or deleted if the sessions are gone.
-   */
-  readonly changedSessions: readonly PeerId[]
-  /** The partition's counters after the call. */
-  readonly revision: Revision
-  readonly keyCount: number
-}
-
-/**
  * Limits of the session table, which records the results of each node's commands so that none is applied twice. The
  * limits decide which results are dropped, so all replicas of a cluster must have the same limits. That is why only
  * tests and the simulator can change them.

@@ -136,6 +136,14 @@ export class ValueCache {
       this.#emptyOldest()
   }
 
+  /** Forgets the key's value. */
+  drop(text: string): void {
+    const slot = this.#slotOf(textHash(text))
+    if (slot < 0) return
+    this.#markReplaced(this.#index[slot + 1] as number)
+    this.#index[slot + 1] = 0
+  }
+
   clear(): void {
     this.#slabs = []
     this.#start = this.#end = this.#slabBytes

@@ -1,7 +1,7 @@
 import { keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
-import type { KvWrite, OverlayObserver } from '../../core/kv/index.js'
+import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey } from '../../../protocols/kv/index.js'
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
@@ -153,6 +153,13 @@ export class ListingCache implements OverlayObserver {
       if (listing.changedBytes > listing.filledBytes + CHANGED_BYTES_MIN) this.#trim(listing)
       else if (listing.changedBytes >> 16 !== before >> 16) this.#trim(undefined) // the limit of the whole cache is checked once in 64 KiB
     }
+  }
+
+  blockWritten(block: AppliedBlock): void {
+    if (this.#byBucket.has(block.bucket))
+      block.forEachWrite((write) => {
+        this.written(write)
+      })
   }
 
   forget(): void {

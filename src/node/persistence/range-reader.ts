@@ -1,4 +1,4 @@
-import { assert, DecodeError, Semaphore } from '../../base/index.js'
+import { assert, DecodeError, Semaphore, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, Revision } from '../../base/index.js'
 import {
   DATA_KEY_OVERHEAD_BYTES,
@@ -7,7 +7,7 @@ import {
   decodeValueHead,
   decodeValueRecord
 } from '../../core/disk-format/index.js'
-import { STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
+import { compareBytes, STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
 import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
 import type {
   Completion,
@@ -77,7 +77,7 @@ export interface RangeReaderParts {
 export interface FrozenState {
   readonly readView: ReadView
   readonly sides: Pick<BucketSides, 'dataKey'>
-  readonly overlay: Pick<ValueOverlay, 'unflushed'>
+  readonly overlay: Pick<ValueOverlay, 'unflushed' | 'blocksOf'>
 }
 
 interface Job {
@@ -119,10 +119,11 @@ export class RangeReader {
     const unflushed = [...overlay.unflushed]
       .filter(({ bucket }) => bucket >= first && bucket <= last)
       .map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
+    const blocks = Array.from({ length: last - first + 1 }, (_, at) => overlay.blocksOf(toBucket(first + at)))
     return {
       readView: disk.readView(),
       sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
-      overlay: { unflushed }
+      overlay: { unflushed, blocksOf: (bucket) => blocks[bucket - first] ?? [] }
     }
   }
 
@@ -213,18 +214,30 @@ function unflushedOf(overlay: FrozenState['overlay'], reads: readonly BucketRead
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
   for (const each of found) byBucket.set(each.read.bucket, [...(byBucket.get(each.read.bucket) ?? []), each])
+  for (const { read, writes } of found)
+    for (const block of overlay.blocksOf(read.bucket))
+      block.forEachRecord((key, stored) => {
+        if (isWithin(key, read)) writes.push({ key, stored })
+      })
   for (const write of overlay.unflushed) {
     const ofBucket = byBucket.get(write.bucket)
     if (ofBucket === undefined) continue
     const { key } = write
-    for (const { read, writes } of ofBucket)
-      if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0)
-        writes.push({ key, stored: write.value })
+    for (const { read, writes } of ofBucket) if (isWithin(key, read)) writes.push({ key, stored: write.value })
   }
+  // The sort is stable, so the last of equal keys is the newest.
   return found.map(({ read, writes }) =>
-    writes.sort((a, b) => (read.reverse ? Buffer.compare(b.key, a.key) : Buffer.compare(a.key, b.key)))
+    writes
+      .sort((a, b) => (read.reverse ? compareKeys(b.key, a.key) : compareKeys(a.key, b.key)))
+      .filter(({ key }, at) => at === writes.length - 1 || compareKeys(key, (writes[at + 1] as Unflushed).key) !== 0)
   )
 }
+
+const compareKeys = (left: Uint8Array, right: Uint8Array): number =>
+  compareBytes(left, 0, left.length, right, 0, right.length)
+
+const isWithin = (key: Uint8Array, { from, to }: KeyRange): boolean =>
+  compareKeys(key, from) >= 0 && compareKeys(key, to) < 0
 
 function decoded(
   reads: readonly BucketRead[],

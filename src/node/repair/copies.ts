@@ -102,7 +102,7 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
 
 /** The record as the overlay or the cache has it. Undefined if they do not know it. */
 export function copyInMemory({ overlay, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
-  const known = overlay.get(key, recordText(bucket, key))
+  const known = overlay.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined
   if (known.value === undefined) return { kind: 'absent' }
   return { kind: 'record', record: encodeValueRecord(sides.dataKey(bucket, key), known.value) }

@@ -61,7 +61,7 @@ export class LostRecords {
     for (const [text, lost] of this.#records) {
       const { bucket, key } = lost
       if (bucket < first || bucket > last) continue
-      let isGone = holderOf(node, bucket) === undefined || node.overlay.get(key, text) !== undefined
+      let isGone = holderOf(node, bucket) === undefined || node.overlay.get(bucket, key, text) !== undefined
       if (!isGone && node.turn.nowMs >= lost.checkedMs + CHECK_EVERY_MS) {
         lost.checkedMs = node.turn.nowMs
         const copy = readCopy(node, lost, true)

@@ -266,7 +266,7 @@ export class Repairs implements RecordRepairs {
   /** Notes what the disk has now. A record that an applied write has replaced needs no repair. */
   #look(job: Job, remains: Remains | undefined): void {
     const replica = holderOf(this.#node, job.bucket)
-    if (remains === undefined || replica?.isRepairable !== true || this.#node.overlay.isWritten(job.text)) {
+    if (remains === undefined || replica?.isRepairable !== true || this.#node.overlay.isWritten(job.bucket, job.key)) {
       job.damage = undefined
       return
     }

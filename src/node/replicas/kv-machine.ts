@@ -26,9 +26,11 @@ import {
   writeBucket
 } from '../../core/kv/index.js'
 import type {
+  AppliedBlock,
   AppliedCommand,
   Counts,
   Evaluation,
+  Repeatable,
   ValueOverlay,
   Session,
   StoredValue,
@@ -54,9 +56,11 @@ import {
   decodeCommandEntry,
   decodeSliceCommand,
   definitionOf,
+  SavedKeyCursor,
   TRANSACTION_SIZE_BYTES_MAX
 } from '../../../protocols/kv/index.js'
 import type {
+  Block,
   CommandEntry,
   CommandResult,
   Comparing,
@@ -72,6 +76,7 @@ import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
 import { peekStored, readOrPeekStored, readStored, UnreadableRecord } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
+import { repeatableOf } from './write-needs.js'
 import type { DiskReader } from '../../ports/index.js'
 
 /**
@@ -162,7 +167,8 @@ export class KvMachine implements Machine {
   /** The peers whose sessions were removed since the last `store`, and may still be on the disk. */
   readonly #forgottenSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
-    const known = this.#parts.overlay.get(key, text)
+    if (this.#parts.overlay.lacks(bucket, key, text)) return undefined
+    const known = this.#parts.overlay.get(bucket, key, text)
     return known === undefined ? peekStored(this.#parts, bucket, key) : known.value
   }
 
@@ -176,16 +182,17 @@ export class KvMachine implements Machine {
    */
   isLastCopy = false
   /**
-   * Set while a recovery waits for this copy. Decides whether a transaction that needs an unreadable record is left
+   * Set while a recovery waits for this copy. Decides whether a write that needs an unreadable record is left
    * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
    */
-  leavesOut: ((needed: UnreadableRecord, transaction: Transaction) => boolean) | undefined
+  leavesOut: ((needed: UnreadableRecord, write: Repeatable) => boolean) | undefined
   #state: KvState
   /**
    * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
    * So if a read fails while entries are being applied, the state on the disk is still consistent.
    */
   #unstored: UnflushedWrite[] = []
+  #unstoredBlocks: AppliedBlock[] = []
   /** Bytes of all writes since the last `store`, including overwritten ones. */
   #unstoredBytes = 0
   /**
@@ -276,7 +283,7 @@ export class KvMachine implements Machine {
    */
   read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
     const { record, text } = placeOf(this.counts, bucket, database, key)
-    const known = this.#parts.overlay.get(record, text)
+    const known = this.#parts.overlay.get(bucket, record, text)
     if (known !== undefined) return this.#unlessEnded(known.value)
     let stored = readOrPeekStored(this.#parts, bucket, record)
     if (stored instanceof UnloadedValue) stored = this.#unlessEnded(stored) && readStored(this.#parts, bucket, record)
@@ -298,7 +305,7 @@ export class KvMachine implements Machine {
     text = recordText(bucket, record),
     read = readOrPeekStored
   ): StoredValue | undefined => {
-    const known = this.#parts.overlay.get(record, text)
+    const known = this.#parts.overlay.get(bucket, record, text)
     if (known !== undefined) return known.value
     const stored = read(this.#parts, bucket, record)
     if (!(stored instanceof UnloadedValue)) this.#parts.overlay.found(record, stored, text)
@@ -334,15 +341,15 @@ export class KvMachine implements Machine {
     )
   }
 
-  /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
-  firstResult(bucket: Bucket, transaction: Transaction): CommandResult | undefined {
-    const stored = this.#unlessEnded(this.idempotencyRecord(bucket, transaction))
-    return stored === undefined ? undefined : repeatedResult(transaction, stored.value)
+  /** The stored answer to a write whose idempotency key was used before. @throws {DiskError | DecodeError} */
+  firstResult(bucket: Bucket, write: Repeatable): CommandResult | undefined {
+    const stored = this.#unlessEnded(this.idempotencyRecord(bucket, write))
+    return stored === undefined ? undefined : repeatedResult(write, stored.value)
   }
 
-  /** The record of a transaction's idempotency key, even if it has expired. @throws {DiskError | DecodeError} */
-  idempotencyRecord(bucket: Bucket, transaction: Transaction): StoredValue | undefined {
-    const record = recordKeyOf(transaction)
+  /** The record of a write's idempotency key, even if it has expired. @throws {DiskError | DecodeError} */
+  idempotencyRecord(bucket: Bucket, write: Repeatable): StoredValue | undefined {
+    const record = recordKeyOf(write)
     return record === undefined ? undefined : this.#readRecord(bucket, record)
   }
 
@@ -353,6 +360,7 @@ export class KvMachine implements Machine {
   prepare(bucket: Bucket, write: LoggedWrite): void {
     if (write.op === 'set' || write.op === 'delete')
       this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
+    if (write.op === 'block') this.#prepareBlock(bucket, write.block)
     if (write.op !== 'transaction') return
     const { database, checks, operations } = write.transaction
     let replaced: Set<string> | undefined
@@ -367,6 +375,16 @@ export class KvMachine implements Machine {
     for (const { key, kind } of checks) need(key, kind === 'value' ? 'bytes' : 'revision')
     for (const { key, op } of operations) need(key, definitionOf(op).foundBytes === 'ignored' ? 'head' : 'bytes')
     void this.#unlessEnded(this.idempotencyRecord(bucket, write.transaction))?.value
+  }
+
+  /** Caches only the slot: an import would push out what clients use. */
+  #prepareBlock(bucket: Bucket, block: Block): void {
+    this.firstResult(bucket, block)
+    if (this.counts.keyCountIn(bucket) === 0) return
+    for (const at = new SavedKeyCursor(block.keys); at.next();) {
+      const { record, text } = placeOf(this.counts, bucket, at.database, at.key)
+      this.#read(bucket, record, text)
+    }
   }
 
   /** The result of a command that was applied before, if it is still remembered. */
@@ -403,12 +421,13 @@ export class KvMachine implements Machine {
 
   #isLeftOut(write: LoggedWrite): boolean {
     const bucket = writeBucket(write, bucketOf)
-    if (write.op !== 'transaction' || bucket === undefined || !this.owns(bucket)) return false
+    const repeatable = repeatableOf(write)
+    if (repeatable === undefined || bucket === undefined || !this.owns(bucket)) return false
     try {
       this.prepare(bucket, write)
       return false
     } catch (error) {
-      if (error instanceof UnreadableRecord && this.leavesOut?.(error, write.transaction) === true) return true
+      if (error instanceof UnreadableRecord && this.leavesOut?.(error, repeatable) === true) return true
       throw error
     }
   }
@@ -419,13 +438,17 @@ export class KvMachine implements Machine {
     const listener = this.#parts.results.changes
     const { overlay } = this.#parts
     const applied = this.#state.apply(commands, this.#read, this.isWatched, overlay.sizeOf)
+    for (const block of applied.blocks) {
+      this.#unstoredBlocks.push(block)
+      this.#unstored.push(...overlay.putBlock(block))
+      this.#noteExpiry(block.bucket, block.earliestExpiryMs)
+    }
     for (const write of applied.writes) {
       const unstored = overlay.put(write)
       if (unstored !== undefined) this.#unstored.push(unstored)
       this.#unstoredBytes += write.key.length + (write.value?.value.length ?? 0)
       const expiresAtMs = write.value?.expiresAtMs
-      if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity))
-        this.newExpiries.set(write.bucket, expiresAtMs)
+      if (expiresAtMs !== undefined) this.#noteExpiry(write.bucket, expiresAtMs)
     }
     const { changes, revision: upTo } = applied
     if (changes !== undefined && upTo > after)
@@ -435,6 +458,10 @@ export class KvMachine implements Machine {
       for (const peer of applied.changedSessions)
         if (this.#state.session(peer) === undefined) this.#forgottenSessions.add(peer)
     for (const result of applied.results) this.#parts.results.applied(this.partition, result)
+  }
+
+  #noteExpiry(bucket: Bucket, expiresAtMs: number): void {
+    if (expiresAtMs < (this.newExpiries.get(bucket) ?? Infinity)) this.newExpiries.set(bucket, expiresAtMs)
   }
 
   /**
@@ -560,6 +587,8 @@ export class KvMachine implements Machine {
   }
 
   isStoreUrgent(bytesMax: number): boolean {
+    // Blocks gain nothing by waiting, and stored together they would hold up clients for longer.
+    if (this.#unstoredBlocks.length > 0) return true
     return this.#isReslicedUnstored || this.#unstored.length >= UNSTORED_KEYS_MAX || this.#unstoredBytes >= bytesMax
   }
 
@@ -598,21 +627,31 @@ export class KvMachine implements Machine {
   }
 
   #storeWrites(): void {
-    const { commit, overlay, sides } = this.#parts
-    for (const { bucket, key, value } of this.#unstored) {
-      const storageKey = sides.dataKey(bucket, key)
-      if (value === undefined) commit.delete(storageKey)
-      else if (value.value.length >= LARGE_VALUE_BYTES) commit.putParts(storageKey, valueRecordParts(storageKey, value))
-      else commit.put(storageKey, encodeValueRecord(storageKey, value))
-    }
+    const { commit, overlay } = this.#parts
+    for (const block of this.#unstoredBlocks)
+      block.forEachRecord((key, value) => {
+        this.#storeRecord(block.bucket, key, value)
+      })
+    if (this.#unstoredBlocks.length > 0) overlay.storeBlocks(this.#unstoredBlocks, commit.gathering)
+    this.#unstoredBlocks = []
+    for (const { bucket, key, value } of this.#unstored) this.#storeRecord(bucket, key, value)
     if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)
     this.#unstored = []
     this.#unstoredBytes = 0
   }
 
+  #storeRecord(bucket: Bucket, key: Uint8Array, value: StoredValue | undefined): void {
+    const { commit, sides } = this.#parts
+    const storageKey = sides.dataKey(bucket, key)
+    if (value === undefined) commit.delete(storageKey)
+    else if (value.value.length >= LARGE_VALUE_BYTES) commit.putParts(storageKey, valueRecordParts(storageKey, value))
+    else commit.put(storageKey, encodeValueRecord(storageKey, value))
+  }
+
   discard(): void {
     this.#parts.results.changes?.storing(this.partition)
-    this.#parts.overlay.drop(this.#unstored)
+    this.#parts.overlay.drop(this.#unstored, this.#unstoredBlocks)
+    this.#unstoredBlocks = []
     this.#unstored = []
     this.#unstoredBytes = 0
     this.#splitOffs = []

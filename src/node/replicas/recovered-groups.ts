@@ -75,14 +75,18 @@ export class RecoveredGroups {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
     if (machine === undefined) return
     this.#leavingOut.set(replica, machine)
-    machine.leavesOut = ({ bucket, key }, { database, operations }) => {
+    machine.leavesOut = ({ bucket, key }, write) => {
       const lost = replica.repairs.lostIn({ first: bucket, last: bucket })
       if (!lost.some((each) => Buffer.compare(each.key, key) === 0)) return false
       this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
         partition: replica.partition,
         lost: describeKey(dataKey(bucket, key)),
-        database,
-        keys: operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
+        ...('keys' in write
+          ? { blockBytes: write.keys.length }
+          : {
+              database: write.database,
+              keys: write.operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
+            })
       })
       return true
     }

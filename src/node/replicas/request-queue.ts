@@ -126,15 +126,31 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
   get isBusy(): boolean {
-    return this.#writes.waitingCount > 0 || this.readsWaiting > 0 || this.#pendingReads.length > 0
+    return this.#writes.waitingCount > 0 || this.hasBlocks || this.readsWaiting > 0 || this.#pendingReads.length > 0
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
   get workCount(): number {
-    return this.#writes.waitingCount + this.readsWaiting + this.#writes.proposedCount + this.#pendingReads.length
+    return (
+      this.#writes.waitingCount +
+      this.#writes.heldCount +
+      this.readsWaiting +
+      this.#writes.proposedCount +
+      this.#pendingReads.length
+    )
   }
 
-  /** The number of writes that are not in the log yet. */
+  /** Whether blocks wait for `releaseBlocks`. */
+  get hasBlocks(): boolean {
+    return this.#writes.heldCount > 0
+  }
+
+  /** See `WriteProposer.releaseBlocks`. */
+  releaseBlocks(nowMs: number): boolean {
+    return this.#writes.releaseBlocks(this.#owner.spareTime, nowMs)
+  }
+
+  /** The number of writes that `submitWrites` would propose. */
   get writesWaiting(): number {
     return this.#writes.waitingCount
   }
@@ -259,6 +275,7 @@ export class RequestQueue implements ReplicaListener {
     const { kind } = result.result
     if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict')
       this.#owner.spareTime.requestCount++
+    else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // for the blocks that wait
     this.#writes.applied(result)
   }
 

@@ -10,7 +10,7 @@ import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 import { SpareTime } from './spare-time.js'
 
-/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`). */
+/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`), and of blocks. */
 const HELD_CHECK_MS = 20
 /**
  * Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they
@@ -99,6 +99,7 @@ export class RequestQueues implements RequestQueueOwner {
   submit(nowMs: number): void {
     let writesWaiting = 0
     this.#holdEndsMs = Infinity
+    this.#releaseBlocks(nowMs)
     for (const queue of this.#busy) {
       if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
       else writesWaiting += queue.writesWaiting
@@ -116,6 +117,16 @@ export class RequestQueues implements RequestQueueOwner {
       queue.submitReads(nowMs)
       if (!queue.isBusy) this.#busy.delete(queue)
     }
+  }
+
+  /** A queue that got time for blocks moves to the end of the line, so that partitions take turns. */
+  #releaseBlocks(nowMs: number): void {
+    let served: RequestQueue[] | undefined
+    for (const queue of this.#busy) {
+      if (queue.hasBlocks && queue.releaseBlocks(nowMs)) (served ??= []).push(queue)
+      if (queue.hasBlocks) this.#holdEndsMs = nowMs + HELD_CHECK_MS
+    }
+    for (const queue of served ?? []) if (this.#busy.delete(queue)) this.#busy.add(queue)
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { Bucket } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import { placeOf, valueBytesOf } from '../../core/kv/index.js'
-import { commandSizeGuess, definitionOf, writeValueBytes } from '../../../protocols/kv/index.js'
+import { blockKeyCount, commandSizeGuess, definitionOf, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { AwaitedResults } from './awaited-results.js'
@@ -13,7 +13,7 @@ import { MOVED } from './pending-request.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
 import type { Replica } from './replica.js'
 import { UnreadableRecord } from './stored-values.js'
-import { hasIdempotencyKey, needsFreeSpace, needsTime } from './write-needs.js'
+import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from './write-needs.js'
 
 /**
  * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
@@ -26,6 +26,8 @@ const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
  * of the library has a slot, also one that finds no key.
  */
 const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
+/** A key of a block counts as at least this many bytes of its entry, so that the entry's size bounds its work. */
+const BLOCK_KEY_BYTES_MIN = 64
 
 /** Whether a write may enter the log. */
 export type Admission =
@@ -165,7 +167,7 @@ export class WriteAdmission {
         'a slave that the quorum needs is waiting for a snapshot, and its log is full'
       )
     const isPrepared = write.op === 'transaction' || replica.voterCount === 1 || replica.repairs.isBusy
-    const error = isPrepared ? this.#readProblem(work) : undefined
+    const error = isPrepared || write.op === 'block' ? this.#readProblem(work, isPrepared) : undefined
     if (error !== undefined) return this.#repeatOf(work) ?? { kind: 'unreadable', error }
 
     const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
@@ -189,7 +191,9 @@ export class WriteAdmission {
         ? write.key.length + write.value.length
         : write.op === 'delete'
           ? write.key.length
-          : commandSizeGuess({ sequence: work.sequence, write }) + stored.keptBytes
+          : write.op === 'block'
+            ? Math.max(write.block.keys.length, BLOCK_KEY_BYTES_MIN * blockKeyCount(write.block))
+            : commandSizeGuess({ sequence: work.sequence, write }) + stored.keptBytes
     return ADMIT
   }
 
@@ -264,6 +268,7 @@ export class WriteAdmission {
   /** Whether a write has to be refused on a full disk for the record of its idempotency key. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
+    if (operation.op === 'block') return this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX
     if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
     const { transaction } = operation
     if (transaction.idempotencySequence === undefined) return true
@@ -279,8 +284,8 @@ export class WriteAdmission {
 
   #repeatOf({ bucket, operation }: PendingWrite): Admission | undefined {
     try {
-      const result =
-        operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
+      const write = repeatableOf(operation)
+      const result = write === undefined ? undefined : this.#queue.machine.firstResult(bucket, write)
       if (result !== undefined) return { kind: 'repeat', result }
     } catch (error) {
       if (!isDamage(error)) throw error
@@ -312,11 +317,12 @@ export class WriteAdmission {
   /**
    * Reads what a write needs before it is proposed: an entry that needs lost bytes would stop every replica. A plain
    * write needs only a head, which even a lost record has. So it is read only if a repair may be under way, or if the
-   * only voter's disk may fail.
+   * only voter's disk may fail. So it is with the keys of a block, but its slot is always read.
    */
-  #readProblem({ bucket, operation }: PendingWrite): Error | undefined {
+  #readProblem({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {
-      this.#queue.machine.prepare(bucket, operation)
+      if (operation.op === 'block' && !readsKeys) this.#queue.machine.firstResult(bucket, operation.block)
+      else this.#queue.machine.prepare(bucket, operation)
       return undefined
     } catch (error) {
       if (!isDamage(error)) throw error

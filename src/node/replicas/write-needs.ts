@@ -1,5 +1,6 @@
 /** What a write needs before it can go into a log. */
-import { definitionOf, hasExpiry } from '../../../protocols/kv/index.js'
+import type { Repeatable } from '../../core/kv/index.js'
+import { definitionOf, hasExpiry, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
 
 /**
@@ -7,9 +8,14 @@ import type { LoggedWrite } from '../../../protocols/kv/index.js'
  * are the way to make room.
  */
 export function needsFreeSpace(write: LoggedWrite): boolean {
-  if (write.op !== 'transaction') return write.op === 'set' || write.op === 'block'
+  if (write.op === 'block')
+    for (const at = new SavedKeyCursor(write.block.keys); at.next();) if (!at.isDeleted) return true
+  if (write.op !== 'transaction') return write.op === 'set'
   return write.transaction.operations.some(({ op }) => definitionOf(op).needsFreeSpace)
 }
+
+export const repeatableOf = (write: LoggedWrite): Repeatable | undefined =>
+  write.op === 'transaction' ? write.transaction : write.op === 'block' ? write.block : undefined
 
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
   write.op === 'transaction' && write.transaction.idempotencyKey !== undefined

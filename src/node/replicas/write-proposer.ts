@@ -1,12 +1,13 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { lastingBytes } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
-import { commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
+import { blockKeyCount, commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../protocols/kv/index.js'
 import { AwaitedResults } from './awaited-results.js'
 import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
+import type { SpareTime } from './spare-time.js'
 import { WriteAdmission } from './write-admission.js'
 import type { Admission, ProposingQueue, WriteLimits } from './write-admission.js'
 
@@ -17,6 +18,13 @@ const ENTRY_COMMANDS_MAX = 1024
  * entry is sent, so large values are sent one by one.
  */
 const ENTRY_BYTES_MAX = 256 * 1024
+/**
+ * Further blocks wait while a partition has this many bytes of them on their way through its log. That is enough to
+ * keep the slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
+ */
+const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
+/** For `SpareTime`, this many bytes of a block count as one more key. */
+const BYTES_PER_KEY = 64
 
 type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
 
@@ -30,6 +38,10 @@ export class WriteProposer {
   readonly #queue: WritingQueue
   readonly #admission: WriteAdmission
   #writes: PendingWrite[] = []
+  /** Blocks wait here for time that clients leave, and then join `#writes`. */
+  #blocks: PendingWrite[] = []
+  /** The blocks that have joined together, until the last of them is answered. */
+  #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
   readonly #proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
@@ -39,9 +51,14 @@ export class WriteProposer {
     this.#admission = new WriteAdmission(queue, limits, this.#proposed)
   }
 
-  /** The number of writes that are not in the log yet. */
+  /** The number of writes that `submit` would propose. */
   get waitingCount(): number {
     return this.#writes.length
+  }
+
+  /** The number of blocks that wait for `releaseBlocks`. */
+  get heldCount(): number {
+    return this.#blocks.length
   }
 
   /** The number of writes that are in the log and have no result yet. */
@@ -58,12 +75,46 @@ export class WriteProposer {
   }
 
   add(work: PendingWrite): void {
-    this.#writes.push(work)
+    if (work.operation.op === 'block') this.#blocks.push(work)
+    else this.#writes.push(work)
+  }
+
+  /**
+   * Lets as many blocks join the waiting writes as there is time for. A slave lets all go, so that they are refused.
+   * @returns whether any did
+   */
+  releaseBlocks(spareTime: SpareTime, nowMs: number): boolean {
+    const { isMaster } = this.#queue.replica
+    this.#endSteps()
+    const freeCount = isMaster ? spareTime.freeKeyCount(nowMs) : Infinity
+    if (freeCount === 0) return false
+    const openBytes = this.#steps.reduce((sum, step) => sum + step.bytes, 0)
+    let bytes = 0
+    let keyCount = 0
+    let last: PendingWrite | undefined
+    while (this.#blocks.length > 0 && keyCount < freeCount && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
+      last = this.#blocks.shift() as PendingWrite
+      const { block } = last.operation as PendingWrite['operation'] & { op: 'block' }
+      bytes += block.keys.length
+      keyCount += blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
+      this.#writes.push(last)
+    }
+    if (last === undefined) return false
+    if (!isMaster) return true
+    const work = last
+    const step = { bytes, isOver: () => !this.#proposed.has(work) && !this.#writes.includes(work) }
+    this.#steps.push(step)
+    spareTime.begin(keyCount, nowMs, step.isOver)
+    return true
+  }
+
+  #endSteps(): void {
+    this.#steps = this.#steps.filter(({ isOver }) => !isOver())
   }
 
   /** Removes and returns the writes that are not in the log yet. The caller has to answer them. */
   takeWaiting(): readonly PendingWrite[] {
-    const writes = this.#writes
+    const writes = this.#writes.concat(this.#blocks.splice(0))
     this.#writes = []
     return writes
   }
@@ -118,7 +169,8 @@ export class WriteProposer {
       const proposal = replica.propose(
         'commands',
         this.#encode([...origins.values()], entry.stamp, nowMs),
-        !this.#queue.machine.isWatched
+        // A slave that lags would apply many blocks at once.
+        !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
       if (proposal.kind === 'refused') {
         if (proposal.reason === 'transferring') {
@@ -184,6 +236,11 @@ export class WriteProposer {
 
   /** Fails the writes whose deadline has passed before they got into the log. */
   expireWaiting(nowMs: number): void {
+    this.#blocks = this.#blocks.filter((work) => {
+      if (work.deadlineMs > nowMs) return true
+      work.settle(failed('overloaded', 'blocks get only the time that other clients leave'))
+      return false
+    })
     if (this.#writes.length === 0) return
     this.#writes = this.#writes.filter((work) => {
       if (work.deadlineMs > nowMs) return true
@@ -201,6 +258,7 @@ export class WriteProposer {
   /** Fails the writes in the log whose deadline has passed. */
   expireProposed(nowMs: number): void {
     this.#proposed.expire(nowMs)
+    this.#endSteps()
   }
 
   /**

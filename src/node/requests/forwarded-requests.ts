@@ -110,8 +110,10 @@ export class ForwardedRequests {
 
   /**
    * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered.
+   * Blocks may wait long at their master, so they get only half of the bytes.
    */
-  admits({ bytes }: ClientRequest, peer: PeerId): boolean {
+  admits({ bytes, write }: ClientRequest, peer: PeerId): boolean {
+    if (write?.op === 'block') return (this.#bytes.get(peer) ?? 0) < BYTES_MAX / 2
     return bytes <= SMALL_VALUE_BYTES_MAX || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }
 

@@ -6,6 +6,7 @@ import { definitionOf } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/index.js'
 import type {
+  BlockAnswer,
   Failed,
   NearbyRequest,
   NearbyValue,
@@ -82,7 +83,7 @@ const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
 function outcomeOf(answer: unknown): number {
   const { kind } = answer as { readonly kind: string }
   if (kind === 'failed') return REQUEST_OUTCOMES.indexOf(FAILURES[(answer as Failed).detail.code] ?? 'invalid')
-  return kind === 'conflict' ? CONFLICT : kind === 'invalid' ? INVALID : OK
+  return kind === 'conflict' || kind === 'late' ? CONFLICT : kind === 'invalid' ? INVALID : OK
 }
 
 const withoutLastZeros = ({ counts }: Histogram): number[] =>
@@ -94,6 +95,8 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
  * has its key looked at.
  */
 export class RequestMeter {
+  /** The keys of the blocks that were answered since the start, by what became of them. */
+  readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<
     Record<RequestKind, Tally>
   >
@@ -136,6 +139,7 @@ export class RequestMeter {
       this.#outcome = outcomeOf(answer)
       if ('call' in asked) {
         if (asked.call === 'transact') this.#transaction(asked.transaction)
+        else if (asked.call === 'block') this.#block(answer as BlockAnswer)
         else this.#count(tallies[asked.call === 'export' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
       } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)
       else if (asked.kind === 'get') this.#key(tallies.get, 0, asked.key)
@@ -187,6 +191,15 @@ export class RequestMeter {
   #transaction({ database, checks, operations }: Transaction): void {
     for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
     if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)
+  }
+
+  /** Blocks give way, so their latency is left out of the recent figures, which say how clients are served. */
+  #block(answer: BlockAnswer): void {
+    const { outcomes, latencyMs } = this.#tallies.block
+    outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + 1
+    latencyMs.add(this.#ms, 1, this.#place)
+    if (answer.kind === 'block')
+      for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += answer[name]
   }
 
   /** A key that was left out is asked again the usual way, and counted then. */

@@ -25,6 +25,7 @@ export function measurementsOf(
   } = view
   return {
     requests: meter.tallies,
+    blockKeys: { ...meter.blockKeys },
     queues: queuesOf(view, receivedRequests),
     masterships: { ...replicas.masterships },
     isFit: fitnessMonitor.fitness === 'fit',

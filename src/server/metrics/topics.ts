@@ -71,6 +71,11 @@ function requests({ status, node, redis }: Readings): Family[] {
       node.requests.map(({ kind, latencyMs }) => [{ kind }, latencyMs]),
       REQUEST_BOUNDS_MS
     ),
+    counter(
+      'block_keys_total',
+      'Keys in the blocks of imports and restores, by what became of them.',
+      Object.entries(node.blockKeys).map(([result, count]): Sample => [{ result }, count])
+    ),
     gauge(
       'requests_waiting',
       "Requests to partitions, including the node's own, that wait for their answer.",

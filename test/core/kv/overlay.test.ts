@@ -10,19 +10,21 @@ const batch = toBatchNumber
 suite('overlay', ({ test }) => {
   test('contains written values and deletions, and nothing about other keys', () => {
     const overlay = new ValueOverlay()
-    expect.is(overlay.get(key('a')), undefined)
+    expect.is(overlay.get(toBucket(0), key('a')), undefined)
     putStored(overlay, key('a'), value('1'), 1)
     putStored(overlay, key('b'), undefined, 1)
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '1')
-    expect.ok(overlay.get(key('b')) !== undefined && overlay.get(key('b'))?.value === undefined)
-    expect.is(overlay.get(key('c')), undefined)
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '1')
+    expect.ok(
+      overlay.get(toBucket(0), key('b')) !== undefined && overlay.get(toBucket(0), key('b'))?.value === undefined
+    )
+    expect.is(overlay.get(toBucket(0), key('c')), undefined)
   })
 
   test('compares keys byte by byte', () => {
     const overlay = new ValueOverlay()
     putStored(overlay, Buffer.from([0xc3, 0xa9]), value('two bytes'), 1)
-    expect.is(overlay.get(Buffer.from([0xe9])), undefined)
-    expect.ok(overlay.get(new Uint8Array([9, 0xc3, 0xa9]).subarray(1)) !== undefined)
+    expect.is(overlay.get(toBucket(0), Buffer.from([0xe9])), undefined)
+    expect.ok(overlay.get(toBucket(0), new Uint8Array([9, 0xc3, 0xa9]).subarray(1)) !== undefined)
   })
 
   test('keeps a key whose newest write is not flushed yet', () => {
@@ -31,8 +33,8 @@ suite('overlay', ({ test }) => {
     putStored(overlay, key('b'), value('1'), 1)
     putStored(overlay, key('a'), value('2'), 2)
     overlay.release(batch(1))
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '2')
-    expect.is(overlay.get(key('b')), undefined)
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '2')
+    expect.is(overlay.get(toBucket(0), key('b')), undefined)
     overlay.release(batch(2))
     expect.equal([overlay.count, overlay.sizeBytes], [0, 0])
   })
@@ -70,9 +72,9 @@ suite('overlay', ({ test }) => {
     const again = write('3')
     expect.ok(again !== undefined, 'the batch contains the earlier value')
     overlay.release(batch(10))
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '3')
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '3')
     overlay.drop([again])
-    expect.equal([overlay.count, overlay.sizeBytes, overlay.get(key('a'))], [0, 0, undefined])
+    expect.equal([overlay.count, overlay.sizeBytes, overlay.get(toBucket(0), key('a'))], [0, 0, undefined])
   })
 
   test('releases an entry once, even if it was stored twice in one batch', () => {
@@ -115,7 +117,7 @@ suite('overlay', ({ test }) => {
           model.set(name, { value: written, batch: undefined })
         }
         for (let at = 0; at < 8; at++)
-          expect.equal(overlay.get(key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
+          expect.equal(overlay.get(toBucket(0), key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
         expect.is(overlay.count, model.size, `seed ${seed}`)
         expect.is(
           overlay.sizeBytes,
@@ -151,7 +153,7 @@ suite('overlay, after a large batch has become durable', ({ test, beforeEach }) 
   let overlay: ValueOverlay
   const write = (text: string, content: string): UnflushedWrite | undefined =>
     overlay.put({ bucket: toBucket(0), key: key(text), text, value: value(content) })
-  const read = (text: string): string | undefined => overlay.get(key(text))?.value?.value.toString()
+  const read = (text: string): string | undefined => overlay.get(toBucket(0), key(text))?.value?.value.toString()
   const turns = (): void => {
     for (let turn = 0; turn < 10; turn++) overlay.releaseMore()
   }

@@ -96,7 +96,7 @@ suite('the cache of sizes', ({ test }) => {
     fc.assert(
       fc.property(fc.array(fc.array(writes, { maxLength: 3 }), { minLength: 20 }), (entries) => {
         const [reading, knowing, overlay] = [stateOf(), stateOf(), new ValueOverlay(10_000)]
-        const read: ValueReader = (_bucket, record, text) => overlay.get(record, text)?.value
+        const read: ValueReader = (_bucket, record, text) => overlay.get(toBucket(0), record, text)?.value
         for (const [at, commands] of entries.entries()) {
           const entry = {
             origins: [from(commands.map((write, place) => ({ sequence: 3 * at + place, write })))],

@@ -55,7 +55,7 @@ suite('an unflushed write', ({ test }) => {
         const text = recordText(bucket, record)
         overlay.store([overlay.put({ bucket, key: record, text, value: { value, revision } })!], toBatchNumber(1))
         overlay.release(toBatchNumber(1))
-        return overlay.get(record, text) !== undefined
+        return overlay.get(toBucket(0), record, text) !== undefined
       })
       expect.equal(cached, [false, true, true, true, true])
     }

@@ -1,4 +1,4 @@
-import { Prng, toBatchNumber, toRevision } from '../../../src/base/index.js'
+import { toBucket, Prng, toBatchNumber, toRevision } from '../../../src/base/index.js'
 import { ValueOverlay, type StoredValue } from '../../../src/core/kv/index.js'
 import { ValueCache } from '../../../src/core/kv/value-cache.js'
 import { expect, suite } from '../../harness.js'
@@ -108,13 +108,13 @@ suite('cache of values', ({ test }) => {
     putStored(overlay, key('a'), value('1'), 1)
     overlay.release(toBatchNumber(1))
     expect.is(overlay.count, 0)
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '1')
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '1')
     putStored(overlay, key('a'), value('2'), 2)
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '2')
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '2')
     overlay.forget()
-    expect.is(overlay.get(key('a'))?.value?.value.toString(), '2', 'a value that is not flushed remains')
+    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '2', 'a value that is not flushed remains')
     overlay.release(toBatchNumber(2))
     overlay.forget()
-    expect.is(overlay.get(key('a')), undefined)
+    expect.is(overlay.get(toBucket(0), key('a')), undefined)
   })
 })

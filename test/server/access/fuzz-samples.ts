@@ -152,6 +152,16 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     session: 'a-session-of-the-fuzzer',
     transactions: [{ slot: 3, sequence: 1, db: 1, checks, operations }, { operations: [{ op: 'get', key: 'k' }] }]
   }),
+  // Slot 1, sequence 1, a deadline that has passed, and the key `k` of database 1, which is in bucket 512.
+  http(
+    200,
+    'POST /v1/blocks?session=a-session-of-the-fuzzer&timeout=900',
+    ['Content-Type: application/octet-stream'],
+    Buffer.from(
+      '0001 000000000001 000000000009 01 0000000c 00 0200 0001 0001 000001 6b 76'.replaceAll(' ', ''),
+      'hex'
+    ).toString('latin1')
+  ),
   http(200, 'GET /v1/watch?since=$position&previous=true'),
   http(200, 'GET /v1/watch?key=k&prefix=n&latest=1', ['Last-Event-ID: $position']),
   http(200, 'GET /v1/watch?key=k&since=$revision', ['Authorization: Bearer $limited']),

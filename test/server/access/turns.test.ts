@@ -98,6 +98,12 @@ const HTTP_FLOODS: readonly Flood[] = [
     body: JSON.stringify({ transactions: KEYS.map((key) => ({ operations: [{ op: 'set', key, value: 'v' }] })) }),
     callCount: KEYS.length
   },
+  {
+    request: 'POST /v1/blocks?session=the-greedy-session',
+    // Each has the key `k` of database 1, in bucket 512. All bytes are ASCII.
+    body: '\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\x0c\0\x02\0\0\x01\0\x01\0\0\x01kv'.repeat(16),
+    callCount: 16
+  },
   { request: 'POST /set', header: FORM, body: `key=x&value=${'%41'.repeat(1000)}` },
   { request: 'POST /delete', header: FORM, body: 'key=x' },
   ...['PUT /v1/kv/x', 'PUT /v1/kv?key=x'].map((request) => ({ request, body: 'v'.repeat(3000) })),

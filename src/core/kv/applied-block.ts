@@ -1,0 +1,115 @@
+import type { Bucket, Revision } from '../../base/index.js'
+import { compareBytes, SavedKeyCursor, storedValue, TIME_MS_MAX } from '../../../protocols/kv/index.js'
+import { expiryRecordKey, orderValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
+import type { KvWrite, StoredValue } from './types.js'
+
+/** The moment at which a block is applied. */
+interface Moment {
+  readonly bucket: Bucket
+  /** That of all its changes. */
+  readonly revision: Revision
+  /** The logged time, and `CommandEntry.aheadMs`. */
+  readonly timeMs: number
+  readonly aheadMs: number
+  /** Whether the bucket had no key, not even an expired or cleared one. */
+  readonly wasEmpty: boolean
+}
+
+/**
+ * What a block has changed: its own bytes in the log entry, and the places of the keys that were written or deleted.
+ */
+export class AppliedBlock {
+  readonly bucket: Bucket
+  readonly wasEmpty: boolean
+  /** Of the keys that it has written, or Infinity. */
+  earliestExpiryMs = Infinity
+  readonly #moment: Moment
+  readonly #cursor: SavedKeyCursor
+  /** Offsets in the block, in its order. */
+  readonly #places: number[] = []
+  /** By database. */
+  readonly #generations = new Map<number, number>()
+
+  constructor(keys: Uint8Array, moment: Moment) {
+    this.bucket = moment.bucket
+    this.wasEmpty = moment.wasEmpty
+    this.#moment = moment
+    this.#cursor = new SavedKeyCursor(keys)
+  }
+
+  get keyCount(): number {
+    return this.#places.length
+  }
+
+  /** The memory that it keeps alive. */
+  get sizeBytes(): number {
+    return this.#cursor.bytes.length
+  }
+
+  /** What a key of the block is to become. Undefined for a deletion, and if the key has expired. */
+  valueOf(at: SavedKeyCursor): StoredValue | undefined {
+    const { revision, timeMs, aheadMs } = this.#moment
+    const expiresAtMs = at.expiresAtMs === undefined ? undefined : Math.min(TIME_MS_MAX, at.expiresAtMs + aheadMs)
+    return at.isDeleted || (expiresAtMs ?? Infinity) <= timeMs
+      ? undefined
+      : storedValue(at.value, revision, expiresAtMs, undefined)
+  }
+
+  /** Records that this key is changed. Only while the block is being applied. */
+  add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
+    this.#places.push(start)
+    this.#generations.set(database, generation)
+    if (expiresAtMs < this.earliestExpiryMs) this.earliestExpiryMs = expiresAtMs
+  }
+
+  /** Undefined unless the block has changed this record. It does not search the order by expiry. */
+  find(record: Uint8Array): { readonly value: StoredValue | undefined } | undefined {
+    const parsed = parseRecordKey(record)
+    if (parsed.kind !== 'value' || this.#generations.get(parsed.database) !== parsed.generation) return undefined
+    const { database, key } = parsed
+    const at = this.#cursor
+    for (let low = 0, high = this.#places.length; low < high;) {
+      const middle = (low + high) >>> 1
+      at.seek(this.#places[middle] as number)
+      const order = at.database - database || compareBytes(at.bytes, at.keyAt, at.valueAt, key, 0, key.length)
+      if (order === 0) return { value: this.valueOf(at) }
+      if (order < 0) low = middle + 1
+      else high = middle
+    }
+    return undefined
+  }
+
+  /** Visits each changed record once, also those in the order by expiry. An undefined `value` is a deletion. */
+  forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined) => void): void {
+    const at = new SavedKeyCursor(this.#cursor.bytes)
+    for (const place of this.#places) {
+      at.seek(place)
+      const record = valueRecordKey(at.database, this.#generations.get(at.database) as number, at.key)
+      const value = this.valueOf(at)
+      visit(record, value)
+      if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), orderValue(value))
+    }
+  }
+
+  /** The same, as single writes. */
+  forEachWrite(visit: (write: KvWrite) => void): void {
+    const { bucket } = this
+    this.forEachRecord((key, value) => {
+      visit({ bucket, key, text: recordText(bucket, key), value })
+    })
+  }
+}
+
+/** The newest change of a record in these blocks, of which the oldest comes first. */
+export function findInBlocks(
+  blocks: readonly AppliedBlock[],
+  bucket: Bucket,
+  record: Uint8Array
+): ReturnType<AppliedBlock['find']> {
+  for (let at = blocks.length - 1; at >= 0; at--) {
+    const block = blocks[at] as AppliedBlock
+    const found = block.bucket === bucket ? block.find(record) : undefined
+    if (found !== undefined) return found
+  }
+  return undefined
+}

@@ -1,0 +1,42 @@
+import { BUCKET_COUNT, textHash } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+
+/**
+ * A Bloom filter of all records that were written to some buckets since these were empty. It spares an import the
+ * read of LevelDB for each new key. A key's four bits share a word, so a lookup is one access to memory. With ten bits
+ * for each key it is wrong about 3 % of the absent ones, which are then read. A full filter only stops helping.
+ */
+export class KeyFilter {
+  readonly #words: Int32Array
+  readonly #isCovered = new Uint8Array(BUCKET_COUNT)
+
+  constructor(sizeBytes: number) {
+    this.#words = new Int32Array(Math.ceil(sizeBytes / Int32Array.BYTES_PER_ELEMENT))
+  }
+
+  /** The bucket has no key now, and each later write to it will be added. */
+  cover(bucket: Bucket): void {
+    this.#isCovered[bucket] = 1
+  }
+
+  /** @param text `recordText` of the record */
+  add(bucket: Bucket, text: string): void {
+    if (this.#isCovered[bucket] === 0) return
+    const hash = textHash(text)
+    const at = hash % this.#words.length
+    this.#words[at] = (this.#words[at] as number) | bitsOf(hash)
+  }
+
+  /** True only if the bucket is covered, and this record was never added. */
+  lacks(bucket: Bucket, text: string): boolean {
+    if (this.#isCovered[bucket] === 0) return false
+    const hash = textHash(text)
+    const bits = bitsOf(hash)
+    return ((this.#words[hash % this.#words.length] as number) & bits) !== bits
+  }
+}
+
+function bitsOf(hash: number): number {
+  const mixed = Math.imul(hash, 0x9e3779b1)
+  return (1 << (mixed >>> 27)) | (1 << (mixed >>> 22)) | (1 << (mixed >>> 17)) | (1 << (mixed >>> 12))
+}
