@@ -13,8 +13,8 @@ export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + VALUE_SIZE_BYTES_MAX) + 
 
 /** `revision` is what a scan adds. The cluster gives each key a new one. */
 const FIELDS: ReadonlySet<string> = new Set(['key', 'keyEncoding', 'value', 'encoding', 'db', 'expiresAt', 'revision'])
-/** `Buffer.from` passes over whatever is not base64. */
-const NOT_BASE64 = /[^A-Za-z0-9+/=]/
+/** Of a character above this range, `Buffer.from` would take the low byte for base64. */
+const NOT_LATIN1 = /[\u0100-\uffff]/
 
 function fieldText(given: Uint8Array, encodingField: string): string {
   const bytes = Buffer.isBuffer(given) ? given : Buffer.from(given.buffer, given.byteOffset, given.length)
@@ -33,8 +33,9 @@ function bytesIn(text: unknown, encoding: unknown, field: string, encodingField:
     return text.isWellFormed() ? Buffer.from(text) : `"${field}" has half of a surrogate pair, which is not UTF-8`
   if (encoding !== 'base64') return `"${encodingField}" must be "base64", or be left out`
   const bytes = Buffer.from(text, 'base64')
+  // Whatever else is not base64 is passed over, so the result is too short.
   const isWhole = text.length % 4 === 0 && bytes.length === Buffer.byteLength(text, 'base64')
-  return isWhole && !NOT_BASE64.test(text) ? bytes : `"${field}" is not base64 with padding`
+  return isWhole && !NOT_LATIN1.test(text) ? bytes : `"${field}" is not base64 with padding`
 }
 
 const isWhole = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= 0

@@ -81,7 +81,7 @@ suite('lines of JSON', ({ test }) => {
       ['{"key":"a","value":{}}', 'malformed: "value" must be a string'],
       ['{"key":"a","value":"\xff"}', 'malformed: it is not UTF-8'],
       ['{"key":"\\ud800","value":""}', 'malformed: "key" has half'],
-      ...['QQ', 'Q Q=', 'QQ==QQ==', '===='].map((value) => [
+      ...['QQ', 'Q Q=', 'QUJ!', '\\u0141UJD', 'QQ==QQ==', '===='].map((value) => [
         `{"key":"a","value":"${value}","encoding":"base64"}`,
         'malformed: "value" is not base64'
       ]),

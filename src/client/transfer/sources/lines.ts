@@ -1,7 +1,6 @@
 /** NDJSON from a file or from stdin. */
 import { isUtf8 } from 'node:buffer'
-import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { Batch } from '../batch.js'
 import { entryIn, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
 import type { Batches, SourceOptions } from './source.js'
@@ -19,10 +18,10 @@ const OTHER_FORMATS: ReadonlyArray<readonly [beginning: RegExp, advice: string]>
 
 export async function* read(path: string, options: SourceOptions): Batches {
   const sizeBytes = path === '-' ? 0 : (await stat(path)).size
-  const chunks = path === '-' ? options.stdin : createReadStream(path, { highWaterMark: CHUNK_BYTES })
+  const chunks = path === '-' ? options.stdin : chunksOf(path)
   const lines = new Lines()
   let doneBytes = 0
-  for await (const chunk of chunks as AsyncIterable<Buffer>) {
+  for await (const chunk of chunks) {
     if (doneBytes === 0) {
       const other = OTHER_FORMATS.find(([beginning]) => beginning.test(chunk.toString('latin1', 0, 16)))
       if (other !== undefined) throw new Error(other[1])
@@ -36,6 +35,17 @@ export async function* read(path: string, options: SourceOptions): Batches {
   const batch = new Batch(options)
   lines.end(batch)
   yield batch
+}
+
+/** All chunks are views of one buffer. New buffers would make V8 collect its whole heap more often. */
+async function* chunksOf(path: string): AsyncGenerator<Buffer, void> {
+  const [file, buffer] = [await open(path), Buffer.allocUnsafe(CHUNK_BYTES)]
+  try {
+    for (let size; (size = (await file.read(buffer, 0, CHUNK_BYTES, null)).bytesRead) > 0;)
+      yield buffer.subarray(0, size)
+  } finally {
+    await file.close()
+  }
 }
 
 /** Cuts chunks into lines. Of a line that is too long, it keeps only the size. */
@@ -70,7 +80,7 @@ class Lines {
   #keep(part: Buffer): void {
     this.#begunBytes += part.length
     if (this.#begunBytes > LINE_BYTES_MAX) this.#begun = []
-    else this.#begun.push(part)
+    else this.#begun.push(Buffer.from(part))
   }
 
   #finish(batch: Batch, ifNotJson: string): void {
