@@ -39,7 +39,8 @@ import {
   TOKEN_NAME_LENGTH_MAX,
   TOKEN_PATTERNS_SIZE_BYTES_MAX,
   TOKEN_PATTERN_COUNT_MAX,
-  VERSION_SIZE_BYTES_MAX
+  VERSION_SIZE_BYTES_MAX,
+  WATCHED_COUNT_MAX
 } from './limits.js'
 import type {
   ActivityReply,
@@ -153,6 +154,9 @@ import type {
   SurveyReply,
   SurveyRequest,
   VerdictState,
+  WatchedKeys,
+  WatchedReply,
+  WatchedRequest,
   Welcome
 } from './types.generated.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../kv/limits.js'
@@ -1384,6 +1388,27 @@ export const scrubReplyCodec = message<ScrubReply>('scrub reply', {
   ]
 })
 
+export const watchedRequestCodec = message<WatchedRequest>('watched request', {
+  kind: 'watched-request',
+  fields: [{ number: 1, name: 'id', codec: uint() }]
+})
+
+export const watchedKeysCodec = message<WatchedKeys>('watched keys', {
+  fields: [
+    { number: 1, name: 'database', codec: uint({ max: DATABASE_MAX }) },
+    { number: 2, name: 'key', codec: bytes({ max: KEY_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'isPrefix', codec: bool }
+  ]
+})
+
+export const watchedReplyCodec = message<WatchedReply>('watched reply', {
+  kind: 'watched-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'watched', codec: watchedKeysCodec, list: 'repeated', countMax: WATCHED_COUNT_MAX }
+  ]
+})
+
 export const relayedMemberCodec = message<RelayedMember>('relayed member', {
   fields: [
     { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
@@ -1449,6 +1474,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 62, kind: 'compare-verdict', codec: compareVerdictCodec },
   { number: 63, kind: 'scrub-request', codec: scrubRequestCodec },
   { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
+  { number: 70, kind: 'watched-request', codec: watchedRequestCodec },
+  { number: 71, kind: 'watched-reply', codec: watchedReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
@@ -1538,6 +1565,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 62, kind: 'compare-verdict', codec: compareVerdictCodec },
   { number: 63, kind: 'scrub-request', codec: scrubRequestCodec },
   { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
+  { number: 70, kind: 'watched-request', codec: watchedRequestCodec },
+  { number: 71, kind: 'watched-reply', codec: watchedReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 30, kind: 'found-status', codec: foundStatusCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }

@@ -162,3 +162,7 @@ export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 
 /** How many nodes of other clusters a node remembers, and how many addresses of each. */
 export const SIGHTING_COUNT_MAX = 8
 export const SIGHTING_ADDRESS_COUNT_MAX = 4
+
+/** A member names at most this many of the keys and prefixes that its clients watch, with this many bytes in all. */
+export const WATCHED_COUNT_MAX = 4096
+export const WATCHED_BYTES_MAX = 128 * 1024

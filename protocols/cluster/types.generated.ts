@@ -1135,7 +1135,8 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start
+   * there.
    */
   readonly promise: number
 }
@@ -1287,6 +1288,25 @@ export interface ScrubProgress {
   readonly omittedCount: number
 }
 
+/** Asks a member what its clients watch. A master that is behind with removing expired keys removes those first. */
+export interface WatchedRequest {
+  readonly kind: 'watched-request'
+  readonly id: number
+}
+
+/** One key, or all keys with a prefix, which may be empty. */
+export interface WatchedKeys {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly isPrefix: boolean
+}
+
+export interface WatchedReply {
+  readonly kind: 'watched-reply'
+  readonly id: number
+  readonly watched: readonly WatchedKeys[]
+}
+
 /** A member whose last connection with the sender was relayed. */
 export interface RelayedMember {
   readonly member: MemberId
@@ -1344,6 +1364,8 @@ export type ForwardableMessage =
   | CompareVerdict
   | ScrubRequest
   | ScrubReply
+  | WatchedRequest
+  | WatchedReply
   | RouteReport
   | Sightings
 
@@ -1374,7 +1396,8 @@ export interface FoundNeighbour {
 
 /**
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is durable.
+ * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is
+ * durable.
  */
 export interface FoundStatus {
   readonly kind: 'found-status'
@@ -1433,6 +1456,8 @@ export type ClusterMessage =
   | CompareVerdict
   | ScrubRequest
   | ScrubReply
+  | WatchedRequest
+  | WatchedReply
   | RouteReport
   | FoundStatus
   | Sightings

@@ -29,6 +29,7 @@ import { Queries } from './operations/queries.js'
 import { Reaper } from './operations/reaper.js'
 import { ExportCalls } from './operations/export-calls.js'
 import { StoreCalls } from './operations/store-calls.js'
+import { WatchedKeysQuestion } from './operations/watched-keys.js'
 import { FitnessMonitor } from './peers/fitness-monitor.js'
 import { MemberHealth } from './peers/member-health.js'
 import { OtherClusters } from './peers/other-clusters.js'
@@ -212,7 +213,7 @@ export class NodeParts implements StoreContext {
       this.listings,
       this.exportCalls.fetching,
       this.scrubber,
-      new Reaper(this)
+      new Reaper(this, new WatchedKeysQuestion(this, this.calls, this.watches))
     ])
   }
 }

@@ -884,6 +884,15 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     )
   }),
   fc.record({ kind: fc.constant('scrub-request' as const), id: count, run: count, ageMs: count }),
+  fc.record({ kind: fc.constant('watched-request' as const), id: count }),
+  fc.record({
+    kind: fc.constant('watched-reply' as const),
+    id: count,
+    watched: fc.array(
+      fc.record({ database: fc.nat(0xffff), key: fc.uint8Array({ maxLength: 20 }), isPrefix: fc.boolean() }),
+      { maxLength: 3 }
+    )
+  }),
   fc.record({ kind: fc.constant('activity-request' as const), id: count }),
   fc.record({
     kind: fc.constant('activity-reply' as const),

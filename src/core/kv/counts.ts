@@ -79,6 +79,10 @@ export class Counts {
     return this.#expiryBytes
   }
 
+  expiryBytesIn(bucket: Bucket): number {
+    return this.#buckets.get(bucket)?.expiryBytes ?? 0
+  }
+
   get idempotencyBytes(): number {
     return this.#idempotencyBytes
   }

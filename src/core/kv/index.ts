@@ -15,6 +15,7 @@ export {
   idempotencyRecordKey,
   isExpiryRecord,
   isValueRecord,
+  orderedValueBytes,
   parseRecordKey,
   recordText,
   valueRecordKey,

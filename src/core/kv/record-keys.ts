@@ -81,6 +81,8 @@ export function orderValue({ value }: StoredValue): StoredValue {
   size.writeUInt32BE(value.length)
   return { value: size, revision: toRevision(0) }
 }
+/** The size that the value of a record in the order by expiry stands for, in bytes. */
+export const orderedValueBytes = (value: Uint8Array): number => numberAt(value, 0, value.length)
 
 /** The first record key after all that hold clients' keys. */
 export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)

@@ -1,11 +1,23 @@
 import type { Bucket } from '../../base/index.js'
-import { EXPIRY_ORDER_END, expiryRecordKey, generationRange, parseRecordKey } from '../../core/kv/index.js'
+import {
+  EXPIRY_ORDER_END,
+  expiryRecordKey,
+  generationRange,
+  orderedValueBytes,
+  parseRecordKey,
+  RECORD_OVERHEAD_BYTES
+} from '../../core/kv/index.js'
+import type { WatchedKeys } from '../../../protocols/cluster/index.js'
 import type { Removal } from '../../../protocols/kv/index.js'
 import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import type { KvMachine } from '../replicas/kv-machine.js'
+import { WatchedSearch } from './watched-search.js'
+import type { Round } from './watched-search.js'
 
 /** One round reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
+/** What a record with a key of 16 bytes adds to `expiryBytes`. */
+const USUAL_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 16
 /**
  * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
  * it.
@@ -25,13 +37,6 @@ interface ExpiryCursor {
   hasBacklog: boolean
 }
 
-/** Reads that find dead records, and the function that turns their results into removals. */
-export interface Round {
-  readonly reads: readonly BucketRead[]
-  /** @throws {DecodeError} */
-  removals(results: readonly BucketResult[]): Removal[]
-}
-
 /**
  * Finds the records of one partition that have ended, or belong to a database that was cleared. It holds one cursor for
  * each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
@@ -42,10 +47,17 @@ export class DeadRecords {
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
   /** Where the old generations of a bucket's database are read on. */
   readonly #cleared = new Map<string, Uint8Array>()
-  #roundCount = 0
+  readonly #watched: WatchedSearch
+  /** The kinds of rounds, in the order in which they are tried. */
+  readonly #kinds: Array<(countMax: number) => Round | undefined> = [
+    (countMax) => this.#endedRound(countMax),
+    (countMax) => this.#clearedRound(countMax),
+    (countMax) => this.watchedRound(countMax)
+  ]
 
   constructor(machine: KvMachine) {
     this.#machine = machine
+    this.#watched = new WatchedSearch(machine)
   }
 
   /**
@@ -61,9 +73,7 @@ export class DeadRecords {
       cursor.dueMs = Math.min(cursor.dueMs, expiresAtMs)
     }
     newExpiries.clear()
-    const due = counts.entries.buckets
-      .map(({ bucket }) => bucket)
-      .filter((bucket) => this.#cursor(bucket).dueMs <= timeMs)
+    const due = counts.entries.buckets.map(({ bucket }) => bucket).filter((bucket) => this.#isDue(bucket, timeMs))
     return due.sort((left, right) => this.#cursor(left).dueMs - this.#cursor(right).dueMs)
   }
 
@@ -77,53 +87,74 @@ export class DeadRecords {
   }
 
   /**
-   * The next round of at most `countMax` removals, or undefined if nothing is dead. Ended and cleared keys take turns,
-   * so that neither starves.
+   * The next round of at most `countMax` removals, or undefined if nothing is dead. Expired, cleared and watched keys
+   * take turns, so that none starves.
    */
   round(countMax: number): Round | undefined {
-    if (this.#roundCount++ % 2 === 0) return this.#endedRound(countMax) ?? this.#clearedRound(countMax)
-    return this.#clearedRound(countMax) ?? this.#endedRound(countMax)
+    for (const [at, kind] of this.#kinds.entries()) {
+      const round = kind(countMax)
+      if (round === undefined) continue
+      this.#kinds.push(...this.#kinds.splice(at, 1))
+      return round
+    }
+    return undefined
+  }
+
+  /** Has later rounds look at these keys, in the buckets in which something is due by this time. */
+  searchWatched(watched: readonly WatchedKeys[], timeMs: number): void {
+    const due = [...this.#expiries].filter(([, { dueMs }]) => dueMs <= timeMs)
+    this.#watched.begin(watched, new Set(due.map(([bucket]) => bucket)))
+  }
+
+  /** `round`, for watched keys only. */
+  watchedRound(countMax: number): Round | undefined {
+    return this.#watched.round(countMax, (bucket) => this.#isDue(bucket, this.#machine.counts.timeMs))
+  }
+
+  #isDue(bucket: Bucket, timeMs: number): boolean {
+    return this.#machine.counts.expiryBytesIn(bucket) > 0 && this.#cursor(bucket).dueMs <= timeMs
   }
 
   #endedRound(countMax: number): Round | undefined {
-    const { timeMs } = this.#machine.counts
+    const { counts } = this.#machine
+    const { timeMs } = counts
     const due = this.dueBuckets(timeMs)
-    if (due[0] === undefined) return undefined
-    // Each bucket costs a seek, which takes as long as many removals. So a bucket that is known to have much gets a
-    // round of its own.
-    const buckets = due.slice(0, this.#cursor(due[0]).hasBacklog ? 1 : Math.min(ROUND_BUCKETS_MAX, countMax))
-    // One record more than the bucket's share tells when the bucket is due again.
-    const share = Math.floor(countMax / buckets.length) + 1
-    const reads = buckets.map((bucket) => ({
-      bucket,
-      from: this.#cursor(bucket).from,
-      to: EXPIRY_ORDER_END,
-      reverse: false,
-      countMax: share,
-      bytesMax: ROUND_BYTES_MAX / buckets.length
-    }))
+    if (due.length === 0) return undefined
+    const share = Math.ceil(countMax / Math.min(ROUND_BUCKETS_MAX, due.length))
+    const reads: BucketRead[] = []
+    let left = countMax
+    for (const bucket of due) {
+      if (left === 0 || reads.length === ROUND_BUCKETS_MAX) break
+      const { from, hasBacklog } = this.#cursor(bucket)
+      // Each bucket costs a seek, which takes as long as many removals. So one that is known to have much is read
+      // whole.
+      const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / USUAL_ORDER_BYTES) : share)
+      left -= count
+      const bytesMax = (ROUND_BYTES_MAX * count) / countMax
+      // One record more tells when the bucket is due again.
+      reads.push({ bucket, from, to: EXPIRY_ORDER_END, reverse: false, countMax: count + 1, bytesMax })
+    }
     return {
       reads,
       removals: (results) => {
         const removals: Removal[] = []
         let bytes = 0
         for (const [at, { records, rest }] of results.entries()) {
-          const bucket = buckets[at] as Bucket
+          const { bucket } = reads[at] as BucketRead
           const cursor = this.#cursor(bucket)
-          const isStopped = records.some(({ key, stored }) => {
+          const stop = records.find(({ key, stored }) => {
             const parsed = parseRecordKey(key)
             if (parsed.kind !== 'expiry') return false
-            cursor.from = Uint8Array.from(key)
             cursor.dueMs = parsed.expiresAtMs
             if (parsed.expiresAtMs > timeMs || removals.length === countMax || bytes >= ROUND_BYTES_MAX) return true
-            bytes += parsed.record.length + stored.value.reduce((size, byte) => size * 0x100 + byte, 0)
+            bytes += parsed.record.length + orderedValueBytes(stored.value)
             removals.push({ bucket, record: parsed.record })
             return false
           })
-          cursor.hasBacklog = cursor.dueMs <= timeMs && (isStopped || rest !== undefined)
-          if (isStopped) continue
-          cursor.from = rest?.from ?? EXPIRY_ORDER_END
-          if (rest === undefined) cursor.dueMs = Infinity
+          const from = stop?.key ?? rest?.from
+          cursor.from = from === undefined ? EXPIRY_ORDER_END : Uint8Array.from(from)
+          if (from === undefined) cursor.dueMs = Infinity
+          cursor.hasBacklog = cursor.dueMs <= timeMs
         }
         return removals
       }

@@ -7,7 +7,8 @@ import type { BucketResult, RangeOutcome } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { UnreadableRecord } from '../replicas/stored-values.js'
 import { DeadRecords } from './dead-records.js'
-import type { Round } from './dead-records.js'
+import type { WatchedKeysQuestion } from './watched-keys.js'
+import type { Round } from './watched-search.js'
 
 /** How often a master looks whether something has ended, in ms. */
 const LOOK_EVERY_MS = 1000
@@ -18,22 +19,15 @@ const LOOK_EVERY_MS = 1000
 const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
 const STEP_EVERY_MS = 10
-/** How many of a node's partitions have a round under way at once. */
+/** How many of a node's partitions read for a round at once. */
 const ROUNDS_MAX = 8
+/** The rounds under way remove at most this many records together. More would only make clients wait longer. */
+const UNDER_WAY_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
 /**
- * How many records all rounds under way may remove while clients write. Each replica has to apply them before the
- * writes that follow.
+ * After each look, a partition may remove this many records, and this many watched keys, without waiting for spare
+ * time. So the few keys that usually expire are on time under any load.
  */
-const BUSY_REMOVALS_MAX = 128
-/**
- * While clients write, a partition rests after a round for this many times as long as the round took, but at most for
- * `REST_MS_MAX`. So removals take a small share of the processors however slow those are. It does not rest while it
- * grows, so that it keeps up with clients that write expiring keys.
- */
-const REST_FACTOR = 10
-const REST_MS_MAX = 400
-/** Clients count as writing for this many ms after their last write. */
-const QUIET_AFTER_MS = 1000
+const PROMPT_COUNTS = { any: 16, watched: 64 } as const
 /**
  * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
  * Removals then stop giving way.
@@ -49,9 +43,10 @@ interface Job {
   isReading: boolean
   /** The index of the job's newest entry. The next round begins once it is applied. */
   lastIndex: number
-  /** When its newest round began. Undefined once that round is over. */
-  beganMs: number | undefined
-  restsUntilMs: number
+  /** At most how many records its newest round removes. */
+  countMax: number
+  /** The kinds of rounds that it may still begin without waiting for spare time. */
+  readonly prompt: Set<keyof typeof PROMPT_COUNTS>
   /** The last look at which the job had just become active or had not grown, and the partition's records then. */
   progress: Progress
 }
@@ -74,14 +69,17 @@ const progressOf = (
 /**
  * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs
  * the time wherever something is due, which makes those keys invisible all at once. Then it logs their names, round by
- * round, and also those of cleared databases' keys. It also removes the idle sessions of members without copies.
+ * round in the time that clients leave, and also those of cleared databases' keys. It also removes the idle sessions of
+ * members without copies.
  */
 export class Reaper {
   readonly #node: ClusterContext
+  readonly #watched: WatchedKeysQuestion
   #jobs = new Map<RequestQueue, Job>()
   /** The jobs that may have something to remove, in the order in which they get their next round. */
   readonly #active = new Set<Job>()
   #lookAtMs = 0
+  #askAtMs = 0
   #forgetAtMs = 0
   /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
   #newestMs = new Map<RequestQueue, number>()
@@ -89,8 +87,9 @@ export class Reaper {
   /** The reading of a test's clock for which all that was due has been logged. Undefined without such a clock. */
   #lookedAtTestTimeMs: number | undefined
 
-  constructor(node: ClusterContext) {
+  constructor(node: ClusterContext, watched: WatchedKeysQuestion) {
     this.#node = node
+    this.#watched = watched
   }
 
   /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
@@ -127,6 +126,7 @@ export class Reaper {
     this.#lookedAtTestTimeMs = this.#node.time.testTimeMs
     const before = this.#jobs
     this.#jobs = new Map()
+    const behind: Job[] = []
     for (const queue of this.#node.replicas.queues.all()) {
       const { machine, replica } = queue
       if ((machine.counts.expiryBytes === 0 && machine.counts.clearedCount === 0) || !mayRemove(queue)) continue
@@ -140,37 +140,69 @@ export class Reaper {
         (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
       if (!isDue && machine.counts.clearedCount === 0) continue
       if (!this.#active.has(job) || !hasGrown(job)) job.progress = progressOf(queue, nowMs)
+      if (isDue && this.#active.has(job) && machine.isWatched) behind.push(job)
       this.#active.add(job)
+      job.prompt.add('any')
       // A master without a quorum gets no new entry every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
       else if (isDue) this.#lookedAtTestTimeMs = undefined
     }
+    if (behind.length > 0 && nowMs >= this.#askAtMs) this.#searchWatched(behind, nowMs)
+  }
+
+  /** Watchers would wait for their `expired` behind all that these jobs have not finished since the last look. */
+  #searchWatched(jobs: readonly Job[], nowMs: number): void {
+    this.#askAtMs = nowMs + LOOK_EVERY_MS
+    this.#watched.ask(nowMs, (watched) => {
+      for (const job of jobs.filter(isCurrent)) {
+        job.dead.searchWatched(watched, job.queue.timeMs)
+        job.prompt.add('watched')
+      }
+    })
   }
 
   #step(nowMs: number): void {
     this.#stepAtMs = nowMs + STEP_EVERY_MS
     for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
-    const ready = [...this.#active].filter((job) => !isUnderWay(job) && !job.queue.replica.holdsWrites(nowMs))
-    const rounds = Math.min(ROUNDS_MAX, this.#active.size)
-    const isQuiet = nowMs >= this.#node.replicas.queues.lastWriteMs + QUIET_AFTER_MS
-    let reading = [...this.#active].filter(({ isReading }) => isReading).length
-    for (const job of ready) {
-      if (job.beganMs !== undefined)
-        job.restsUntilMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - job.beganMs))
-      job.beganMs = undefined
-      const givesWay = !isQuiet && nowMs < job.progress.atMs + PATIENCE_MS
-      if ((givesWay && nowMs < job.restsUntilMs && !hasGrown(job)) || reading++ >= ROUNDS_MAX) continue
-      this.#begin(job, Math.floor((givesWay ? BUSY_REMOVALS_MAX : ENTRY_REMOVAL_COUNT_MAX) / rounds))
+    const { spareTime } = this.#node.replicas.queues
+    const underWay = [...this.#active].filter(isUnderWay)
+    let readingCount = underWay.filter(({ isReading }) => isReading).length
+    let underWayCount = underWay.reduce((sum, { countMax }) => sum + countMax, 0)
+    let freeCount = spareTime.freeKeyCount(nowMs)
+    for (const job of [...this.#active]) {
+      if (readingCount >= ROUNDS_MAX) return
+      if (isUnderWay(job) || job.queue.replica.holdsWrites(nowMs)) continue
+      const isOverdue = nowMs >= job.progress.atMs + PATIENCE_MS
+      // A partition that grows does not rest, so that it keeps up with clients that write expiring keys.
+      const allowed = isOverdue ? Infinity : hasGrown(job) ? spareTime.keyCountMax - underWayCount : freeCount
+      const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, UNDER_WAY_COUNT_MAX - underWayCount))
+      if (!this.#begin(job, spareCount)) continue
+      readingCount++
+      if (spareCount === 0) continue
+      spareTime.begin(spareCount, nowMs, () => !isUnderWay(job))
+      freeCount -= spareCount
+      underWayCount += spareCount
     }
   }
 
-  #begin(job: Job, countMax: number): void {
-    const round = job.dead.round(countMax)
+  /** @returns whether a round has begun */
+  #begin(job: Job, spareCount: number): boolean {
+    job.countMax = Math.max(spareCount, PROMPT_COUNTS.watched)
+    let round = job.prompt.delete('watched') ? job.dead.watchedRound(job.countMax) : undefined
+    if (round === undefined) {
+      job.countMax = Math.max(spareCount, job.prompt.delete('any') ? PROMPT_COUNTS.any : 0)
+      if (job.countMax === 0) return false
+      round = job.dead.round(job.countMax)
+    }
     this.#active.delete(job)
-    if (round === undefined) return
+    if (round === undefined) return false
     this.#active.add(job) // behind the others
+    this.#read(job, round)
+    return true
+  }
+
+  #read(job: Job, round: Round): void {
     job.isReading = true
-    job.beganMs = this.#node.turn.nowMs
     this.#node.ranges.read(
       () => (isCurrent(job) ? round.reads.map((read) => ({ ...read, givesDamage: true })) : []),
       (outcome) => {
@@ -245,12 +277,13 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
     },
     machine
   } = queue
-  const idle = { isReading: false, lastIndex: 0, beganMs: undefined, restsUntilMs: 0 }
+  const idle = { isReading: false, lastIndex: 0, countMax: 0 }
   return {
     queue,
     term,
     sliceVersion: machine.sliceVersion,
     dead: new DeadRecords(machine),
+    prompt: new Set(),
     progress: progressOf(queue, nowMs),
     ...idle
   }

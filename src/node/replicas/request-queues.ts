@@ -27,8 +27,6 @@ export class RequestQueues implements RequestQueueOwner {
   fitness: Fitness = 'fit'
   readBudgetBytes: number
   wantsTurn = false
-  /** When clients' writes were last proposed here. */
-  lastWriteMs = -Infinity
   readonly spareTime = new SpareTime()
   readonly largeWrites: LargeWrites
   readonly services: QueueServices
@@ -110,7 +108,6 @@ export class RequestQueues implements RequestQueueOwner {
       const hasWrites = submitsWrites && queue.writesWaiting > 0
       if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
       if (hasWrites) {
-        this.lastWriteMs = nowMs
         queue.submitWrites(nowMs)
         this.#delay.proposed(queue.replica)
       }

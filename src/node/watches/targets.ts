@@ -103,6 +103,13 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
     }
   }
 
+  /** Each key and prefix once. */
+  *targets(): Generator<Omit<Target, 'bucket'>> {
+    for (const kind of ['prefix', 'key'] as const)
+      for (const [database, index] of this.#databases)
+        for (const text of index[kind].keys()) yield { database, kind, text }
+  }
+
   /** The items with a target in this database. */
   inDatabase(database: number): Iterable<Item> {
     return this.#databases.get(database)?.items ?? []

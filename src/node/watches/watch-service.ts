@@ -4,6 +4,7 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
 import { refuseCall, storeApiOf } from '../../ports/index.js'
 import type { DiskUse, StoreCall } from '../../ports/index.js'
+import type { OwnWatches } from '../operations/watched-keys.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
@@ -21,7 +22,7 @@ export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
  * Connects this module to the rest of the node: the history that it keeps for all nodes, and the watches of its own
  * clients.
  */
-export class WatchService implements ChangeListener {
+export class WatchService implements ChangeListener, OwnWatches {
   readonly #node: ClusterContext
   readonly #locations: ReplicaLocations
   readonly #gateway: Gateway
@@ -86,6 +87,10 @@ export class WatchService implements ChangeListener {
 
   get diskUse(): DiskUse {
     return this.#history.diskUse
+  }
+
+  targets(): ReturnType<Watches['targets']> {
+    return this.#watches.targets()
   }
 
   wantsChanges(range: BucketRange): boolean {

@@ -14,6 +14,7 @@ import type { Scope, Timeline } from './position.js'
 import { PresentState } from './present-state.js'
 import type { Pulls } from './pulls.js'
 import { Parcel } from './reader-queue.js'
+import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 import type { WatchOwner } from './watch.js'
 import { WatchList } from './watch-list.js'
@@ -80,6 +81,11 @@ export class Watches implements LiveFeedOwner, WatchOwner {
 
   get count(): number {
     return this.#list.size
+  }
+
+  /** What the live watches are about. */
+  targets(): Iterable<Omit<Target, 'bucket'>> {
+    return this.#feed.index.targets()
   }
 
   get nextDeadlineMs(): number {

@@ -1,0 +1,83 @@
+import { Prng } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
+import { WATCHED_BYTES_MAX, WATCHED_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { WatchedKeys } from '../../../protocols/cluster/index.js'
+import type { Calls } from '../calls/calls.js'
+import { MembersQuestion } from '../calls/members-question.js'
+import { idsFrom } from '../calls/open-calls.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+
+/** How long the replies are awaited, in ms. */
+const WAIT_MS_MAX = 300
+/** A master looks at this many keys and prefixes of all members together. */
+const COUNT_MAX = 4 * WATCHED_COUNT_MAX
+
+/** The watches of this node's clients. `WatchService` implements this interface. */
+export interface OwnWatches {
+  /** Each key or prefix once. `text` has one character for each byte. */
+  targets(): Iterable<{ readonly database: number; readonly kind: 'key' | 'prefix'; readonly text: string }>
+}
+
+/**
+ * Asks the connected members which keys and prefixes their clients watch, and answers when they ask. Only a master that
+ * is behind with its removals asks, so watches cost nothing here otherwise.
+ */
+export class WatchedKeysQuestion {
+  readonly #node: ClusterContext
+  readonly #watches: OwnWatches
+  readonly #question: MembersQuestion<'watched'>
+
+  constructor(node: ClusterContext, calls: Calls, watches: OwnWatches) {
+    this.#node = node
+    this.#watches = watches
+    this.#question = new MembersQuestion(node, calls, 'watched', {
+      from: 'members',
+      cost: 'own',
+      nextId: idsFrom(new Prng(`${node.options.seed}/watched`).uint32() + 1),
+      everyMs: Infinity,
+      pace: 'at-once',
+      answer: (_request, _from, reply) => {
+        reply({ watched: this.#own() })
+      }
+    })
+  }
+
+  /** @param done called once, with each key or prefix once. It may be called before this returns */
+  ask(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
+    const { cluster } = this.#node
+    const found = new Map<string, WatchedKeys>()
+    const add = (watched: readonly WatchedKeys[]): void => {
+      for (const each of watched) if (found.size < COUNT_MAX) found.set(nameOf(each), each)
+    }
+    add(this.#own())
+    const awaited = new Set<MemberId>()
+    this.#question.ask(
+      {
+        deadlineMs: nowMs + WAIT_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const peer of cluster.connectedPeers) {
+            const member = cluster.memberOf(peer)
+            if (member !== undefined && send(member, {})) awaited.add(member)
+          }
+        },
+        take: (_member, { watched }) => add(watched),
+        end: () => done([...found.values()])
+      },
+      nowMs
+    )
+  }
+
+  #own(): WatchedKeys[] {
+    const watched: WatchedKeys[] = []
+    let bytes = 0
+    for (const { database, kind, text } of this.#watches.targets()) {
+      if (watched.length === WATCHED_COUNT_MAX || (bytes += text.length) > WATCHED_BYTES_MAX) break
+      watched.push({ database, isPrefix: kind === 'prefix', key: Buffer.from(text, 'latin1') })
+    }
+    return watched
+  }
+}
+
+export const nameOf = ({ database, isPrefix, key }: WatchedKeys): string =>
+  `${database} ${isPrefix} ${Buffer.from(key).toString('latin1')}`
