@@ -24,6 +24,7 @@ const SLOW: readonly string[] = [
   'node/coordinator-limits.',
   'node/many-large-values.',
   'node/map-watch.',
+  'node/mass-expiry.',
   'node/newcomer.',
   'node/other-clusters.',
   'node/repair/clusters.',

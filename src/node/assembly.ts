@@ -21,6 +21,7 @@ import type { SurveySource } from './status/survey.js'
 import { Surveys } from './status/survey.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
+import { ExpiryReader } from './operations/expiry-reader.js'
 import { HeldExports } from './operations/held-exports.js'
 import { ListingCache } from './operations/listing-cache.js'
 import { Listings } from './operations/listings.js'
@@ -213,6 +214,7 @@ export class NodeParts implements StoreContext {
       this.listings,
       this.exportCalls.fetching,
       this.scrubber,
+      new ExpiryReader(this),
       new Reaper(this, new WatchedKeysQuestion(this, this.calls, this.watches))
     ])
   }

@@ -19,6 +19,8 @@ export interface ReplicaMeasurement {
   readonly role: ReplicaRole
   readonly term: number
   readonly keyCount: number
+  /** Keys that have expired or were cleared, and are not removed yet. They are not in `keyCount`. */
+  readonly deadKeyCount: number
   readonly storedBytes: number
   /** Entries that are committed, but not applied here. */
   readonly unappliedEntries: number

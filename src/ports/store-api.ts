@@ -146,8 +146,8 @@ export type ClearRequest =
 export type ClearAnswer = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
 
 /**
- * Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. In
- * database 0 it is an estimate after a split, and while the keys of a clear are being removed.
+ * A key is counted for at most 2 s after it has expired (`docs/reference/data-model.md`, "Expiry"). `sizeBytes` counts
+ * keys and values. In database 0 it is an estimate after a split, and while the keys of a clear are being removed.
  */
 export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 

@@ -353,8 +353,14 @@ suite('a scan', ({ test }) => {
     }
     await world.run(1100)
     await transact(world, 'a', [{ op: 'get', key: bytes('k2999') }], { database: 1 })
-    const counted = await count(world, 'a', 1)
-    expect.is(counted.kind === 'count' && counted.keyCount, 3002)
+    expect.is(
+      world
+        .node('a')
+        .driver?.measurements()
+        .replicas()
+        .reduce((sum, each) => sum + each.keyCount + each.deadKeyCount, 0),
+      3002
+    )
     for (const order of ['bytes', 'any'] as const) {
       ;[readCount, delayUs] = [0, 0]
       expect.equal(await pages(world, { database: 1, order, limit: 2 }), [['a', 'z']])

@@ -20,8 +20,15 @@ const queueOf = (world: World, name: string): RequestQueue =>
   [...(world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues.all()][0]!
 const masterOf = (world: World): string =>
   world.running().find(({ name }) => queueOf(world, name).replica.isMaster)?.name ?? ''
+/** The keys on each node's disk. */
 const keyCounts = (world: World): number[] =>
-  world.running().map(({ driver }) => driver?.partitions().reduce((sum, { keyCount = 0 }) => sum + keyCount, 0) ?? 0)
+  world.running().map(
+    ({ driver }) =>
+      driver
+        ?.measurements()
+        .replicas()
+        .reduce((sum, each) => sum + each.keyCount + each.deadKeyCount, 0) ?? 0
+  )
 const commitIndexes = (world: World): string =>
   JSON.stringify(
     world
@@ -186,26 +193,20 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })
 
-  for (const [what, newTtlMs, leftMin, leftMax] of [
-    ['slowly while clients write', undefined, 4000, 6500],
-    ['as quickly as clients write more of them', 1, 0, 16_000]
-  ] as const) {
-    test(`many ended keys leave the disk ${what}`, async () => {
-      const world = await grown('paced', 'a', 1)
-      let count = 0
-      const write = (): unknown =>
-        transact(
-          world,
-          'a',
-          Array.from({ length: 100 }, () => set(`{tag}${count++}`, '', newTtlMs ?? 1000))
-        )
-      while (count < 7000) await write()
-      for (const endMs = world.nowMs + (newTtlMs === undefined ? 3000 : 4000); world.nowMs < endMs; await world.run(15))
-        await (newTtlMs === undefined ? world.set('a', 'lasting', '') : write())
-      const [left = NaN] = keyCounts(world)
-      expect.ok(left >= leftMin && left <= leftMax, `${left} of ${count} keys are left`)
-    })
-  }
+  test('many ended keys leave the disk as quickly as clients write more of them', async () => {
+    const world = await grown('paced', 'a', 1)
+    let count = 0
+    const write = (): unknown =>
+      transact(
+        world,
+        'a',
+        Array.from({ length: 100 }, () => set(`{tag}${count++}`, '', 1))
+      )
+    while (count < 7000) await write()
+    for (const endMs = world.nowMs + 4000; world.nowMs < endMs; await world.run(15)) await write()
+    const [left = NaN] = keyCounts(world)
+    expect.ok(left <= 16_000, `${left} of ${count} keys are left`)
+  })
 
   test('cleared keys leave the disk of a partition in which no key ends', async () => {
     const world = await grown('only cleared', 'a', 1)

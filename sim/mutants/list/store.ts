@@ -32,6 +32,18 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'renewed-key-counted-as-expired',
+    area: 'store',
+    about: 'A key that is renewed, deleted or removed stays among those that expire in its old second.',
+    breaks: 'store-answers: a count includes every key that can be read',
+    file: 'src/core/kv/records.ts',
+    find: 'if (before?.expiresAtMs !== undefined) expired.count(',
+    replace: 'if (before?.expiresAtMs === -1) expired.count(',
+    scenario: 'store-expiry',
+    scenarioKind: 'store=expiry',
+    seedsMax: 20
+  },
+  {
     id: 'master-logs-its-own-clock',
     area: 'store',
     about: "A node goes by its own wall clock, not by the median of the members' clocks.",

@@ -92,7 +92,7 @@ export function checkScan({ model, floors, report, totals }: Evidence, { request
 
 /**
  * A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is
- * exactly one of its states.
+ * one of its states. Keys that have expired, and are not removed yet, may be left out.
  */
 export function checkCount({ model, floors, report, totals }: Evidence, call: CountCall): void {
   const { request: database, answer, calledUs, returnedUs } = call
@@ -106,10 +106,10 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
     const steps = new Set(
       timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
     )
-    return [...steps].map((step) => countAt(timelines, step))
+    return [...steps].map((step) => ({ least: countAt(timelines, step, false), most: countAt(timelines, step, true) }))
   })
   const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number =>
-    states.reduce((total, each) => total + end(...each.map((state) => state[field])), 0)
+    states.reduce((total, each) => total + end(...each.flatMap(({ least, most }) => [least[field], most[field]])), 0)
   // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountAnswer`).
   const dividedUs = [
     ...model.reslicedUs,
@@ -122,7 +122,9 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
   const ranges = fields.map((field) => ({ field, min: sum(field, Math.min), max: sum(field, Math.max) }))
   const isRight =
     states.length === 1
-      ? states[0]?.some((state) => fields.every((field) => state[field] === answer[field]))
+      ? states[0]?.some(({ least, most }) =>
+          fields.every((field) => answer[field] >= least[field] && answer[field] <= most[field])
+        )
       : ranges.every(({ field, min, max }) => answer[field] >= min && answer[field] <= max)
   if (isRight !== true)
     report('store-answers', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
@@ -131,11 +133,12 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
 
 function countAt(
   timelines: readonly Timeline[],
-  step: number
+  step: number,
+  withExpired: boolean
 ): { readonly keyCount: number; readonly sizeBytes: number } {
   const sizes = timelines.flatMap((timeline) => {
     const item = timeline.at(step)
-    return item === undefined ? [] : timeline.key.length + item.value.length
+    return item === undefined || (item.isEnded && !withExpired) ? [] : timeline.key.length + item.value.length
   })
   return { keyCount: sizes.length, sizeBytes: sizes.reduce((sum, size) => sum + size, 0) }
 }

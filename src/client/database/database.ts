@@ -304,7 +304,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     for await (const page of this.#pages(options, false)) for (const { key } of page) yield this.#view.decodeKey(key)
   }
 
-  /** The number of keys in this database. Keys that have just expired count until they are removed from the disks. */
+  /** The number of keys in this database. A key counts for at most 2 s after it has expired. */
   count(options?: CallOptions): Promise<number> {
     const { handle, database } = this.#view
     return this.#call(() => {

@@ -1,13 +1,9 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
 import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice } from '../../base/index.js'
+import { ExpiredKeys } from './expired-keys.js'
+import type { Amount } from './types.js'
 
 type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
-
-/** A number of keys, and the bytes of these keys and their values. */
-export interface Amount {
-  readonly keyCount: number
-  readonly sizeBytes: number
-}
 
 /** Database 0 has an entry for each bucket, and every other database has one. */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
@@ -17,7 +13,7 @@ export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'ca
 
 /**
  * What a partition knows about its records without reading them: its buckets, how many keys and bytes each database has
- * in them, the databases' generations, and the logged time. All of it is replicated state.
+ * in them, the databases' generations, and the logged time. All of it but `expired` is replicated state.
  */
 export class Counts {
   /** The logged time, in ms since 1970. It never falls. */
@@ -25,6 +21,8 @@ export class Counts {
   /** Commands that began up to this time are refused, because their sessions may be forgotten. It never falls. */
   forgottenMs: number
   readonly first: Bucket
+  /** Has to be told of every client's key that enters or leaves the order by expiry. */
+  readonly expired: ExpiredKeys = new ExpiredKeys(this)
   /** Number of keys in each bucket, from the first bucket on. */
   readonly #keyCounts: number[]
   #keyCount: number
@@ -59,6 +57,7 @@ export class Counts {
     for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
       this.countOthers(bucket, expiryBytes, idempotencyBytes)
     this.#sorted = undefined
+    this.expired.reset()
   }
 
   get last(): Bucket {
@@ -68,6 +67,11 @@ export class Counts {
   /** All keys on the disk, also those that have ended or were cleared. */
   get keyCount(): number {
     return this.#keyCount
+  }
+
+  /** The keys that clients can read, as far as `expired` knows. */
+  get liveKeyCount(): number {
+    return Math.max(0, this.#keyCount - this.#clearedCount - this.expired.keyCount)
   }
 
   get sizeBytes(): number {
@@ -238,6 +242,15 @@ export class Counts {
     return { keyCount, sizeBytes: Math.round(sizeBytes) }
   }
 
+  /** `amountOf` without the keys that `expired` knows of. That knows no buckets, so it needs all of the database's. */
+  liveAmountOf(database: number, buckets: BucketRange): Amount {
+    const all = this.amountOf(database, buckets)
+    if (database === 0 && (buckets.first > this.first || buckets.last < this.last)) return all
+    const expired = this.expired.amountOf(database)
+    const keyCount = Math.max(0, all.keyCount - expired.keyCount)
+    return { keyCount, sizeBytes: keyCount === 0 ? 0 : Math.max(0, all.sizeBytes - expired.sizeBytes) }
+  }
+
   /**
    * Begins a new generation wherever the database has keys in these buckets, all of which the partition must have.
    * @returns how many keys each database had, if it had any
@@ -262,6 +275,8 @@ export class Counts {
       entry.keyCount = entry.sizeBytes = 0
       entry.generation++
     }
+    for (const database of cleared.keys()) this.expired.cleared(database)
+    if (cleared.has(0) && (first > this.first || last < this.last)) this.expired.reset()
     return cleared
   }
 
@@ -289,6 +304,7 @@ export class Counts {
     const keyCounts = this.#keyCounts.splice(at - this.first)
     this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
+    this.expired.reset()
     const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets }
     return new Counts({ range, keyCounts, sizeBytes, catalog }).slice
   }

@@ -3,8 +3,9 @@
  * that are applied but not in the database yet are kept in memory, in the `ValueOverlay`.
  */
 export type { AppliedBlock } from './applied-block.js'
-export { Counts, type Amount } from './counts.js'
+export { Counts } from './counts.js'
 export type { Evaluation } from './evaluation.js'
+export type { OrderPart } from './expired-keys.js'
 export { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, recordKeyOf, repeatedResult, type Repeatable } from './idempotency.js'
 export { ValueOverlay, type OverlayObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
@@ -30,6 +31,7 @@ export { SEQUENCE_MAX, type Session } from './session.js'
 export { IDEMPOTENCY_BYTES_MAX, KvState, type AppliedCommands, type KvBoot } from './state.js'
 export {
   SESSION_LIMITS,
+  type Amount,
   type AppliedCommand,
   type AppliedResult,
   type KvChange,

@@ -138,8 +138,9 @@ export class Records {
     if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
     this.#count(place, before, after)
     block.add(at, place.generation, after?.expiresAtMs)
-    if (after?.expiresAtMs !== undefined)
-      this.#counts.countOthers(place.bucket, RECORD_OVERHEAD_BYTES + expiryOrderBytes(place.record), 0)
+    if (after?.expiresAtMs === undefined) return
+    this.#counts.countOthers(place.bucket, RECORD_OVERHEAD_BYTES + expiryOrderBytes(place.record), 0)
+    this.#counts.expired.count(place.bucket, place.record, after.expiresAtMs, 1, after.value.length)
   }
 
   #count(
@@ -185,6 +186,9 @@ export class Records {
   ): void {
     this.writes.push({ bucket, key: record, text, value: after })
     if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
+    const { expired } = this.#counts
+    if (after?.expiresAtMs !== undefined) expired.count(bucket, record, after.expiresAtMs, 1, after.value.length)
+    if (before?.expiresAtMs !== undefined) expired.count(bucket, record, before.expiresAtMs, -1, valueBytesOf(before))
     // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
     if (after?.expiresAtMs !== undefined) {
       this.#order(

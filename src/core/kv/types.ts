@@ -19,6 +19,12 @@ export interface ValueReader {
  */
 export type SizeReader = (text: string) => number | undefined
 
+/** A number of keys, and the bytes of these keys and their values. */
+export interface Amount {
+  readonly keyCount: number
+  readonly sizeBytes: number
+}
+
 /** One change of a record; an undefined `value` deletes it. */
 export interface KvWrite {
   readonly bucket: Bucket

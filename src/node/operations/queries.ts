@@ -63,7 +63,7 @@ export class Queries {
       result: {
         kind: 'count',
         last: toBucket(Math.min(buckets.last, counts.last)),
-        ...counts.amountOf(database, buckets)
+        ...counts.liveAmountOf(database, buckets)
       },
       ageMsMax
     })

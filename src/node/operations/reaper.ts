@@ -3,7 +3,8 @@ import { encodeCommandEntry, ENTRY_REMOVAL_COUNT_MAX } from '../../../protocols/
 import type { Removal } from '../../../protocols/kv/index.js'
 import { DiskError, sessionKeptMsOf } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { BucketResult, RangeOutcome } from '../persistence/range-reader.js'
+import type { BucketRead, BucketResult, RangeOutcome } from '../persistence/range-reader.js'
+import type { Replica } from '../replicas/replica.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { UnreadableRecord } from '../replicas/stored-values.js'
 import { DeadRecords } from './dead-records.js'
@@ -221,9 +222,7 @@ export class Reaper {
       return
     }
     try {
-      for (const [at, { bucket }] of round.reads.entries())
-        for (const { key, damage, isHole } of outcome.results[at]?.records ?? [])
-          if (damage !== undefined && isHole !== true) replica.repairs.found(bucket, key, damage.reason, 'read')
+      reportDamage(replica, round.reads, outcome.results)
       const dead = round.removals(outcome.results)
       const removals = dead.filter((removal) => hasHead(job.queue, removal))
       if (removals.length > 0) this.#propose(job, removals, this.#node.turn.nowMs)
@@ -253,6 +252,13 @@ export class Reaper {
     this.#active.delete(job)
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
   }
+}
+
+/** Has the damaged records among these results repaired. */
+export function reportDamage(replica: Replica, reads: readonly BucketRead[], results: readonly BucketResult[]): void {
+  for (const [at, { bucket }] of reads.entries())
+    for (const { key, damage, isHole } of results[at]?.records ?? [])
+      if (damage !== undefined && isHole !== true) replica.repairs.found(bucket, key, damage.reason, 'read')
 }
 
 /**

@@ -53,7 +53,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
     if (queue === undefined) continue
     const {
       replica,
-      machine: { keyCount, storedBytes }
+      machine: { counts, storedBytes }
     } = queue
     const { term, commitIndex, appliedIndex, followers } = replica.group
     const voters = followers.filter(({ isLearner }) => !isLearner)
@@ -61,7 +61,8 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
       partition,
       role: roleOf(replica),
       term,
-      keyCount,
+      keyCount: counts.liveKeyCount,
+      deadKeyCount: counts.keyCount - counts.liveKeyCount,
       storedBytes,
       unappliedEntries: Math.max(0, commitIndex - appliedIndex),
       // A new master knows nothing of a slave that has not answered yet, and would report the whole log as its lag.

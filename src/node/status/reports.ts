@@ -229,7 +229,7 @@ export function partitionReports({ cluster, peerManager, replicas, gateway, reba
       commitIndex: replica.group.commitIndex,
       appliedIndex: replica.group.appliedIndex,
       revision: machine.revision,
-      keyCount: machine.keyCount
+      keyCount: machine.counts.liveKeyCount
     }
   })
 }

@@ -33,7 +33,7 @@ export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnsw
         commitIndex,
         appliedIndex,
         revision: queue.machine.revision,
-        keyCount: queue.machine.keyCount
+        keyCount: queue.machine.counts.liveKeyCount
       })
     }
     const report = wantsReported ? view.rebalancer.reports.of(partition) : undefined

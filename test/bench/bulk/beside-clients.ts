@@ -64,7 +64,10 @@ async function latencyBesideImport(subject: GoKeyDbSubject, input: Input): Promi
 /** Counts the keys that leave the masters' disks, from the moment at which all expire. */
 async function removalRate(subject: GoKeyDbSubject, input: Input): Promise<Measured> {
   const keyCount = Math.min(EXPIRING_KEY_COUNT_MAX, input.keyCount)
-  const stored = async (): Promise<number> => (await subject.metric('gokeydb_keys{role="master"}')) ?? NaN
+  // An older build counts expired keys among the others, and lacks the second metric.
+  const stored = async (): Promise<number> =>
+    ((await subject.metric('gokeydb_keys{role="master"}')) ?? NaN) +
+    ((await subject.metric('gokeydb_keys_to_remove{role="master"}')) ?? 0)
   // A tenth as many keys that stay tell how long the writing takes. They also warm up, so the estimate is generous.
   const beganMs = Date.now()
   await fill(subject.base, 'lasting', Math.ceil(keyCount / 10), beganMs + DAY_MS)

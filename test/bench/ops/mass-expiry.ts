@@ -1,4 +1,4 @@
-import { eventually, json, temporaryDirectory } from '../../process/processes.js'
+import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { httpContender } from '../contender.js'
 import { VALUE_BYTES } from '../load.js'
@@ -59,6 +59,13 @@ export async function fill(base: string, name: string, keyCount: number, expires
   )
 }
 
+/** The keys on a node's disk, with those that have expired. */
+async function storedKeyCount(base: string): Promise<number> {
+  const page = await (await fetch(`${base}/metrics`)).text()
+  const found = page.matchAll(/^gokeydb_keys(?:_to_remove)?\{.*\} (\d+)$/gm)
+  return [...found].reduce((sum, [, count]) => sum + Number(count), 0)
+}
+
 /**
  * Sets at a fixed rate, just before and just after the moment at which all keys end.
  * @param endAfterSeconds when the keys end, from the first write on @throws {Error} if that leaves no time for the
@@ -69,7 +76,7 @@ export async function measureMassExpiry(keyCount: number, endAfterSeconds: numbe
   const system = await startGoKeyDb(directory)
   const contender = httpContender(system, VALUE_BYTES, directory)
   const memoryMib = (): number => Math.max(...system.pids.map(anonymousMib))
-  const count = async (): Promise<number> => ((await json(system.set.base, '/v1/databases/0')) as { keys: number }).keys
+  const count = (): Promise<number> => storedKeyCount(system.set.base)
   try {
     await contender.preload()
     const endMs = Date.now() + endAfterSeconds * 1000

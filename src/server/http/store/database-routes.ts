@@ -61,7 +61,7 @@ export const databaseRoutes = [
     fields: { db: s.described(s.database, 'The database.', 0), timeout, consistency },
     answers: {
       200: jsonAnswer(
-        'Keys that have ended count until they are removed from the disk.',
+        'A key counts for at most 2 s after it has expired.',
         s.object({ db: s.database, keys: s.whole(), bytes: s.whole('Of keys and values.') })
       )
     },

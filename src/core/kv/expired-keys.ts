@@ -1,0 +1,228 @@
+import { DecodeError } from '../../base/index.js'
+import type { Bucket, BucketRange, Catalog } from '../../base/index.js'
+import { expiryRecordKey, orderedValueBytes, parseRecordKey } from './record-keys.js'
+import type { Amount, StoredValue } from './types.js'
+
+/** A partition counts this many seconds, of all its databases together, for each bucket that it has. */
+const SECONDS_PER_BUCKET = 64
+/** The order by expiry is read this many ms before keys expire. Seconds within twice this time are never dropped. */
+const AHEAD_MS = 60_000
+
+const NOTHING: Amount = { keyCount: 0, sizeBytes: 0 }
+const NO_RECORD = new Uint8Array(0)
+
+/** What is known about the partition. `Counts` implements this interface. */
+interface Partition extends BucketRange {
+  /** The logged time. */
+  readonly timeMs: number
+  readonly entries: Pick<Catalog, 'buckets'>
+  generation(bucket: Bucket, database: number): number
+}
+
+/** A place in a bucket's order by expiry. */
+interface Place {
+  readonly expiresAtMs: number
+  readonly record: Uint8Array
+}
+
+/** A record that has got an expiry (`keyCount` 1), or has lost it (-1). */
+interface Change extends Place {
+  readonly bucket: Bucket
+  readonly keyCount: number
+  readonly valueBytes: number
+}
+
+interface Sum {
+  keyCount: number
+  sizeBytes: number
+}
+
+interface Database {
+  /** By the first whole second since 1970 at which the keys are gone. */
+  readonly seconds: Map<number, Sum>
+  /** The sum of `seconds` up to `upToSecond`. */
+  readonly past: Sum
+  upToSecond: number
+}
+
+/** What was found in one bucket's order by expiry. `rest` is undefined if that was read to its end. */
+export interface OrderPart {
+  readonly bucket: Bucket
+  readonly records: ReadonlyArray<{ readonly key: Uint8Array; readonly stored: StoredValue }>
+  readonly rest: Uint8Array | undefined
+}
+
+/**
+ * Counts a partition's keys by the second in which they expire, so that counts can leave out those that have expired
+ * and are not removed yet. This is not replicated, and decides no result of a command.
+ *
+ * Each bucket's order by expiry has a place before which all keys are counted, and from which on none is. Writes before
+ * that place change the counts. The place moves on when the owner reads the order, and back when there are too many
+ * seconds. So this class may know too few expired keys, but never too many.
+ */
+export class ExpiredKeys {
+  readonly #counts: Partition
+  readonly #databases = new Map<number, Database>()
+  /** A bucket without a place is counted whole. */
+  readonly #places = new Map<Bucket, Place>()
+  #secondCount = 0
+  /** The number of seconds that the last `#shorten` had to leave. */
+  #keptCount = 0
+  /** The time up to which the order was last asked for. */
+  #wantedMs = 0
+  /** While the order is being read: the changes since then that were not counted. */
+  #meanwhile: Change[] | undefined
+
+  constructor(counts: Partition) {
+    this.#counts = counts
+  }
+
+  /** Forgets all. To be called when the buckets, or the keys in them, change in another way than by `count`. */
+  reset(): void {
+    this.#databases.clear()
+    this.#places.clear()
+    this.#secondCount = this.#keptCount = 0
+    this.#meanwhile = undefined
+    for (const { bucket } of this.#counts.entries.buckets)
+      this.#places.set(bucket, { expiresAtMs: 0, record: NO_RECORD })
+  }
+
+  /** The database has begun a new generation in all the partition's buckets that had keys of it. */
+  cleared(database: number): void {
+    this.#secondCount -= this.#databases.get(database)?.seconds.size ?? 0
+    this.#databases.delete(database)
+  }
+
+  /** The keys that had expired by the last whole second of the logged time. */
+  amountOf(database: number): Amount {
+    const found = this.#databases.get(database)
+    if (found === undefined) return NOTHING
+    const { seconds, past } = found
+    const upToSecond = Math.floor(this.#counts.timeMs / 1000)
+    if (upToSecond > found.upToSecond)
+      for (const [second, { keyCount, sizeBytes }] of seconds)
+        if (second > found.upToSecond && second <= upToSecond) add(past, keyCount, sizeBytes)
+    found.upToSecond = upToSecond
+    return past
+  }
+
+  /** The same, in all databases. */
+  get keyCount(): number {
+    let keyCount = 0
+    for (const database of this.#databases.keys()) keyCount += this.amountOf(database).keyCount
+    return keyCount
+  }
+
+  /**
+   * Counts a record that enters the order by expiry, or leaves it.
+   * @param keyCount 1 or -1
+   */
+  count(bucket: Bucket, record: Uint8Array, expiresAtMs: number, keyCount: number, valueBytes: number): void {
+    this.#count({ bucket, record, expiresAtMs, keyCount, valueBytes })
+    this.#shorten()
+  }
+
+  #count(change: Change): void {
+    const place = this.#places.get(change.bucket)
+    if (place === undefined || isBefore(change, place)) this.#add(change)
+    else this.#meanwhile?.push(change)
+  }
+
+  #add({ bucket, record, expiresAtMs, keyCount, valueBytes }: Change): void {
+    const parsed = parseRecordKey(record)
+    if (parsed.kind !== 'value' || parsed.generation !== this.#counts.generation(bucket, parsed.database)) return
+    let database = this.#databases.get(parsed.database)
+    if (database === undefined)
+      this.#databases.set(parsed.database, (database = { seconds: new Map(), past: { ...NOTHING }, upToSecond: 0 }))
+    const second = Math.ceil(expiresAtMs / 1000)
+    let sum = database.seconds.get(second)
+    if (sum === undefined) {
+      database.seconds.set(second, (sum = { ...NOTHING }))
+      this.#secondCount++
+    }
+    const sizeBytes = keyCount * (parsed.key.length + valueBytes)
+    add(sum, keyCount, sizeBytes)
+    if (second <= database.upToSecond) add(database.past, keyCount, sizeBytes)
+    if (sum.keyCount <= 0) this.#drop(parsed.database, database, second)
+  }
+
+  #drop(number: number, { seconds, past, upToSecond }: Database, second: number): void {
+    const { keyCount, sizeBytes } = seconds.get(second) as Sum
+    if (second <= upToSecond) add(past, -keyCount, -sizeBytes)
+    seconds.delete(second)
+    this.#secondCount--
+    if (seconds.size === 0) this.#databases.delete(number)
+  }
+
+  /** Drops the later half of the seconds if there are too many. They are read when their time comes. */
+  #shorten(): void {
+    const { first, last, timeMs } = this.#counts
+    if (this.#secondCount <= Math.max(SECONDS_PER_BUCKET * (last - first + 1), 2 * this.#keptCount)) return
+    const all = Float64Array.from([...this.#databases.values()].flatMap(({ seconds }) => [...seconds.keys()])).sort()
+    const soonSecond = Math.ceil((Math.max(timeMs + AHEAD_MS, this.#wantedMs) + AHEAD_MS) / 1000)
+    const lastSecond = Math.max(all[all.length >> 1] as number, soonSecond)
+    for (const [number, database] of this.#databases)
+      for (const second of database.seconds.keys()) if (second > lastSecond) this.#drop(number, database, second)
+    this.#keptCount = this.#secondCount
+    this.#meanwhile = undefined
+    const end = { expiresAtMs: 1000 * lastSecond + 1, record: NO_RECORD }
+    for (let bucket = first; bucket <= last; bucket++) {
+      const place = this.#places.get(bucket)
+      if (place === undefined || isBefore(end, place)) this.#places.set(bucket, end)
+    }
+  }
+
+  /**
+   * Where the order by expiry has to be read on, the most urgent first.
+   * @param timeMs the time by the clock
+   */
+  unread(timeMs: number): Array<{ readonly bucket: Bucket; readonly from: Uint8Array }> {
+    this.#wantedMs = timeMs + AHEAD_MS
+    return [...this.#places]
+      .filter(([, { expiresAtMs }]) => expiresAtMs <= this.#wantedMs)
+      .sort(([, left], [, right]) => left.expiresAtMs - right.expiresAtMs)
+      .map(([bucket, { expiresAtMs, record }]) => ({ bucket, from: expiryRecordKey(expiresAtMs, record) }))
+  }
+
+  /**
+   * To be called at the moment whose state is read from the places that `unread` names.
+   * @returns takes what was found, and has to be called even if that is nothing. It throws {DecodeError}
+   */
+  beginReading(): (parts: readonly OrderPart[]) => void {
+    const meanwhile: Change[] = (this.#meanwhile = [])
+    return (parts) => {
+      if (this.#meanwhile !== meanwhile) return
+      this.#meanwhile = undefined
+      // All is parsed first, so that a damaged key changes nothing.
+      const parsed = parts.map(({ bucket, records, rest }) => ({
+        bucket,
+        found: records.map(({ key, stored }): Change => {
+          const { expiresAtMs, record } = placeOf(key)
+          return { bucket, expiresAtMs, record, keyCount: 1, valueBytes: orderedValueBytes(stored.value) }
+        }),
+        place: rest === undefined ? undefined : placeOf(Uint8Array.from(rest))
+      }))
+      for (const { bucket, found, place } of parsed) {
+        for (const change of found) this.#add(change)
+        if (place === undefined) this.#places.delete(bucket)
+        else this.#places.set(bucket, place)
+      }
+      for (const change of meanwhile) this.#count(change)
+      this.#shorten()
+    }
+  }
+}
+
+function add(sum: Sum, keyCount: number, sizeBytes: number): void {
+  sum.keyCount += keyCount
+  sum.sizeBytes += sizeBytes
+}
+
+const isBefore = (left: Place, right: Place): boolean =>
+  (left.expiresAtMs - right.expiresAtMs || Buffer.compare(left.record, right.record)) < 0
+
+function placeOf(key: Uint8Array): Place {
+  const parsed = parseRecordKey(key)
+  if (parsed.kind !== 'expiry') throw new DecodeError('the order by expiry has a record of another kind')
+  return parsed
+}

@@ -1,0 +1,102 @@
+import { DecodeError } from '../../base/index.js'
+import { EXPIRY_ORDER_END } from '../../core/kv/index.js'
+import type { OrderPart } from '../../core/kv/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import { reportDamage } from './reaper.js'
+
+/** How often the replicas are looked at, and how long the reader rests after a read, in ms. */
+const LOOK_EVERY_MS = 1000
+const REST_MS = 10
+/** One job reads this many records, or under load this many for each key of a step of bulk work. */
+const RECORD_COUNT_MAX = 4096
+const RECORDS_PER_KEY = 4
+/** A bucket's seek is worth this many records. */
+const BUCKET_RECORD_COUNT_MIN = 64
+const JOB_BYTES_MAX = 1024 * 1024
+
+/**
+ * Reads the order by expiry for the replicas whose `ExpiredKeys` lack what is going to expire soon: after a restart, a
+ * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
+ */
+export class ExpiryReader {
+  readonly #node: ClusterContext
+  /** The replicas that may have something to read, in the order of their turns. */
+  readonly #waiting = new Set<RequestQueue>()
+  #lookAtMs = 0
+  /** Infinity during a job. */
+  #readAtMs = 0
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+  }
+
+  /** The turns that membership and heartbeats cause are enough for the looks. */
+  get nextDeadlineMs(): number {
+    return this.#waiting.size === 0 ? Infinity : this.#readAtMs
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#lookAtMs) {
+      this.#lookAtMs = nowMs + LOOK_EVERY_MS
+      for (const queue of this.#node.replicas.queues.all())
+        if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
+    }
+    if (nowMs < this.nextDeadlineMs) return
+    for (const queue of this.#waiting) {
+      this.#waiting.delete(queue)
+      if (this.#plan(queue).length > 0) return this.#read(queue)
+    }
+  }
+
+  #plan(queue: RequestQueue): BucketRead[] {
+    const { queues } = this.#node.replicas
+    if (queues.get(queue.machine.partition) !== queue || !queue.replica.serves) return []
+    const count = Math.min(RECORD_COUNT_MAX, RECORDS_PER_KEY * queues.spareTime.keyCountMax)
+    const unread = queue.machine.counts.expired.unread(queue.timeMs).slice(0, count / BUCKET_RECORD_COUNT_MIN)
+    return unread.map(({ bucket, from }) => ({
+      bucket,
+      from,
+      to: EXPIRY_ORDER_END,
+      reverse: false,
+      countMax: Math.floor(count / unread.length),
+      bytesMax: JOB_BYTES_MAX / unread.length,
+      givesDamage: true
+    }))
+  }
+
+  #read(queue: RequestQueue): void {
+    this.#readAtMs = Infinity
+    let reads: readonly BucketRead[] = []
+    let take = (_parts: readonly OrderPart[]): void => {}
+    this.#node.ranges.read(
+      () => {
+        take = queue.machine.counts.expired.beginReading()
+        return (reads = this.#plan(queue))
+      },
+      (outcome) => {
+        this.#readAtMs = this.#node.turn.nowMs + REST_MS
+        // The next look tries again.
+        if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
+          take([])
+          if (outcome.kind === 'failed' && outcome.isDamage && queue.replica.serves)
+            queue.replica.readFailed(outcome.reason)
+          return
+        }
+        reportDamage(queue.replica, reads, outcome.results)
+        try {
+          take(reads.flatMap(({ bucket }, at) => partOf(bucket, outcome.results[at] as BucketResult)))
+          this.#waiting.add(queue)
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error
+          queue.replica.readFailed(error.message)
+        }
+      }
+    )
+  }
+}
+
+/** Nothing if the disk has left the read out. */
+const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): OrderPart[] =>
+  rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

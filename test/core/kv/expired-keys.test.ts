@@ -1,0 +1,92 @@
+import { emptySlice, Prng, toBucket, toRevision } from '../../../src/base/index.js'
+import { EXPIRY_ORDER_END, hasEnded, isValueRecord, KvState, parseRecordKey } from '../../../src/core/kv/index.js'
+import type { KvWrite, OrderPart } from '../../../src/core/kv/index.js'
+import type { CommandEntry, LoggedWrite, Operation } from '../../../protocols/kv/index.js'
+import { expect, suite } from '../../harness.js'
+import { from, key } from './harness.js'
+
+const BUCKET = toBucket(0)
+const ALL = { first: BUCKET, last: BUCKET }
+const boot = { revision: toRevision(0), sessions: [], bucketOf: () => BUCKET }
+
+/** A partition of one bucket, with its records in a map. */
+class Store {
+  readonly records = new Map<string, KvWrite>()
+  state = new KvState({ ...boot, slice: emptySlice(ALL) })
+  timeMs = 1_000_000
+  #sequence = 0
+
+  apply(entry: Partial<CommandEntry>): void {
+    const read = (_bucket: unknown, _key: unknown, text: string): KvWrite['value'] => this.records.get(text)?.value
+    for (const write of this.state.apply({ origins: [], timeMs: this.timeMs, ...entry }, read).writes) {
+      if (write.value === undefined) this.records.delete(write.text)
+      else this.records.set(write.text, write)
+    }
+  }
+
+  write(write: LoggedWrite): void {
+    this.apply({ origins: [from([{ sequence: this.#sequence++, write }])] })
+  }
+
+  /** Reads a few records of the order by expiry. @returns delivers them, or undefined if nothing has to be read */
+  read(countMax: number): (() => void) | undefined {
+    const { expired } = this.state.counts
+    const [place] = expired.unread(this.timeMs)
+    if (place === undefined) return undefined
+    const all = [...this.records.values()]
+      .filter((each) => Buffer.compare(each.key, place.from) >= 0 && Buffer.compare(each.key, EXPIRY_ORDER_END) < 0)
+      .sort((left, right) => Buffer.compare(left.key, right.key))
+    const records = all.slice(0, countMax).map((each) => ({ key: each.key, stored: each.value! }))
+    const part: OrderPart = { bucket: BUCKET, records, rest: all[countMax]?.key }
+    const take = expired.beginReading()
+    return () => take([part])
+  }
+
+  /** The keys of a database that had not expired at the last whole second. */
+  live(database: number): { keyCount: number; sizeBytes: number } {
+    const sizes = [...this.records.values()].flatMap(({ key: record, value }) => {
+      const parsed = isValueRecord(record) ? parseRecordKey(record) : undefined
+      if (parsed?.kind !== 'value' || parsed.database !== database) return []
+      if (parsed.generation !== this.state.counts.generation(BUCKET, database)) return []
+      return hasEnded(value!, this.timeMs - (this.timeMs % 1000)) ? [] : parsed.key.length + value!.value.length
+    })
+    return { keyCount: sizes.length, sizeBytes: sizes.reduce((sum, size) => sum + size, 0) }
+  }
+}
+
+suite('the count of expired keys', ({ test }) => {
+  test('is never too high, and exact once the order is read, through renewals, clears, restarts and many seconds', () => {
+    const random = new Prng('expired keys')
+    const below = (count: number): number => random.uint32() % count
+    const store = new Store()
+    let deliver: (() => void) | undefined
+    let [exactCount, readCount] = [0, 0]
+    for (let step = 1; step <= 3000; step++) {
+      const [database, name, choice] = [below(2), key(`k${below(200)}`), below(1000)]
+      const expiry = { kind: 'after', ms: 1 + below(below(3) === 0 ? 20_000 : 2_000_000) } as const
+      const operation: Operation =
+        choice < 700
+          ? { op: 'set', key: name, value: key('v'.repeat(below(9))), expiry }
+          : choice < 850
+            ? { op: 'expire', key: name, expiry }
+            : { op: choice < 920 ? 'persist' : 'delete', key: name }
+      store.timeMs += below(1500)
+      store.write({
+        op: 'transaction',
+        transaction: { database, checks: [], onFailure: 'abort', operations: [operation] }
+      })
+      if (step % 900 === 0) store.write({ op: 'clear', database: 1, buckets: ALL })
+      if (step % 400 === 0) store.state = new KvState({ ...boot, slice: store.state.slice })
+      if (step % 7 === 0) store.apply({ removals: [{ bucket: BUCKET, record: name }] })
+      if (step % 5 !== 0) continue
+      deliver?.()
+      deliver = store.read(30)
+      if (deliver === undefined) exactCount++
+      else readCount++
+      const [counted, live] = [store.state.counts.liveAmountOf(database, ALL), store.live(database)]
+      if (deliver === undefined) expect.equal(counted, live, `step ${step}`)
+      else expect.ok(counted.keyCount >= live.keyCount, `step ${step}`)
+    }
+    expect.ok(exactCount > 300 && readCount > 50, `${exactCount} exact counts, ${readCount} reads`)
+  })
+})
