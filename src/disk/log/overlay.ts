@@ -17,18 +17,19 @@ type KeptRecord = Uint8Array | readonly DiskOperation[]
  * (`docs/internals/measured.md`, "What survives a young collection").
  */
 class Layer {
-  /** The records that are not in the index yet. */
+  /** The records that no reader has needed yet. */
   readonly #records: KeptRecord[] = []
+  /**
+   * The changes of bulk records, by `groupOf` their keys, and all later ones of those groups. A read indexes only the
+   * group of its key, so the keys of an import usually reach the database without being indexed.
+   */
+  readonly #groups = new Map<number, DiskOperation[]>()
   readonly #decoded: DiskOperation[] = []
+  /** For each key, the place of its newest change that has left the records and groups. */
   #index: Map<string, number> | undefined
 
   add(record: KeptRecord): void {
     this.#records.push(record)
-  }
-
-  /** For each key, the place of its newest change. */
-  get index(): ReadonlyMap<string, number> {
-    return this.#indexWith(this.#records.length)
   }
 
   /**
@@ -37,36 +38,68 @@ class Layer {
    */
   get changes(): DiskOperation[] {
     const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
-    const index = this.#indexWith(bulk < 0 ? this.#records.length : bulk)
-    const changes = [...index.values()].map((place) => this.at(place))
-    for (const record of this.#records) for (const operation of operationsOf(record)) changes.push(operation)
+    this.#open(bulk < 0 ? this.#records.length : bulk)
+    const changes = [...(this.#index?.values() ?? [])].map((place) => this.#at(place))
+    for (const record of [...this.#groups.values(), ...this.#records])
+      for (const operation of operationsOf(record)) changes.push(operation)
     return changes
   }
 
-  #indexWith(recordCount: number): ReadonlyMap<string, number> {
-    const index = (this.#index ??= new Map<string, number>())
-    if (recordCount === 0) return index
-    for (const record of this.#records.splice(0, recordCount)) {
-      for (const operation of operationsOf(record)) index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
-    }
-    return index
+  /** Moves the changes of the first records to the index or to their groups. */
+  #open(recordCount: number): void {
+    if (recordCount === 0) return
+    const groups = this.#groups
+    for (const record of this.#records.splice(0, recordCount))
+      for (const operation of operationsOf(record)) {
+        const group = groups.size === 0 ? undefined : groups.get(groupOf(operation.key))
+        if (group !== undefined) group.push(operation)
+        else if (record instanceof Uint8Array) this.#enter(operation)
+        else groups.set(groupOf(operation.key), [operation])
+      }
   }
 
-  at(place: number): DiskOperation {
+  #enter(operation: DiskOperation): void {
+    this.#index ??= new Map()
+    this.#index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
+  }
+
+  #enterGroup(group: number): void {
+    for (const operation of this.#groups.get(group) ?? []) this.#enter(operation)
+    this.#groups.delete(group)
+  }
+
+  #at(place: number): DiskOperation {
     return this.#decoded[place] as DiskOperation
   }
 
-  get(text: string): DiskOperation | undefined {
-    const place = this.index.get(text)
-    return place === undefined ? undefined : this.at(place)
+  get(key: Uint8Array, text: string): DiskOperation | undefined {
+    this.#open(this.#records.length)
+    if (this.#groups.size > 0) this.#enterGroup(groupOf(key))
+    const place = this.#index?.get(text)
+    return place === undefined ? undefined : this.#at(place)
+  }
+
+  /** Adds the newest change of each key in the range to `changes`. */
+  copyTo(changes: Map<string, DiskOperation>, range: KeyRange | undefined): void {
+    const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
+    this.#open(this.#records.length)
+    for (const group of this.#groups.keys())
+      if (range === undefined || (group >= groupOf(range.from) && group <= groupOf(range.to))) this.#enterGroup(group)
+    this.#index?.forEach((place, text) => {
+      if (text >= from && text < to) changes.set(text, this.#at(place))
+    })
   }
 
   /** A layer that was merely dropped would keep its changes alive until a full garbage collection. */
   clear(): void {
     this.#records.length = this.#decoded.length = 0
+    this.#groups.clear()
     this.#index = undefined
   }
 }
+
+/** A key's first three bytes, which for a client's key are its side and bucket. */
+const groupOf = (key: Uint8Array): number => ((key[0] ?? 0) << 16) | ((key[1] ?? 0) << 8) | (key[2] ?? 0)
 
 const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
   record instanceof Uint8Array ? decodeOperations(record) : record
@@ -98,7 +131,7 @@ export class Overlay {
 
   get(key: Uint8Array): DiskOperation | undefined {
     const text = keyText(key)
-    return this.#waiting.get(text) ?? this.#taken.get(text)
+    return this.#waiting.get(key, text) ?? this.#taken.get(key, text)
   }
 
   /** The changes for a checkpoint. They can be read here until `release`. */
@@ -115,12 +148,8 @@ export class Overlay {
 
   /** @param range only these keys will be read; default: all */
   freeze(range?: KeyRange): FrozenOverlay {
-    const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
     const changes = new Map<string, DiskOperation>()
-    for (const layer of [this.#taken, this.#waiting])
-      layer.index.forEach((place, text) => {
-        if (text >= from && text < to) changes.set(text, layer.at(place))
-      })
+    for (const layer of [this.#taken, this.#waiting]) layer.copyTo(changes, range)
     return new FrozenOverlay(changes)
   }
 }

@@ -32,6 +32,16 @@ suite('the changes that wait for a checkpoint', ({ test }) => {
     expect.equal(newest(overlay), [put('a', '3'), remove('b')])
   })
 
+  test('keep their order when reads have indexed only a part of a bulk record', () => {
+    const [overlay, [a, b]] = [new Overlay(3), ['a', 'b'].map((key) => Buffer.from(key)) as [Buffer, Buffer]]
+    for (const record of [[put('b', '0')], [put('a', '1'), put('b', '1'), put('c', '1')], [remove('b')]])
+      overlay.add(record)
+    expect.equal(overlay.get(a), put('a', '1'))
+    expect.equal(overlay.freeze(range('c', 'd')).within(ALL), [put('c', '1')])
+    expect.equal(overlay.take(), [put('b', '0'), put('a', '1'), put('c', '1'), put('b', '1'), remove('b')])
+    expect.equal(overlay.get(b), remove('b'))
+  })
+
   test('are decoded only once', () => {
     const overlay = duringCheckpoint()
     expect.is(newest(overlay)[1], newest(overlay)[1])
