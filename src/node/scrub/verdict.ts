@@ -36,7 +36,8 @@ export function outcomesOf(member: MemberId, votes: Votes, voters: readonly Memb
     const cast = voters.map((voter) => votes.get(voter)?.[at]).filter(isHash)
     const majority = cast.find((hash) => 2 * cast.filter((other) => other === hash).length > voters.length)
     if (majority !== undefined) return own === majority ? OUTCOME.agreed : OUTCOME.outvoted
-    return own === MISCOUNTED || cast.some((hash) => hash !== own) ? OUTCOME.undecided : OUTCOME.uncompared
+    const hasMiscount = own === MISCOUNTED || voters.some((voter) => votes.get(voter)?.[at] === MISCOUNTED)
+    return hasMiscount || cast.some((hash) => hash !== own) ? OUTCOME.undecided : OUTCOME.uncompared
   })
 }
 

@@ -32,7 +32,7 @@ suite('the verdict on the first replica', ({ test }) => {
       ['a - ?', 3, 'uncompared'],
       ['a b ?', 3, 'undecided'],
       ['a b c', 3, 'undecided'],
-      ['a ! !', 3, 'uncompared'],
+      ['a ! !', 3, 'undecided'],
       ['! ! a', 3, 'undecided'],
       ['a b', 2, 'undecided'],
       ['b a a ? ?', 5, 'undecided'],
