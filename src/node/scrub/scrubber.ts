@@ -320,7 +320,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     if (outcome !== OUTCOME.outvoted && outcome !== OUTCOME.undecided) return false
     const isNews = !ledger.has(bucket, DIFFERS)
     const isOutvoted = outcome === OUTCOME.outvoted
-    ledger.set(bucket, isVerdict ? OUTVOTED | UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
+    // Only agreement ends `OUTVOTED`. A later comparison may be undecided just because one of the majority is away.
+    ledger.set(bucket, isVerdict ? UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
     const judgement = isOutvoted
       ? 'a majority of the copies agrees on something else'
       : 'no majority of the copies agrees'

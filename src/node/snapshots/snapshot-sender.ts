@@ -211,7 +211,14 @@ export class SnapshotSender {
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
     if (replica === undefined || clusterId === undefined) return
-    if (this.#scrubber.withholds(replica, to)) return replica.snapshotSent(to, false, turn.nowMs)
+    if (this.#scrubber.withholds(replica, to)) {
+      replica.snapshotSent(to, false, turn.nowMs)
+      // No comparison can name a source while a replica of the majority has no state.
+      replica.group.followers.some(
+        ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
+      )
+      return
+    }
     if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
       // `peer` is undefined if no node has joined under this member's name yet
       // Report a failure, so that the Raft group soon asks for the snapshot again.

@@ -24,15 +24,6 @@ suite('a scrub that is asked for', ({ test }) => {
     expect.is(valueOn(world, 'b', 'x'), 'good')
   })
 
-  test('does not end before the only good copy of a value was compared with the repaired ones', async () => {
-    const world = await filled('abc')
-    for (const name of 'ab') world.node(name).disk.corrupt(recordOn(world, name, 'x').key, 70)
-    const members = await scrub(world)
-    for (const name of 'ab') expect.is(valueOn(world, name, 'x'), 'good')
-    expect.is(members[0]?.progress?.findings[0]?.partition, 0)
-    for (const { progress } of members) expect.is(progress?.uncomparedCount, 0)
-  })
-
   for (const [role, value] of [
     ['slave', 'evil'],
     ['master', 'evil'],

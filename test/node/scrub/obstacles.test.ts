@@ -1,5 +1,7 @@
+import { DiskError } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { ask } from '../scaling-world.js'
+import { valueAt } from '../store-world.js'
 import { filled, findingsOf, forge, integrityOf, KEYS, nodeWith, recordOn, scrub, valueOn } from './scrub-world.js'
 
 suite('the background scrub', ({ test }) => {
@@ -27,6 +29,25 @@ suite('the background scrub', ({ test }) => {
     expect.is(valueOn(world, 'c', 'x'), 'good')
   })
 
+  test('keeps a master that is outvoted from refilling a slave', async () => {
+    const world = await filled('abc', 10_000)
+    const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
+    const [other = ''] = [...'abc'].filter((name) => name !== master && name !== slave)
+    await forge(world, master, 'x', 'evil')
+    expect.ok(await world.until(() => integrityOf(world, master).differences > 0, 20_000))
+    world.crash(other)
+    const { disk } = world.node(slave)
+    disk.failReads(new DiskError('read_failed', 'a read has failed'))
+    await valueAt(world, slave, 'never read', { consistency: 'local', timeoutMs: 100 })
+    disk.failReads(undefined)
+    await world.run(3000)
+    expect.is(nodeWith(world, 'master'), master)
+    world.start(other)
+    expect.ok(await world.until(() => integrityOf(world, master).differingBuckets === 0, 60_000))
+    await world.run(2000)
+    for (const name of 'abc') expect.is(valueOn(world, name, 'x'), 'good')
+  })
+
   test('finds no difference while keys change, and partitions split and merge', async () => {
     const world = await filled('abc', 300, 2)
     for (const partitions of [4, 1]) {
@@ -44,6 +65,24 @@ suite('the background scrub', ({ test }) => {
 })
 
 suite('a scrub that is asked for', ({ test }) => {
+  test('does not end before the only good copy of a value was compared with the repaired ones', async () => {
+    const world = await filled('abc')
+    // Many keys, so that the last pass has one, after which no other work is left.
+    const keys = Array.from({ length: 16 }, (_, at) => `key ${at}`)
+    for (const key of keys) await world.set('a', key, 'good')
+    await world.run(1500)
+    for (const key of keys) for (const name of 'ab') world.node(name).disk.corrupt(recordOn(world, name, key).key, 70)
+    for (const { disk } of world.running()) disk.flushFactor = 200 // so that the second comparison takes a while
+    // The members answer at different moments, so each answer has to hold by itself.
+    const members = await scrub(world, undefined, (answers) => {
+      for (const { name, progress } of answers)
+        if (progress?.leftCount === 0) expect.is(progress.uncomparedCount, 0, name)
+    })
+    for (const key of keys) for (const name of 'ab') expect.is(valueOn(world, name, key), 'good')
+    expect.is(members[0]?.progress?.findings[0]?.partition, 0)
+    for (const { progress } of members) expect.is(progress?.uncomparedCount, 0)
+  })
+
   test('overwrites nothing if each copy is wrong in another bucket', async () => {
     const world = await filled('abc')
     for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')

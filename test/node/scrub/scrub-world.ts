@@ -51,19 +51,28 @@ export async function forge(world: World, name: string, key: string, value: stri
 export const nodeWith = (world: World, role: 'master' | 'slave'): string =>
   world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)?.name ?? ''
 
-/** Does what `gokeydb scrub` does. @param meanwhile called after the first answer */
-export async function scrub(world: World, meanwhile?: () => void): Promise<readonly ScrubbedMember[]> {
+/**
+ * Does what `gokeydb scrub` does.
+ * @param meanwhile called after the first answer
+ * @param watch gets every answer, and they are asked for without a pause
+ */
+export async function scrub(
+  world: World,
+  meanwhile?: () => void,
+  watch?: (members: readonly ScrubbedMember[]) => void
+): Promise<readonly ScrubbedMember[]> {
   let run: number | undefined
-  for (let count = 0; count < 200; count++) {
+  for (let count = 0; count < (watch ? 20_000 : 200); count++) {
     let answer: ScrubAnswer | undefined
     world.running()[0]?.driver?.scrub(run, (given) => (answer = given))
     expect.ok(await world.until(() => answer !== undefined, 2000))
     expect.ok(answer?.kind === 'scrub')
+    watch?.(answer.members)
     if (answer.members.every((member) => member.answer === 'absent' || member.progress?.leftCount === 0))
       return answer.members
     if (run === undefined) meanwhile?.()
     run = answer.run
-    await world.run(250)
+    await world.run(watch ? 1 : 250)
   }
   throw new Error('the scrub does not end')
 }
