@@ -62,7 +62,9 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       next: `Those copies are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
     }
   }
-  const damaged = where('damaged')
+  const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
+  // Those report all their copies as damaged, and no repair will come.
+  const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unmended.includes(name)))
   if (damaged !== undefined) {
     yield {
       code: 'copies_damaged',
@@ -71,12 +73,11 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       next: `The data are fetched from other nodes. Until then, those copies do not count towards the failure tolerance, so stop no node ${GUIDE}.`
     }
   }
-  const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
   if (unmended.length > 0) {
     yield {
       code: 'records_damaged',
       severity: 'warning',
-      what: `${listed(unmended)} cannot repair some of ${agreeing(unmended, 'its', 'their')} own records, and may not start again.`,
+      what: `${listed(unmended)} cannot repair some of ${agreeing(unmended, 'its', 'their')} own records or files, and may not start again.`,
       next: `"gokeydb scrub" says which. Add a new node, and let the damaged one leave while it runs ${GUIDE}.`
     }
   }

@@ -196,10 +196,11 @@ export interface Disk {
    */
   reportDamageTo?(listener: (found: readonly Damage[]) => void): void
   /**
-   * Begins to verify, in the background, what no record's checksum covers, such as the index of the keys. The disk
-   * corrects what it finds, or stops the node.
+   * Verifies what no record's checksum covers, and corrects what it can. The check of the keys' index goes on after
+   * `done`, and stops the node if reads may be wrong.
+   * @param done called once, between turns, with the reason for which the next start would fail, if there is one
    */
-  verifyFiles?(): void
+  verifyFiles?(done: (problem: string | undefined) => void): void
   /**
    * The value, or undefined if the key is missing.
    * @throws {DiskError} if the read fails; a `DamageError` if only this value is affected

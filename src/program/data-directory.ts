@@ -72,6 +72,7 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     )
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
+    await disk.startChecks.keep(join(directory, IDENTITY_FILE))
     // Only until the first one is found, because the time for all of them grows with the data.
     await new Promise<void>((resolve) => {
       disk.findLostValues(resolve)

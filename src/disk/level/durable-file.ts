@@ -34,7 +34,7 @@ const isDirectory = (path: string): Promise<boolean> =>
   )
 
 /** Writes a small private file atomically: after a power failure it is either complete or absent. */
-export async function writeFileDurably(path: string, text: string): Promise<void> {
+export async function writeFileDurably(path: string, text: string | Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`
   const handle = await open(temporary, 'w', PRIVATE_FILE_MODE)
   try {

@@ -169,6 +169,12 @@ export class LevelDisk implements Disk {
     this.checkTables()
   }
 
+  /** Has LevelDB write what it has in memory to a table, and begin a new log. Does nothing if space is short. */
+  async renewLog(): Promise<void> {
+    const beyond = Buffer.concat([LAST_KEY, LAST_KEY]) // so that no table is compacted
+    if (this.freeSpace() === 'ample') await this.#database.compactRange(beyond, beyond)
+  }
+
   /** Begins to check all tables in the background, unless that is in progress. */
   checkTables(): void {
     const { tables } = this.#opened

@@ -19,6 +19,7 @@ import { damaged, toDiskError } from './disk-errors.js'
 import type { LevelDisk } from './level-disk.js'
 import { openLevelDisk } from './open-level-disk.js'
 import { SegmentDirectory } from './segment-directory.js'
+import { StartChecks } from './start-checks.js'
 
 const TICK_MS = 1000
 const SCAN_CHUNK_BYTES = 256 * 1024
@@ -57,6 +58,7 @@ export async function openNodeDisk(
 export class NodeDisk extends SegmentLog {
   /** Only to be written to after `finish`. */
   readonly database: LevelDisk
+  readonly startChecks: StartChecks
   readonly #files: SegmentDirectory
   readonly #overlayBytesMax: number
   readonly #acknowledged: Acknowledged
@@ -74,6 +76,7 @@ export class NodeDisk extends SegmentLog {
     super({ database, files, log, freshSalt: randomInt(1, 2 ** 32) }, options)
     this.#acknowledged = new Acknowledged(directory, this.progress)
     this.database = database
+    this.startChecks = new StartChecks(directory, this, log)
     this.#files = files
     this.#overlayBytesMax = options.overlayBytesMax
     this.#timer = setInterval(() => {
@@ -97,8 +100,9 @@ export class NodeDisk extends SegmentLog {
     super.clear(range, cleared, isAwaited)
   }
 
-  verifyFiles(): void {
+  verifyFiles(done: (problem: string | undefined) => void): void {
     this.database.checkTables()
+    void this.startChecks.run().then(done)
   }
 
   /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
@@ -169,6 +173,7 @@ export class NodeDisk extends SegmentLog {
     await new Promise((resolve) => {
       this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
     }) // if that fails, the log has it all
+    await this.startChecks.close()
     await this.#acknowledged.close()
     await this.#files.close()
     await this.database.close()

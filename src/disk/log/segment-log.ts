@@ -9,6 +9,7 @@ import type {
   FreeSpace,
   ReadView,
   KeyRange,
+  RangeEntry,
   RangeRead,
   SegmentFiles,
   ValueHead
@@ -18,8 +19,8 @@ import { attempt } from './errors.js'
 import { LostValues } from './lost-values.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { headOf, piecesOf } from './reference.js'
-import type { Position } from './reference.js'
+import { headOf, isExtent, piecesOf } from './reference.js'
+import type { Extent, Position } from './reference.js'
 import { loadedValue, LogReadView, storedValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
@@ -126,15 +127,41 @@ export class SegmentLog implements Disk {
 
   /**
    * Loads an entry of `LogReadView.storedRange` for a node's start. A value whose bytes in a segment are damaged is
-   * reported, and comes back empty. A damaged reference comes back as it is. No record is valid in either form.
+   * reported, and comes back empty, with the bytes that were found in `damage`. A damaged reference comes back as it
+   * is. No record is valid in either form.
    * @throws {DiskError} for other failures than damage
    */
-  loadOrReport({ key, value }: DiskEntry): DiskEntry {
+  loadOrReport({ key, value }: DiskEntry): RangeEntry {
     const loaded = attempt(() => loadedValue(this.#parts.files, key, value) as Uint8Array)
     if (!(loaded instanceof DiskError)) return { key, value: loaded }
     if (loaded.code !== 'corrupt') throw loaded
     this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })
-    return { key, value: attempt(() => piecesOf({ key, value })) instanceof DiskError ? value : UNREADABLE }
+    const bytes = this.remainsOf(key, value)
+    return bytes === undefined
+      ? { key, value }
+      : { key, value: UNREADABLE, damage: { key, reason: loaded.message, bytes } }
+  }
+
+  /** Why a start would refuse the newest segments, if it would. Begins a checkpoint then, which may make them old. */
+  replayProblem(): string | undefined {
+    const error = attempt(() => this.#writer.checkReplay())
+    if (!(error instanceof DiskError) || error.code !== 'corrupt') return undefined
+    this.#writer.checkpoint()
+    return error.message
+  }
+
+  /**
+   * A value without any check, with zeros for what cannot be read. Undefined if its reference is missing or damaged.
+   */
+  remainsOf(key: Uint8Array, value = storedValue(this.#writer.overlay, this.#parts.database, key)): Buffer | undefined {
+    const pieces = value && attempt(() => piecesOf({ key, value }))
+    if (!Array.isArray(pieces)) return undefined
+    const read = (extent: Extent): Buffer => {
+      const into = Buffer.alloc(extent.length)
+      attempt(() => this.#parts.files.read({ ...extent, into }))
+      return into
+    }
+    return Buffer.concat(pieces.map((piece) => (isExtent(piece) ? read(piece) : piece)))
   }
 
   /**

@@ -249,6 +249,19 @@ export class LogWriter {
     )
   }
 
+  /** @throws {DiskError} if a start would not find all that is durable */
+  checkReplay(): void {
+    const { checkpoint, end } = this.segments
+    let reached = checkpoint
+    if (!this.#hasBegun) return
+    for (const { next } of replay(this.#files, { ...checkpoint, salt: this.#salt })) reached = next
+    if (isBefore(reached, end))
+      throw new DiskError(
+        'corrupt',
+        `${this.#files.nameOf(reached.segment)} has no intact record at byte ${reached.offset}`
+      )
+  }
+
   /** Begins a checkpoint, unless one is in progress or the database has everything. */
   checkpoint(): void {
     const hasNews = this.overlay.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)

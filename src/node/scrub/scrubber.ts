@@ -77,6 +77,10 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   #ownWalk: OwnWalk | undefined
   /** What the last reading outside the buckets could not mend. */
   #ownDamage: string | undefined
+  /** The same for the reading under way. */
+  #newOwnDamage: string | undefined
+  #isVerifyingFiles = false
+  #fileProblem: string | undefined
   #lookAtMs = 0
   #isPlanDue = false
 
@@ -105,6 +109,11 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   /** Whether one of these buckets is among the `damagedBuckets` or `differingBuckets` of `health`. */
   hasFaultIn(buckets: BucketRange): boolean {
     return this.#ledger.having(DAMAGED | DIFFERS, buckets).length > 0
+  }
+
+  /** Whether the next start may fail, so that no copy here can be counted on. */
+  get hasOwnDamage(): boolean {
+    return this.#ownDamage !== undefined
   }
 
   /** Whether a master is outvoted, and so must not send its state to a member that has or can get a better one. */
@@ -212,7 +221,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   tick(nowMs: number): void {
     if (this.#node.replicas.map === undefined) return // the replicas have not started yet
     this.#passes.tick(nowMs)
-    if (this.#ownWalk?.isOpen === false) this.#endOwnWalk(this.#ownWalk)
+    if (this.#ownWalk?.isOpen === false && !this.#isVerifyingFiles) this.#endOwnWalk(this.#ownWalk)
     if (nowMs >= this.#lookAtMs) this.#look(nowMs)
     if (this.#isPlanDue) {
       this.#isPlanDue = false
@@ -234,8 +243,13 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       if (leftCount === waitingCount && nowMs >= this.#askedMs + JOIN_MS) this.#setHurry(undefined)
     }
     if (this.#ownWalk === undefined && this.#planner.isOld(OWN_RECORDS)) {
-      this.#ownDamage = undefined
-      this.#node.disk.verifyFiles?.()
+      this.#newOwnDamage = undefined
+      this.#isVerifyingFiles = this.#node.disk.verifyFiles !== undefined
+      this.#node.disk.verifyFiles?.((problem) => {
+        this.#isVerifyingFiles = false
+        this.#fileProblem = problem
+        this.#node.scheduler.requestTurn()
+      })
       this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
     }
     if (this.#pace.count > 0 || this.#pace.isHurried) this.#pace.hasClients = this.#host.hasClients(nowMs)
@@ -352,7 +366,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   ownDamaged(key: Uint8Array | undefined, reason: string): void {
     const isMended = key !== undefined && this.#host.mend(key, reason)
     if (isMended) this.#counts.rewritten++
-    else this.#ownDamage = reason
+    else this.#ownDamage = this.#newOwnDamage = reason
     this.#ledger.storeSoon()
     const state = isMended ? 'repaired' : 'open'
     this.#findings.add({ kind: 'damaged', state, bucket: undefined, record: undefined, reason })
@@ -362,6 +376,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
 
   #endOwnWalk({ beganMs }: OwnWalk): void {
     this.#ownWalk = undefined
+    if (this.#fileProblem !== undefined) this.ownDamaged(undefined, this.#fileProblem)
+    this.#ownDamage = this.#newOwnDamage
     this.#ledger.set(OWN_RECORDS, DAMAGED, this.#ownDamage === undefined ? 0 : DAMAGED)
     this.#ledger.read(OWN_RECORDS, beganMs)
   }

@@ -105,8 +105,8 @@ export class Integrity {
     const damaged = new Set(scrub.damagedBuckets)
     for (const { bucket } of lost) damaged.delete(bucket)
     for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
-    // A file of the disk is missing, and it may have had values of any bucket.
-    if (disk.hasUnreportedDamage === true)
+    // A file of the disk is missing, and it may have had values of any bucket. Or the node may not start again.
+    if (disk.hasUnreportedDamage === true || this.#scrubber.hasOwnDamage)
       for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
         if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)
     return { damaged, lost }

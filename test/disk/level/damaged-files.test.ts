@@ -162,3 +162,39 @@ suite('a wrong bit in a table of LevelDB', ({ test }) => {
     await disk.close()
   })
 })
+
+suite('damage to a file of an open disk that its next start would refuse', ({ test }) => {
+  const zeroHalf = (path: string): void => {
+    const bytes = readFileSync(path)
+    writeFileSync(path, bytes.fill(0, 0, bytes.findLastIndex((byte) => byte !== 0) >>> 1), { flag: 'r+' })
+  }
+  for (const [pattern, damage, outcome] of [
+    [/^db.*\.log$/, zeroHalf, 'healed'],
+    [/^db.*\.log$/, rmSync, 'healed'],
+    [/^format/, rmSync, 'healed'],
+    [/^identity/, zeroHalf, 'healed'],
+    [/^log.*1\.segment$/, zeroHalf, 'healed'],
+    [/^log.*1\.segment$/, rmSync, 'reported'],
+    [/MANIFEST/, zeroHalf, 'reported'],
+    [/CURRENT/, zeroHalf, 'reported']
+  ] as const)
+    test(`is ${outcome}: ${pattern.source}, ${damage.name}`, async () => {
+      const directory = temporaryDirectory()
+      const disk = await open(directory)
+      const identity = join(directory, 'identity.key')
+      writeFileSync(identity, 'the key')
+      await disk.startChecks.keep(identity)
+      for (let count = 0; count < 4; count++) await write(disk.database, put(`z${count}`, Buffer.alloc(30_000, 1)))
+      for (let count = 0; count < 4; count++) await write(disk, put('vote', `${count}`))
+      damage(join(directory, filesOf(directory).find((file) => pattern.test(file)) ?? 'none'))
+      const problem = await disk.startChecks.run()
+      const killed = copyOf(directory)
+      await disk.close()
+      expect.is(problem === undefined ? 'healed' : 'reported', outcome, problem)
+      if (problem !== undefined) return
+      const next = await open(killed)
+      const found = [text(next.get(Buffer.from('vote'))), readFileSync(identity, 'utf8'), await next.startChecks.run()]
+      await next.close()
+      expect.equal(found, ['3', 'the key', undefined])
+    })
+})

@@ -1,0 +1,110 @@
+import { readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { DecodeError } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import { describeCause, hasCode } from './disk-errors.js'
+import { writeFileDurably } from './durable-file.js'
+import { fileName, readManifest } from './manifest.js'
+import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
+import { checkReplayedLogs } from './replayed-logs.js'
+
+/** Files change while they are read, and a checkpoint may end a problem. So it must show this often, with pauses. */
+const TRY_COUNT = 4
+const PAUSE_MS = 200
+
+/** `NodeDisk` implements this interface. */
+interface CheckedDisk {
+  readonly database: { renewLog(): Promise<void> }
+  replayProblem(): string | undefined
+}
+
+const unlessMissing = (error: unknown): undefined => {
+  if (!hasCode(error, 'ENOENT')) throw error
+}
+
+/**
+ * Makes the checks of a start while the node runs, because a running node never reads these files again. What memory
+ * still has is written again (`DESIGN.md`, "When a file is damaged").
+ */
+export class StartChecks {
+  readonly #directory: string
+  readonly #disk: CheckedDisk
+  readonly #log: Logger
+  /** The contents of small files that never change, by path. */
+  readonly #kept = new Map<string, Buffer>()
+  #running: Promise<string | undefined> | undefined
+  #isClosed = false
+
+  constructor(directory: string, disk: CheckedDisk, log: Logger) {
+    this.#directory = directory
+    this.#disk = disk
+    this.#log = log
+  }
+
+  /** From now on, the file is written again if it differs from what it has now. @throws the system's error */
+  async keep(path: string): Promise<void> {
+    this.#kept.set(path, await readFile(path))
+  }
+
+  /** Never rejects. @returns why the next start would fail, or undefined if no reason was found */
+  run(): Promise<string | undefined> {
+    return (this.#running ??= this.#run()
+      .catch((error: unknown) => {
+        this.#log.warn('the files of the data directory cannot be checked now', { reason: describeCause(error) })
+        return undefined
+      })
+      .finally(() => {
+        this.#running = undefined
+      }))
+  }
+
+  async #run(): Promise<string | undefined> {
+    if (this.#isClosed) return undefined
+    // Always, because a log that lacks its end looks intact.
+    await this.#disk.database.renewLog()
+    let problem = await this.#problem()
+    for (let count = 1; problem !== undefined && count < TRY_COUNT; count++) {
+      await pause(PAUSE_MS)
+      problem = await this.#problem()
+    }
+    // Not after a problem, which may mean that the directory is another node's by now.
+    if (problem !== undefined || this.#isClosed) return problem
+    const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
+    if (!(await inspectDirectory(this.#directory)).hasFormat) {
+      await writeFormat(this.#directory)
+      rewritten('format.json')
+    }
+    for (const [path, contents] of this.#kept) {
+      if ((await readFile(path).catch(unlessMissing))?.equals(contents) === true) continue
+      await writeFileDurably(path, contents)
+      rewritten(path)
+    }
+    return undefined
+  }
+
+  async #problem(): Promise<string | undefined> {
+    const database = databaseDirectory(this.#directory)
+    try {
+      const manifest = await readManifest(database)
+      if (manifest === undefined) throw new DecodeError('CURRENT or the manifest is missing')
+      // Each opening names a log there.
+      if (manifest.logNumber === 0) throw new DecodeError('the manifest is damaged')
+      await checkReplayedLogs(this.#directory)
+      for (const [number, sizeBytes] of manifest.tables) {
+        const name = fileName(number, 'ldb')
+        if ((await stat(join(database, name)).catch(unlessMissing))?.size !== sizeBytes)
+          throw new DecodeError(`${name} is missing or cut`)
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      return `${database}: ${error.message}`
+    }
+    return this.#isClosed ? undefined : this.#disk.replayProblem()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#running
+  }
+}
