@@ -1,6 +1,6 @@
 /** Copies are made, moved and deleted while values are damaged (`src/node/snapshots/DESIGN.md`). */
 import { silentLogger, toBucket, toPartitionId } from '../../src/base/index.js'
-import { dataKey, hardStateKey, isHole } from '../../src/core/disk-format/index.js'
+import { dataKey, decodeRecordHead, encodeHole, hardStateKey, isHole } from '../../src/core/disk-format/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { ExportAnswer, ExportRequest } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
@@ -8,7 +8,7 @@ import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { leave, recover, takesWrites } from './recovery-life.js'
-import { complete, filled, isReady } from './scaling-world.js'
+import { complete, filled, isReady, mapOn } from './scaling-world.js'
 import { called, transact, valueAt } from './store-world.js'
 
 const NAMES = ['n1', 'n2', 'n3']
@@ -127,6 +127,45 @@ suite('the last good copy of a value', ({ test }) => {
     await nodes.restart(...NAMES)
     await nodes.until(() => NAMES.filter((name) => nodes.record(name, 0) !== undefined).length === 1)
     await complete(nodes.world, 'n1', KEY_COUNT)
+  })
+
+  test('is waited for if its node is away while the copy moves', async () => {
+    const nodes = await new Nodes('away').found()
+    const { world } = nodes
+    world.node('n1').origin = namedOrigin(NAMES, { partitions: 1, replicas: 2 })
+    nodes.damageAllButOne()
+    await nodes.restart(...NAMES)
+    const placed = (): readonly number[] => mapOn(world, 'n1').partitions[0]?.replicas ?? []
+    await nodes.until(() => placed().length === 2)
+    const away = mapOn(world, 'n1').members.find(({ id }) => !placed().includes(id))?.name ?? ''
+    const [through = ''] = NAMES.filter((name) => name !== away)
+    world.crash(away, 'nothing')
+    const key = `key ${NAMES.indexOf(away)}`
+    for (let count = 0; count < 2; count++)
+      expect.match(await valueAt(world, through, key, { timeoutMs: 10_000 }), /no_quorum|read_timeout/)
+    world.start(away)
+    await complete(world, through, KEY_COUNT)
+  })
+
+  test('outlives a snapshot that has a hole in its place', async () => {
+    const nodes = await new Nodes('hole').found()
+    const { world } = nodes
+    const [[master = ''], [slave = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
+    const [key, good] = [storageKey(0), nodes.record(slave, 0) ?? Buffer.of()]
+    const put = (name: string, value: Uint8Array): void =>
+      world.node(name).disk.write([{ kind: 'put', key, value }], () => {})
+    for (const name of NAMES) put(name, encodeHole(key, decodeRecordHead(key, good)))
+    await world.run(50)
+    expect.match(await valueAt(world, master, 'key 0'), 'value_lost')
+    world.crash(slave, 'nothing')
+    put(slave, good) // as if a missing file were put back
+    await nodes.outgrowLog(master)
+    world.start(slave)
+    const arrived = (): Uint8Array | undefined => world.node(slave).disk.get(storageKey(0, true))
+    await nodes.until(() => arrived() !== undefined)
+    expect.not.ok(isHole(arrived() ?? Buffer.of()))
+    await world.run(6000)
+    await complete(world, 'n1', KEY_COUNT)
   })
 
   test('outlives the damaged log of its replica', async () => {

@@ -1,5 +1,5 @@
 import { toRevision } from '../../../src/base/index.js'
-import { isDataKey, isHole } from '../../../src/core/disk-format/index.js'
+import { decodeRecordHead, encodeHole, isDataKey, isHole } from '../../../src/core/disk-format/index.js'
 import type { ScanAnswer } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
@@ -67,6 +67,28 @@ suite('a damaged record with a good copy', ({ test }) => {
       recordOn(world, slave, 'x').key[0] === recordOn(world, nodeWith(world, 'master'), 'x').key[0],
       'no refill'
     )
+  })
+
+  test('is not written over a newer value that is on its way to the disk', async () => {
+    const world = await filled('abc', 300)
+    const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
+    const [late = ''] = [...'abc'].filter((name) => name !== master && name !== slave)
+    for (const name of [master, slave]) {
+      const { key, value } = recordOn(world, name, 'x')
+      world
+        .node(name)
+        .disk.write([{ kind: 'put', key, value: encodeHole(key, decodeRecordHead(key, value)) }], () => {})
+    }
+    await world.run(50)
+    world.pause(late, 700_000)
+    await valueAt(world, slave, 'x', { consistency: 'local', timeoutMs: 100 })
+    for (const key of 'xy') await world.set(master, key, 'new')
+    await world.run(50)
+    world.node(slave).disk.stall(true)
+    await world.run(700)
+    world.node(slave).disk.stall(false)
+    await world.run(500)
+    expect.is(valueOn(world, slave, 'x'), 'new')
   })
 
   test('is not lost while the member that has the copy is away', async () => {
