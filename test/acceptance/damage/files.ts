@@ -11,7 +11,7 @@ import {
   writeFileSync,
   writeSync
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Prng } from '../../../src/base/index.js'
 
 /** Each kind of file: its paths, and its weight in the draw. The first that matches counts. */
@@ -87,7 +87,7 @@ export function flipBit(path: string, at: number, random: Prng): void {
 }
 
 /** @returns false if that damage cannot be done to this file */
-function apply({ name, path, size }: DataFile, damage: Damage, older: Versions, random: Prng): boolean {
+function apply({ name, path, size }: DataFile, damage: Damage, older: Versions, random: Prng, place?: number): boolean {
   if (damage === 'deleted') rmSync(path)
   else if (damage === 'older') {
     const version = older.get(name)
@@ -95,7 +95,7 @@ function apply({ name, path, size }: DataFile, damage: Damage, older: Versions, 
     writeFileSync(path, version)
   } else {
     if (size === 0) return false
-    const at = random.below(size)
+    const at = place ?? random.below(size)
     if (damage === 'cut') truncateSync(path, at)
     else if (damage === 'bit') flipBit(path, at, random)
     else change(path, at, Math.min(size - at, random.between(1, ZEROED_BYTES_MAX)), (bytes) => bytes.fill(0))
@@ -111,6 +111,35 @@ export function damageAnyFile(directory: string, older: Versions, random: Prng):
     const [file, damage] = [pick(random, files), pick(random, DAMAGES)]
     if (unlessGone(() => apply(file, damage, older, random)) === true) return { file, damage }
   }
+}
+
+/**
+ * Damages a segment that has ended, at one of these values.
+ * @returns undefined if no such segment has one
+ */
+export function damageOldSegment(
+  directory: string,
+  values: readonly string[],
+  random: Prng
+): { file: DataFile; damage: Damage } | undefined {
+  const damage = pick(
+    random,
+    DAMAGES.filter((each) => each !== 'older')
+  )
+  const segments = filesOf(directory, 'segment').filter(({ name }) => name.endsWith('.segment'))
+  // The file `acknowledged` begins with the number of the segment that is being written.
+  const newest = unlessGone(() => readFileSync(join(directory, 'acknowledged')))
+  const isOld = ({ name }: DataFile): boolean =>
+    newest !== undefined && newest.length >= 4 && Number.parseInt(basename(name), 10) < newest.readUInt32BE(0)
+  for (const file of random.shuffle(segments.filter(isOld))) {
+    const bytes = unlessGone(() => readFileSync(file.path))
+    for (const value of random.shuffle([...values])) {
+      const at = bytes?.indexOf(value.slice(0, 32)) ?? -1
+      if (at >= 0 && unlessGone(() => apply(file, damage, new Map(), random, at + random.below(value.length))) === true)
+        return { file, damage }
+    }
+  }
+  return undefined
 }
 
 /** Flips a bit of a large value wherever the segments have it. @throws if they do not have it */

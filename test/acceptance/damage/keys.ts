@@ -10,6 +10,8 @@ const KEY_COUNT = 160
 const COUNTER_COUNT = 8
 /** A quarter of the values are large, which makes 3 MB in all. The writes of a few rounds fill a segment. */
 const LARGE_BYTES_MAX = 160_000
+/** Values that are never overwritten. They fill a segment, so each node has an old one that stays in use. */
+const COLD = { count: 9, bytes: 1_000_000 }
 /** In seconds. Longer than any run. */
 const TTL = 86_400
 const WRITE_EVERY_MS = 100
@@ -49,6 +51,11 @@ export class Keys {
   }
 
   async fill(): Promise<void> {
+    for (let at = 0; at < COLD.count; at++) {
+      const value = randomText(COLD.bytes)
+      await insist(this.#members, 'PUT', `/v1/kv/cold-${at}`, value)
+      this.#expected.set(`cold-${at}`, { value, expires: false })
+    }
     await each([...Array(KEY_COUNT).keys()], 8, (at) => this.set(`key-${at}`))
   }
 

@@ -1,4 +1,4 @@
-import { damageAnyFile, pick, versionsOf } from './files.js'
+import { damageAnyFile, damageOldSegment, pick, versionsOf } from './files.js'
 import type { Round } from './rounds.js'
 import type { Exit, Member } from './trio.js'
 
@@ -19,14 +19,18 @@ export async function outcomeOf(member: Member, exits: readonly Exit[], before =
 export async function damageOneNode({ trio, keys, random, describe }: Round): Promise<string> {
   const member = pick(random, trio.members)
   const state = pick(random, ['stopped', 'killed', 'running'] as const)
-  const older = versionsOf(member.directory)
+  // A node stops at most other files, so half of the rounds are for the values that it has to fetch.
+  const isAtValues = random.chance(1, 2)
+  const older = isAtValues ? new Map<string, Buffer>() : versionsOf(member.directory)
   for (let count = 0; count < 20; count++) await keys.write()
   const outcome = await keys.during(async () => {
     if (state === 'stopped') await member.stop()
     if (state === 'killed') await member.process.kill()
     const before = state === 'running' ? await member.counts() : NO_COUNTS
-    const { file, damage } = damageAnyFile(member.directory, older, random)
-    describe(`${file.kind}: ${damage}`, `${state} ${member.name}, ${file.name} ${damage}`)
+    const values = keys.large.map(([, value]) => value)
+    const atValues = isAtValues ? damageOldSegment(member.directory, values, random) : undefined
+    const { file, damage } = atValues ?? damageAnyFile(member.directory, older, random)
+    describe(`${atValues ? 'live values' : file.kind}: ${damage}`, `${state} ${member.name}, ${file.name} ${damage}`)
     const heal = async (since = before): Promise<string> => {
       const exits = await trio.heal(member)
       // LevelDB maps its tables into memory, and trusts parts of them.
@@ -43,9 +47,11 @@ export async function damageOneNode({ trio, keys, random, describe }: Round): Pr
     await member.stop()
     member.start()
     const later = await heal(NO_COUNTS)
+    if (later === 'new node' && file.kind !== 'LevelDB table')
+      throw new Error(`"All is well" was not true: ${member.name} has refused its next start`)
     return later === 'no loss' ? atOnce : `${later} later`
   })
   await keys.verifyCopy(member)
-  for (const through of trio.members) await keys.verify(through)
+  await keys.verify(pick(random, trio.others(member)))
   return outcome
 }

@@ -155,6 +155,13 @@ ${more}`
       await this.untilWell(hasEnded)
       if (!hasEnded()) {
         const { code, out, err } = await this.command(through, 'scrub')
+        const health = code === 0 ? undefined : await json(damaged.url, '/v1/health').catch(() => undefined)
+        // It runs, but says that it has to be replaced.
+        if (JSON.stringify(health ?? '').includes('records_damaged')) {
+          exits.push('remedy')
+          await this.replace(damaged)
+          continue
+        }
         await this.untilWell(hasEnded)
         if (!hasEnded() && code !== 0) throw new Error(`scrub ended with ${code}: ${out}${err}`)
       }
