@@ -73,6 +73,7 @@ const LONG: readonly string[] = [
   'embedded/host.',
   'embedded/members.',
   'node/last-good-copy.',
+  'node/repair/logs.',
   'node/scrub/obstacles.',
   'embedded/in-memory.',
   'node/full-disks.',

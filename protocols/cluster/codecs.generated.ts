@@ -772,14 +772,7 @@ export const recoveredGroupCodec = message<RecoveredGroup>('recovered group', {
 export const mapRecoveryCodec = message<MapRecovery>('map recovery', {
   kind: 'recover',
   fields: [
-    {
-      number: 1,
-      name: 'lost',
-      codec: uint(FORMATS.MemberId),
-      list: 'packed',
-      countMin: 1,
-      countMax: MAP_MEMBER_COUNT_MAX
-    },
+    { number: 1, name: 'lost', codec: uint(FORMATS.MemberId), list: 'packed', countMax: MAP_MEMBER_COUNT_MAX },
     { number: 2, name: 'groups', codec: recoveredGroupCodec, list: 'repeated', countMax: MAP_PARTITION_COUNT_MAX }
   ]
 })

@@ -688,6 +688,7 @@ export interface RecoveredGroup {
 /** Removes permanently lost members from the map. */
 export interface MapRecovery {
   readonly kind: 'recover'
+  /** Empty if all members run, and damage has stopped the groups. */
   readonly lost: readonly MemberId[]
   /**
    * The groups that have no quorum without these members, and continue from remaining copies. In a request, the list is

@@ -112,6 +112,8 @@ function sideMessageSizeGuess(message: SideMessage): number {
         (sum, { key, record, older }) => sum + 64 + key.length + (record?.length ?? 0) + (older?.length ?? 0),
         16
       )
+    case 'entries-reply':
+      return 16 + message.entries.length
     case 'keep-history':
       return 16 * message.watched.length
     default:

@@ -5,6 +5,8 @@ import type {
   CountQuery,
   CountResult,
   EncodedHoldResult,
+  EntriesReply,
+  EntriesRequest,
   HeadQuery,
   HeadResult,
   HeldQuery,
@@ -37,6 +39,7 @@ import {
   HELD_CURSOR_BYTES_MAX,
   INQUIRY_ID_COUNT_MAX,
   KEY_SIZE_BYTES_MAX,
+  KV_FRAME_SIZE_BYTES_MAX,
   RECORD_KEY_SIZE_BYTES_MAX,
   RECORD_SIZE_BYTES_MAX,
   REPAIR_RECORD_COUNT_MAX,
@@ -142,6 +145,22 @@ export const recordsReplyCodec = message<RecordsReply>('records reply', {
   ]
 })
 
+export const entriesRequestCodec = message<EntriesRequest>('entries request', {
+  kind: 'entries-request',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'index', codec: uint() }
+  ]
+})
+
+export const entriesReplyCodec = message<EntriesReply>('entries reply', {
+  kind: 'entries-reply',
+  fields: [
+    { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
+    { number: 2, name: 'entries', codec: bytes({ max: KV_FRAME_SIZE_BYTES_MAX, view: true }) }
+  ]
+})
+
 export const sideMessageCodec = oneof<SideMessage>('side message', [
   { number: 12, kind: 'pull', codec: pullRequestCodec },
   { number: 13, kind: 'pulled', codec: pulledCodec },
@@ -150,7 +169,9 @@ export const sideMessageCodec = oneof<SideMessage>('side message', [
   { number: 16, kind: 'inquiry', codec: requestIdsCodec },
   { number: 17, kind: 'inquiry-reply', codec: requestIdsCodec },
   { number: 18, kind: 'records-request', codec: recordsRequestCodec },
-  { number: 19, kind: 'records-reply', codec: recordsReplyCodec }
+  { number: 19, kind: 'records-reply', codec: recordsReplyCodec },
+  { number: 20, kind: 'entries-request', codec: entriesRequestCodec },
+  { number: 21, kind: 'entries-reply', codec: entriesReplyCodec }
 ])
 
 export const replicaTraceCodec = message<ReplicaTrace>('replica trace', {

@@ -8,7 +8,9 @@ export type * from './types.generated.js'
 
 export type InquiryMessage = Extract<SideMessage, { readonly kind: 'inquiry' | 'inquiry-reply' }>
 export type RepairMessage = Extract<SideMessage, { readonly kind: 'records-request' | 'records-reply' }>
-export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage>
+/** The same for a damaged record of a log. */
+export type LogRepairMessage = Extract<SideMessage, { readonly kind: 'entries-request' | 'entries-reply' }>
+export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage | LogRepairMessage>
 export type PullAnswer = Pulled | PullRefused
 
 /** The state machine's answer to a command. */

@@ -99,6 +99,20 @@ export interface RecordsReply {
   readonly copies: readonly RecordCopy[]
 }
 
+/** Asks a member for the entries of its log from `index` on, because they are damaged at the sender. */
+export interface EntriesRequest {
+  readonly kind: 'entries-request'
+  readonly partition: PartitionId
+  readonly index: LogIndex
+}
+
+export interface EntriesReply {
+  readonly kind: 'entries-reply'
+  readonly partition: PartitionId
+  /** One entry or more, encoded as a record on the disk. They are not verified, and may be damaged too. */
+  readonly entries: Uint8Array
+}
+
 /** Some kinds of `KvMessage`. */
 export type SideMessage =
   | PullRequest
@@ -114,6 +128,8 @@ export type SideMessage =
   | ({ readonly kind: 'inquiry-reply' } & RequestIds)
   | RecordsRequest
   | RecordsReply
+  | EntriesRequest
+  | EntriesReply
 
 /**
  * How a replica's answer came about, for the HTTP header Server-Timing. It is sent if the request has `isTraced`.

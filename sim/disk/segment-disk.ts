@@ -103,7 +103,12 @@ export class SegmentDisk extends VirtualDisk {
       broken,
       count: this.#count,
       isAltered: (range) => this.#alteredIn(range).length > 0,
-      scan: (range) => this.#scan(log, range),
+      // As `SegmentLog.loadOrReport` does.
+      scan: (range) =>
+        this.#scan(log, range).map((entry) => {
+          const bytes = entry.damage && log.remainsOf(entry.key)
+          return entry.damage && bytes ? { ...entry, damage: { ...entry.damage, bytes } } : entry
+        }),
       acknowledged: (batch) => {
         this.#store(batch, false)
       },

@@ -136,6 +136,8 @@ function describeKv(message: KvMessage): string {
   if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') return [message.kind, ...message.ids].join(' #')
   if (message.kind === 'records-request') return `${message.kind} #${message.id} for ${message.records.length}`
   if (message.kind === 'records-reply') return `${message.kind} #${message.id} with ${message.copies.length}`
+  if (message.kind === 'entries-request') return `${message.kind} p${message.partition} from ${message.index}`
+  if (message.kind === 'entries-reply') return `${message.kind} p${message.partition} ${message.entries.length} bytes`
   if (message.kind !== 'response') return describeWatch(message)
   const { response } = message
   switch (response.kind) {

@@ -39,6 +39,7 @@ import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
 import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
+import { LogRepairs } from './repair/log-repairs.js'
 import { Repairs } from './repair/repairs.js'
 import type { ResultListener } from './replicas/kv-machine.js'
 import type { MapListener } from './replicas/map-machine.js'
@@ -92,6 +93,7 @@ export class NodeParts implements StoreContext {
   readonly otherClusters: OtherClusters
   readonly calls: Calls
   readonly repairs: Repairs
+  readonly logRepairs: LogRepairs
   readonly scrubber: Scrubber
   readonly scrubRuns: ScrubRuns
   readonly rebalancer: Rebalancer
@@ -176,6 +178,7 @@ export class NodeParts implements StoreContext {
       this.otherClusters.heard(sightings, nowMs)
     )
     this.repairs = new Repairs(this)
+    this.logRepairs = new LogRepairs(this)
     this.scrubber = new Scrubber(this, this.calls, this.events)
     this.scrubRuns = new ScrubRuns(this, this.calls, this.scrubber)
     const verified = new VerifiedCopies(this, this.scrubber)
@@ -205,6 +208,7 @@ export class NodeParts implements StoreContext {
       this.rebalancer,
       this.calls,
       this.repairs,
+      this.logRepairs,
       this.activity,
       this.copyProgress,
       this.integrity,

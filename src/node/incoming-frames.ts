@@ -79,6 +79,8 @@ export class IncomingFrames {
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
             else if (message.kind === 'records-request' || message.kind === 'records-reply')
               this.#parts.repairs.step(peer, message, nowMs)
+            else if (message.kind === 'entries-request' || message.kind === 'entries-reply')
+              this.#parts.logRepairs.step(peer, message)
             else this.#parts.watches.step(peer, message)
           }
       }

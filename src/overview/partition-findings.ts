@@ -9,6 +9,7 @@ import { agreeing, listed, partitionsText, sentence } from './words.js'
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
 const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/how-to/when-a-machine-is-lost.md).'
+const RECOVER_DAMAGED = 'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/damage.md).'
 
 /** The partitions that have something in common. */
 interface Affected {
@@ -74,7 +75,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       code: 'no_master',
       severity: 'critical',
       what: sentence(`${stuck.subject('has', 'have')} had no master for several seconds, although enough members run`),
-      next: `Elections go on. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}.`
+      next: `Elections go on. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
   // While all members work, a short time without a master belongs to a split or a hand-over.

@@ -77,7 +77,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
     problems: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to ask with --url']
   },
   {
-    line: 'recover a:1',
+    line: 'recover a:1 --lost ,',
     problems: [
       '--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
     ]

@@ -238,6 +238,10 @@ export function kvPlain(messages: readonly KvMessage[]): Plain {
       if (message.kind === 'inquiry-reply') return { inquiryReply: repeated('ids', message.ids) }
       if (message.kind === 'records-request')
         return { recordsRequest: { id: message.id, ...repeated('records', message.records) } }
+      if (message.kind === 'entries-request')
+        return { entriesRequest: { partition: message.partition, index: message.index } }
+      if (message.kind === 'entries-reply')
+        return { entriesReply: { partition: message.partition, entries: message.entries } }
       if (message.kind === 'records-reply') {
         const copies = message.copies.map((copy) =>
           Object.fromEntries(Object.entries(copy).filter(([, value]) => value !== undefined && value !== false))

@@ -30,10 +30,11 @@ interface Recovery {
 }
 
 export const recoverCommand = defineCommand({
-  usage: 'recover [HOST:PORT] --lost NAMES',
+  usage: 'recover [HOST:PORT] [--lost NAMES]',
   summary: 'the last resort when too many nodes are lost for good',
   details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
-The cluster continues with the remaining copies; the newest writes may be missing.`,
+The cluster continues with the remaining copies; the newest writes may be missing.
+Without --lost, all nodes must run: partitions that damage has stopped continue in the same way.`,
   flags: {
     lost: { value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
     ...ONE_NODE_FLAGS
@@ -44,7 +45,7 @@ The cluster continues with the remaining copies; the newest writes may be missin
       .split(',')
       .map((name) => name.trim())
       .filter((name) => name !== '')
-    if (lost.length === 0)
+    if (lost.length === 0 && args.texts('lost').length > 0)
       args.refuse(
         '--lost',
         'must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
@@ -58,26 +59,27 @@ The cluster continues with the remaining copies; the newest writes may be missin
 })
 
 /**
- * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes
- * again.
+ * Declares members of a cluster permanently lost, which may be none. Then waits until the partitions that lost their
+ * quorum accept writes again.
  * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why,
  * and what to do
  */
 export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
-  const node = new NodeClient(url, 'recover', [`--lost ${lost.join(',')}`], io)
+  const node = new NodeClient(url, 'recover', lost.length === 0 ? [] : [`--lost ${lost.join(',')}`], io)
   const before = (await node.ask('/v1/cluster/map')).body
   const { status, body } = await node.ask(
-    `/v1/cluster/recover?timeout=${DECISION_MS_MAX}&lost=${encodeURIComponent(lost.join(','))}`,
+    `/v1/cluster/recover?timeout=${DECISION_MS_MAX}${lost.length === 0 ? '' : `&lost=${encodeURIComponent(lost.join(','))}`}`,
     'POST',
     2 * DECISION_MS_MAX
   )
   if (status !== 200) throw refusalOf(body) ?? node.unexpectedAnswer(status)
-  io.say(
-    `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
-  )
+  if (lost.length > 0)
+    io.say(
+      `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
+    )
   await node.ask(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the asked node may be the last to learn of the decision
-  for (const line of summaryOf(recoveriesIn(before), recoveriesIn((await node.ask('/v1/cluster/map')).body)))
-    io.say(line)
+  const lines = summaryOf(recoveriesIn(before), recoveriesIn((await node.ask('/v1/cluster/map')).body), lost.length > 0)
+  for (const line of lines) io.say(line)
   for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_INTERVAL_MS) {
     const { body: now } = await node.ask('/status')
     if (isObject(now) && numberIn(now['partitions'], 'masterless') === 0)
@@ -99,16 +101,23 @@ function recoveriesIn(map: unknown): ReadonlyMap<unknown, Recovery> {
   )
 }
 
-function summaryOf(before: ReadonlyMap<unknown, Recovery>, after: ReadonlyMap<unknown, Recovery>): readonly string[] {
+function summaryOf(
+  before: ReadonlyMap<unknown, Recovery>,
+  after: ReadonlyMap<unknown, Recovery>,
+  hasLost: boolean
+): readonly string[] {
   const recovered = [...after].filter(([id, { term }]) => before.get(id)?.term !== term).map(([, recovery]) => recovery)
   const count = (number: number): string => `${number} partition${number === 1 ? '' : 's'}`
   const empty = recovered.filter((each) => each.empty).length
   const kept = recovered.length - empty
+  if (!hasLost && recovered.length === 0) return ['no partition needs a recovery']
   return [
     ...(kept > 0
       ? [
-          `${count(kept)} had lost most copies, and ${kept > 1 ? 'continue' : 'continues'} with the newest one that is left`,
-          'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
+          `${count(kept)} had ${hasLost ? 'lost most copies' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'copy'} that is left`,
+          hasLost
+            ? 'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
+            : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
         ]
       : []),
     ...(empty > 0 ? [`${count(empty)} had no copy left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])

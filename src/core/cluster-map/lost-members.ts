@@ -12,7 +12,7 @@ import {
   type ScalePlan
 } from '../../../protocols/cluster/index.js'
 import { hasSameReplicas } from './group-roles.js'
-import { memberById } from './lookup.js'
+import { memberById, partitionById } from './lookup.js'
 import { changed, refuse, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
@@ -126,7 +126,10 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
-  if (successors.size === 0) return unchanged(map)
+  // Without lost members, damage on the running ones has stopped the groups.
+  const isNews = ({ partition, recovery }: Recover['groups'][number]): boolean =>
+    recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
+  if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNews)) return unchanged(map)
   if (memberIdMax > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
   const replaced = replacer(successors)
   const remaining = remainingMembers(map, lost)

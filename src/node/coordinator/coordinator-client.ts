@@ -99,7 +99,6 @@ export class CoordinatorClient {
     const unknown = names.find((_name, index) => lost[index] === undefined)
     if (map === undefined) answer(NO_CLUSTER)
     else if (unknown !== undefined) answer({ code: 'member_unknown', name: unknown })
-    else if (names.length === 0) answer({ code: 'bad_request', field: 'lost', reason: 'must name at least one member' })
     else if (
       options.requester?.hasToken === true &&
       2 * map.systemVoters.filter((id) => lost.includes(id)).length >= map.systemVoters.length

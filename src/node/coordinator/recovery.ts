@@ -6,6 +6,7 @@ import type { GroupView } from '../../core/replication/index.js'
 import type { Calls } from '../calls/calls.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica.js'
 import { RemainingCopies } from './remaining-copies.js'
 
 /**
@@ -78,9 +79,8 @@ export class Recovery {
   }
 
   get #own(): Omit<Answer, 'heardMs'> {
-    // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them. One that
-    // has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode
-    // the entry.
+    // A replica that has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process
+    // that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const copies = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
@@ -101,7 +101,10 @@ export class Recovery {
         mapEpoch: slice?.mapEpoch
       })
     )
-    return { epoch: this.#node.cluster.map?.epoch ?? toEpoch(0), copies }
+    return {
+      epoch: this.#node.cluster.map?.epoch ?? toEpoch(0),
+      copies: [...copies, ...this.#node.replicas.all.flatMap(salvageable)]
+    }
   }
 
   /**
@@ -186,7 +189,16 @@ export class Recovery {
    */
   complete(map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
-    return { kind: 'recover', lost, groups }
+    // Requests are repeated. Without a member to remove, only this shows that one has been decided already.
+    const isUnderWay = map.partitions.some(
+      ({ id, recovery }) =>
+        recovery !== undefined &&
+        groups.some(({ partition }) => partition === id) &&
+        this.#answers
+          .get(recovery.member)
+          ?.copies.some((each) => each.partition === id && each.term < recovery.term) === true
+    )
+    return { kind: 'recover', lost, groups: lost.length === 0 && isUnderWay ? [] : groups }
   }
 
   /**
@@ -233,12 +245,35 @@ export class Recovery {
 }
 
 /**
- * Whether a master has a voter that needs a snapshot and whose disk is full. That voter still replies, so the master
- * does not step down, but it stores no entries. If the group needs that voter for a quorum, it commits nothing, as if
- * it had no master.
+ * The copy of a replica whose log or vote is damaged, if it has a state. Only the entries before the first gap count.
+ */
+function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupCopy[] {
+  if (damagedBoot?.salvage === undefined) return []
+  const { boot, whole } = damagedBoot.salvage
+  return [
+    {
+      partition,
+      term: boot.group.hardState.term,
+      lastTerm: whole.term,
+      lastIndex: whole.index,
+      hasState: whole.index > 0 || keyCount > 0,
+      isMaster: false,
+      isBarred: true,
+      voters: (boot.group.configuration ?? group.configuration).voters,
+      range: slice?.range,
+      mapEpoch: slice?.mapEpoch
+    }
+  ]
+}
+
+/**
+ * Whether a master has a voter that has lost its log, or that needs a snapshot and whose disk is full. That voter still
+ * replies, so the master does not step down, but it stores no entries. If the group needs that voter for a quorum, it
+ * commits nothing, as if it had no master.
  */
 function hasStuckVoter({ followers, fullMembers }: GroupView): boolean {
   return followers.some(
-    ({ member, isLearner, mode }) => !isLearner && mode === 'snapshot' && fullMembers.includes(member)
+    ({ member, isLearner, hasLostLog, mode }) =>
+      !isLearner && (hasLostLog || (mode === 'snapshot' && fullMembers.includes(member)))
   )
 }

@@ -19,7 +19,6 @@ import type {
   NodeName,
   PartitionId,
   PeerId,
-  Revision,
   Slice
 } from '../../base/index.js'
 import type { Session } from '../../core/kv/index.js'
@@ -42,6 +41,7 @@ import {
   encodeBatchNumber,
   encodeNodeRecord,
   clusterVersionKey,
+  logKey,
   nodeKey,
   parseMetaKey,
   verifiedPayload
@@ -58,46 +58,21 @@ import type {
   Sides
 } from '../../core/disk-format/index.js'
 import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../core/replication/index.js'
-import type { GroupBoot } from '../../core/replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import { decodeHardState } from '../../../protocols/replication/index.js'
-import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
+import type { HardState, LogEntry } from '../../../protocols/replication/index.js'
+import { salvageOf } from './partition-boot.js'
+import type { DamagedBoot, FoundLogRecord, PartitionBoot, Salvage } from './partition-boot.js'
 import { withEdits } from './file-edits.js'
 import { HistoryBoot } from './history-boot.js'
 import { decodeLogRecord, releasesEntries } from './log-records.js'
 import type { LogRecordSpan } from './log-records.js'
-import type { DiskEntry, DiskOperation, NodeTuning } from '../../ports/index.js'
+import type { DiskEntry, DiskOperation, NodeTuning, RangeEntry } from '../../ports/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 
-/** The records of one partition on a node's disk when the process starts. */
-export interface PartitionBoot {
-  /** `configuration` is undefined if the disk contains none. The group then still has its initial configuration. */
-  readonly group: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
-  readonly records: readonly LogRecordSpan[]
-  readonly revision: Revision
-  /**
-   * The hash buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that
-   * state. Undefined if there is no state yet, and for the system partition, which has no buckets.
-   */
-  readonly slice: Slice | undefined
-  readonly sessions: readonly Session[]
-  /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
-  readonly map: ClusterMap | undefined
-  /**
-   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here
-   * since. Any remaining data of the retired replica has to be deleted.
-   */
-  readonly isRetired: boolean
-  /**
-   * Says why one of the replica's records cannot be trusted, in which case the replica must not run. Undefined if it
-   * may run.
-   */
-  readonly failure: string | undefined
-  /** Present if the log's beginning was left out because it is damaged: why. The new start is not on the disk yet. */
-  readonly droppedLog?: string
-}
+export type { PartitionBoot }
 
 /** The records of a partition that stores keys. Unlike the system partition, it always has buckets. */
 export type KeysBoot = PartitionBoot & { readonly slice: Slice }
@@ -169,13 +144,9 @@ class PartitionLoader {
   failure: string | undefined
   retired: RetiredRecord | undefined
   hasStart = false
-  readonly logRecords: Array<{
-    readonly first: LogIndex
-    readonly entries: readonly LogEntry[]
-    readonly bytes: number
-    /** Why the record cannot be read. It has no `entries` then. */
-    readonly damage?: string
-  }> = []
+  readonly logRecords: FoundLogRecord[] = []
+  /** The records outside the log that cannot be read. */
+  readonly damagedKeys: Array<{ readonly kind: MetaKey['kind']; readonly key: Uint8Array }> = []
   state: ReplicaStateRecord | undefined
   readonly sessions: Session[] = []
   readonly #partition: PartitionId
@@ -195,13 +166,14 @@ class PartitionLoader {
   }
 
   /** Keeps only the payloads that the group needs in memory. The records of the state come before those of the log. */
-  addLogRecord(first: LogIndex, entries: readonly LogEntry[], bytes: number): void {
+  logRecordOf(first: LogIndex, value: Uint8Array): FoundLogRecord {
+    const entries = decodeLogRecord(logKey(this.#partition, first), value)
     const isReleased = ({ index, kind }: LogEntry): boolean => index <= this.#releasedIndex && kind !== 'configuration'
-    this.logRecords.push({
+    return {
       first,
       entries: entries.map((entry) => (isReleased(entry) ? { ...entry, payload: noPayload } : entry)),
-      bytes
-    })
+      bytes: value.length
+    }
   }
 
   /**
@@ -221,13 +193,41 @@ class PartitionLoader {
       !isContained ||
       state?.log === undefined ||
       this.installing !== undefined ||
-      appliedIndex < this.logStart.index
-    ) {
-      this.failure ??= damage
+      appliedIndex < this.logStart.index ||
+      this.logRecords.some((record) => record.damage?.isKeyIntact === false)
+    )
       return undefined
-    }
     this.logStart = { index: appliedIndex, term: state.appliedTerm, configuration: state.log.configuration }
-    return damage
+    return damage.reason
+  }
+
+  /** Undefined unless the stored state is complete. A session only prevents that a write is applied twice. */
+  #salvage(found: PartitionBoot): Salvage | undefined {
+    const { state, logStart, appliedIndex, damagedKeys } = this
+    const spared = state === undefined ? ['hard-state'] : ['hard-state', 'log-start', 'session']
+    if (this.#partition === SYSTEM_PARTITION || this.installing !== undefined || appliedIndex < logStart.index)
+      return undefined
+    if (!damagedKeys.every(({ kind }) => spared.includes(kind))) return undefined
+    const configuration = state?.log?.configuration ?? logStart.configuration
+    return salvageOf(
+      { ...found, group: { ...found.group, configuration } },
+      { index: appliedIndex, term: state?.appliedTerm ?? logStart.term },
+      damagedKeys.flatMap(({ kind, key }) => (kind === 'session' ? [key] : []))
+    )
+  }
+
+  #damagedBoot(found: PartitionBoot, wanted: FoundLogRecord | undefined): DamagedBoot {
+    const { logRecords } = this
+    return {
+      logRecords,
+      wanted: this.failure === undefined ? wanted : undefined,
+      mended: (record) => {
+        assert(wanted !== undefined, 'only a damaged record is replaced')
+        logRecords[logRecords.indexOf(wanted)] = this.logRecordOf(wanted.first, record)
+        return this.finish(found.map)
+      },
+      salvage: this.#salvage(found)
+    }
   }
 
   /**
@@ -281,40 +281,46 @@ class PartitionLoader {
         isRetired
       }
     }
-    const failure = this.failure ?? findBootProblem(group)
+    const damaged =
+      droppedLog === undefined ? this.logRecords.findLast(({ damage }) => damage !== undefined) : undefined
+    const failure = this.failure ?? damaged?.damage?.reason ?? findBootProblem(group)
+    const { revision, sessions } = this
+    const found = { group, records, revision, slice, sessions, map, isRetired, failure: undefined }
+    if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
     // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is
     // used. As above, that avoids repeating a recovery.
     const hardState =
       term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
-    if (failure !== undefined)
-      return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
     return {
-      group,
-      records,
-      revision: this.revision,
+      ...emptyPartition,
+      group: { ...emptyPartition.group, hardState },
       slice,
-      sessions: this.sessions,
       map,
-      isRetired,
       failure,
-      ...(droppedLog !== undefined && { droppedLog })
+      damaged: this.#damagedBoot(found, damaged)
     }
   }
 }
 
 /** The loaders of all partitions. */
 class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
-  load(meta: MetaKey & { partition: PartitionId }, { key, value }: DiskEntry): void {
+  load(meta: MetaKey & { partition: PartitionId }, { key, value, damage: found }: RangeEntry): void {
     const loader = this.get(meta.partition) ?? new PartitionLoader(meta.partition)
     this.set(meta.partition, loader)
     try {
       loadPartitionRecord(loader, meta, key, value)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      // The disk gives an empty value if the key is intact. Otherwise the record may belong anywhere in the log.
-      if (meta.kind !== 'log' || value.length > 0) loader.failure ??= error.message
-      else loader.logRecords.push({ first: meta.firstIndex, entries: [], bytes: value.length, damage: error.message })
+      const reason = error.message
+      if (meta.kind === 'log') {
+        // The disk gives an empty value if the key is intact.
+        const damage = { reason, remains: found?.bytes ?? value, isKeyIntact: value.length === 0 }
+        loader.logRecords.push({ first: meta.firstIndex, entries: [], bytes: value.length, damage })
+      } else {
+        loader.failure ??= reason
+        loader.damagedKeys.push({ kind: meta.kind, key })
+      }
     }
   }
 }
@@ -566,7 +572,7 @@ function loadPartitionRecord(
       into.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value)))
       return
     case 'log':
-      into.addLogRecord(meta.firstIndex, decodeLogRecord(key, value), value.length)
+      into.logRecords.push(into.logRecordOf(meta.firstIndex, value))
       return
     case 'replica-state': {
       const state = decodeReplicaState(meta.partition, value)

@@ -159,6 +159,11 @@ export class LogRecords {
     return this.#spans.find((span) => span.first === first)?.last
   }
 
+  /** The record with this entry, or undefined if the log does not have it. */
+  recordOf(index: LogIndex): LogRecordSpan | undefined {
+    return this.#spans.find(({ first, last }) => first <= index && index <= last)
+  }
+
   #spanOf(index: LogIndex): LogRecordSpan {
     let low = 0
     for (let high = this.#spans.length - 1; low < high;) {

@@ -49,6 +49,7 @@ export class RecoveredGroups {
     // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come
     // first: a merge entry needs the right-hand partition to be still sealed (closed for the merge), and `#recover`
     // removes seals.
+    for (const { id } of pending) this.#salvage(this.#parts.replicas.get(id))
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
@@ -65,6 +66,21 @@ export class RecoveredGroups {
       if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
     this.#givers = []
     this.#endLeavingOut(({ isReadable }) => isReadable)
+  }
+
+  /** Opens a copy whose log or vote is damaged, without the entries that cannot be read. @returns whether it did */
+  #salvage(replica: Replica | undefined): boolean {
+    const salvage = replica?.damagedBoot?.salvage
+    if (replica === undefined || salvage === undefined) return false
+    const { replicas, commit, log } = this.#parts
+    log.error('a recovery continues from a copy with a damaged log, so some of the newest writes may be missing', {
+      partition: replica.partition,
+      wholeUpTo: salvage.whole.index,
+      reason: replica.failure
+    })
+    for (const key of salvage.staleKeys) commit.delete(key)
+    replicas.reopen(replica, salvage.boot)
+    return true
   }
 
   /**
@@ -224,6 +240,7 @@ export class RecoveredGroups {
       const source = replicas.get(partition)
       if (source === undefined || !(this.#outdated.has(source) || isSuperseded(map, source))) return undefined
       if (!source.isReadable) {
+        if (this.#salvage(source)) return undefined
         if (!source.hasState) this.#delete(source)
         else if (!this.#outdated.has(source)) this.#leaveOutLost(source)
         return undefined

@@ -316,6 +316,18 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     )
   }
 
+  /** Replaces a replica that `isDamaged` by one with the same stored state and this log. */
+  reopen(replica: Replica, boot: PartitionBoot): void {
+    const { map } = this
+    const { partition, machine } = replica
+    assert(map !== undefined && replica.isDamaged, 'only a replica that has never run is opened again')
+    this.remove(replica)
+    const slice = boot.slice ?? machine.slice
+    if (slice === undefined) this.#system = this.#openSystem(map, boot, this.#nowMs)
+    else this.#openKeys(partition, { ...boot, slice }, partitionById(map, partition), this.#nowMs)
+    this.resliced()
+  }
+
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void {
     this.#openKeys(
       partition,
@@ -523,7 +535,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       { ...boot.group, configuration, reader: records.reader(this.#node), initialLeader, promisedMs },
       nowMs
     )
-    if (boot.failure !== undefined) replica.stopDamaged(boot.failure)
+    if (boot.failure !== undefined) replica.stopDamaged(boot.failure, boot.damaged)
     else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
     this.#freeSpaceReports.started(replica, nowMs)
     this.#replicas.push(replica)

@@ -18,12 +18,13 @@ import { DiskError, type FreeSpace } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { RecordRepairs } from '../context/record-repairs.js'
 import type { NodeEvents } from '../context/node-events.js'
+import type { DamagedBoot } from '../persistence/partition-boot.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ApplyPace } from './apply-pace.js'
 import type { LogBudget } from './log-budget.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
-import { releasesEntries, type LogRecords } from '../persistence/log-records.js'
+import { releasesEntries, type LogRecords, type LogRecordSpan } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from './machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 import { UndecodableEntry } from './undecodable-entry.js'
@@ -76,6 +77,10 @@ export class Replica {
    * ended.
    */
   isReceiving = false
+  /** What is left of its records, while it `isDamaged`. */
+  damagedBoot: DamagedBoot | undefined
+  /** While it `isDamaged`: when it last heard a master, or else when it was opened. */
+  ledAtMs: number
   readonly #group: ReplicationGroup
   readonly #parts: ReplicaParts
   readonly #listener: ReplicaListener
@@ -134,7 +139,7 @@ export class Replica {
     this.#retention = new LogRetention(parts.budget, records)
     this.#unstored = new UnstoredState(options.partition, options.self, storeDelayMs)
     this.#silenceMsMax = options.electionTimeoutMsMax
-    this.#nowMs = nowMs
+    this.#nowMs = this.ledAtMs = nowMs
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
@@ -161,6 +166,10 @@ export class Replica {
 
   get logBytes(): number {
     return this.#records.bytes
+  }
+
+  logRecordOf(index: LogIndex): LogRecordSpan | undefined {
+    return this.#records.recordOf(index)
   }
 
   get voterCount(): number {
@@ -224,7 +233,9 @@ export class Replica {
     if (this.#group.isInstalling) this.#group.setLogFull(this.#retention.isFull)
     if (this.#failure === undefined) this.#touch().step(from, message, nowMs)
     const answer = this.#damaged?.step(from, message)
-    if (answer !== undefined) this.#parts.events.sendToMember(from, answer)
+    if (answer === undefined) return
+    this.ledAtMs = nowMs
+    this.#parts.events.sendToMember(from, answer)
   }
 
   tick(nowMs: number): void {
@@ -396,16 +407,17 @@ export class Replica {
   }
 
   /**
-   * Stops a replica with damaged records, so that it cannot vote with an incomplete log. Once its group removes it, an
-   * empty replica can start.
+   * Stops a replica with damaged records, so that it cannot vote with an incomplete log. It is opened again if its log
+   * is repaired. Once its group removes it, an empty replica can start.
    */
-  stopDamaged(reason: string): void {
+  stopDamaged(reason: string, remains: DamagedBoot | undefined): void {
     this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', {
       partition: this.partition,
       reason
     })
     this.stop(reason)
     this.#damaged = new DamagedReplica(this.partition, this.#group)
+    this.damagedBoot = remains
   }
 
   get isDamaged(): boolean {
@@ -419,7 +431,7 @@ export class Replica {
 
   /** Stops this replica until the process starts again. */
   stop(reason: string): void {
-    this.#damaged = undefined
+    this.#damaged = this.damagedBoot = undefined
     if (this.#failure !== undefined) return
     this.#failure = reason
     this.#group.stop()

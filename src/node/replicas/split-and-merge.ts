@@ -18,7 +18,7 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { NodeEvents } from '../context/node-events.js'
 import { emptyPartition } from '../persistence/boot.js'
-import type { KeysBoot } from '../persistence/boot.js'
+import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import type { BucketOwners } from './bucket-owners.js'
 import { storedKeys } from './group-restart.js'
 import type { RetiredReplicas } from './retired-replicas.js'
@@ -47,6 +47,8 @@ export interface ReplicaRegistry {
    * decides
    */
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
+  /** Replaces a replica that `isDamaged` by one with the same stored state and this log. */
+  reopen(replica: Replica, boot: PartitionBoot): void
   /** See `ReplicaSet.retire`. */
   retire(replica: Replica, retiredIndex: LogIndex): void
   /** See `ReplicaOwner.startAgain`. */

@@ -101,10 +101,15 @@ export const memberRoutes: Route[] = [
   changeRoute({
     id: 'recover',
     endpoint: 'POST /v1/cluster/recover',
-    summary: 'Declare members lost for good',
-    fields: { lost: s.described(lostNames, 'Their names, separated by commas.', 'node2,node3'), timeout },
+    summary: 'Declare members lost for good, or let partitions continue that damage has stopped',
+    fields: {
+      lost: s.optional(
+        s.described(lostNames, 'Their names, separated by commas. Absent if all members run.', 'node2,node3')
+      ),
+      timeout
+    },
     answers: changeAnswers({ lost: s.list(s.text()) }),
-    handle(exchange, { lost, timeout: timeoutMs }) {
+    handle(exchange, { lost = [], timeout: timeoutMs }) {
       exchange.api.recover(lost, { timeoutMs }, answerChange(exchange, { lost }))
     }
   })

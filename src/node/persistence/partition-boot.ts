@@ -1,0 +1,108 @@
+import { toLogIndex, toTerm } from '../../base/index.js'
+import type { LogIndex, Revision, Slice } from '../../base/index.js'
+import type { Session } from '../../core/kv/index.js'
+import type { GroupBoot, LogPosition } from '../../core/replication/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
+import type { LogRecordSpan } from './log-records.js'
+
+/** A wider gap in a log is none that damaged records have left. */
+const GAP_COUNT_MAX = 2 ** 20
+
+/** The records of one partition on a node's disk when the process starts. */
+export interface PartitionBoot {
+  /** `configuration` is undefined if the disk contains none. The group then still has its initial configuration. */
+  readonly group: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
+  readonly records: readonly LogRecordSpan[]
+  readonly revision: Revision
+  /**
+   * The hash buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that
+   * state. Undefined if there is no state yet, and for the system partition, which has no buckets.
+   */
+  readonly slice: Slice | undefined
+  readonly sessions: readonly Session[]
+  /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
+  readonly map: ClusterMap | undefined
+  /**
+   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here
+   * since. Any remaining data of the retired replica has to be deleted.
+   */
+  readonly isRetired: boolean
+  /**
+   * Says why one of the replica's records cannot be trusted, in which case the replica must not run. Undefined if it
+   * may run.
+   */
+  readonly failure: string | undefined
+  /** Present if the log's beginning was left out because it is damaged: why. The new start is not on the disk yet. */
+  readonly droppedLog?: string
+  /** Present with a `failure`. */
+  readonly damaged?: DamagedBoot
+}
+
+/** A record of a log, as a start has found it. */
+export interface FoundLogRecord {
+  readonly first: LogIndex
+  /** Empty if it is damaged. */
+  readonly entries: readonly LogEntry[]
+  readonly bytes: number
+  readonly damage?: {
+    readonly reason: string
+    /** The bytes that were found. */
+    readonly remains: Uint8Array
+    /** If false, the record may belong anywhere in the log. */
+    readonly isKeyIntact: boolean
+  }
+}
+
+/** The stored state of a replica that must not run, with the entries after it that can be read. Only for a recovery. */
+export interface Salvage {
+  readonly boot: PartitionBoot
+  /** Up to here, no entry is missing. */
+  readonly whole: LogPosition
+  /** Damaged records that have to be deleted. */
+  readonly staleKeys: readonly Uint8Array[]
+}
+
+/** What is left of a replica whose records are damaged (`../repair/DESIGN.md`, "Entries that only logs have"). */
+export interface DamagedBoot {
+  /** In the order of their keys. */
+  readonly logRecords: readonly FoundLogRecord[]
+  /** The damaged record that has to be replaced next. Undefined if that would not let the replica run. */
+  readonly wanted: FoundLogRecord | undefined
+  /** The boot state once `wanted` is replaced by this record. It fails again if there is more damage. */
+  mended(record: Uint8Array): PartitionBoot
+  /** Undefined if the state itself cannot be trusted. */
+  readonly salvage: Salvage | undefined
+}
+
+/**
+ * Lets a log begin at the applied entry, and puts empty entries in the place of unreadable ones.
+ * @param found with the entries that can be read, whatever its other fields say about the log
+ */
+export function salvageOf(found: PartitionBoot, applied: LogPosition, staleKeys: readonly Uint8Array[]): Salvage {
+  const entries: LogEntry[] = []
+  let last = applied
+  let whole: LogPosition | undefined
+  for (const entry of found.group.entries) {
+    if (entry.index <= last.index) continue
+    if (entry.term < last.term || entry.index > last.index + GAP_COUNT_MAX) break
+    for (let index = last.index + 1; index < entry.index; index++) {
+      whole ??= last
+      entries.push({ index: toLogIndex(index), term: entry.term, kind: 'noop', payload: new Uint8Array(0) })
+    }
+    entries.push((last = entry))
+  }
+  const term = toTerm(Math.max(found.group.hardState.term, last.term))
+  const group: PartitionBoot['group'] = {
+    ...found.group,
+    hardState: { term, vote: undefined, commitIndex: applied.index },
+    logStart: applied,
+    entries,
+    // This log is not the one that the group knows, so it must not vote before the recovery has replaced it.
+    voteFloor: toLogIndex(last.index + 1)
+  }
+  // So that the recovery deletes them all.
+  const records = found.records.map((span) => ({ ...span, last: toLogIndex(Math.min(span.last, last.index)) }))
+  const { index, term: wholeTerm } = whole ?? last
+  return { boot: { ...found, group, records }, whole: { index, term: wholeTerm }, staleKeys }
+}

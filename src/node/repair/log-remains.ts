@@ -1,0 +1,74 @@
+/** Restores a damaged record of a log from the entries that other members have, which may be damaged too. */
+import { checksumOf, encodeWithChecksum } from '../../core/disk-format/index.js'
+import { writeLogEntries } from '../../../protocols/replication/index.js'
+import type { LogEntry } from '../../../protocols/replication/index.js'
+
+/** Versions of a record are compared in blocks of this many bytes. */
+const BLOCK_BYTES = 256
+/** At most this many mixtures are tried, since each fits by chance once in 2^32, and this many bytes of them. */
+const MIXTURES = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
+
+/** The record with as many of the first entries as make it this long, or undefined if no number does. */
+function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: number): Buffer | undefined {
+  for (let low = 1, high = entries.length; low <= high;) {
+    const count = (low + high) >>> 1
+    const record = encodeWithChecksum(key, (writer) => void writeLogEntries(writer, entries.slice(0, count)))
+    if (record.length === sizeBytes) return record
+    if (record.length < sizeBytes) low = count + 1
+    else high = count - 1
+  }
+  return undefined
+}
+
+/** A run of blocks in which the versions differ, with one of each group of versions that agree there. */
+interface Difference {
+  readonly from: number
+  to: number
+  readonly groups: string
+  readonly choices: readonly Buffer[]
+}
+
+function differencesOf(versions: readonly Buffer[], sizeBytes: number): Difference[] {
+  const differences: Difference[] = []
+  for (let from = 4; from < sizeBytes; from += BLOCK_BYTES) {
+    const to = Math.min(from + BLOCK_BYTES, sizeBytes)
+    const firsts = versions.map((one) => versions.findIndex((other) => one.compare(other, from, to, from, to) === 0))
+    const choices = versions.filter((_, at) => firsts[at] === at)
+    const before = differences.at(-1)
+    if (before?.to === from && before.groups === firsts.join()) before.to = to
+    else if (choices.length > 1) differences.push({ from, to, groups: firsts.join(), choices })
+  }
+  return differences
+}
+
+/**
+ * The record that `remains` once were, or undefined. The other logs may have other entries, so only the record's own
+ * checksum decides.
+ * @param logs for each member, its entries from the record's first index on
+ */
+export function restoredLogRecord(
+  key: Uint8Array,
+  remains: Uint8Array,
+  logs: Iterable<readonly LogEntry[]>
+): Buffer | undefined {
+  const own = Buffer.from(remains)
+  const others = [...logs].flatMap((entries) => recordOfSize(key, entries, own.length) ?? [])
+  // The second case is that of a damaged checksum.
+  const whole = others.find(
+    (other) => own.compare(other, 0, 4, 0, 4) === 0 || own.compare(other, 4, own.length, 4) === 0
+  )
+  if (whole !== undefined || others.length === 0) return whole
+  // Entries that were written together are usually one record on all members, and each may be damaged elsewhere.
+  const differences = differencesOf([...others, own], own.length)
+  const count = differences.reduce((product, { choices }) => product * choices.length, 1)
+  const mixed = Buffer.from(own)
+  for (let number = 0; number < Math.min(count, MIXTURES.countMax, MIXTURES.bytesMax / own.length); number++) {
+    let rest = number
+    for (const { from, to, choices } of differences) {
+      choices[rest % choices.length]?.copy(mixed, from, from, to)
+      rest = Math.floor(rest / choices.length)
+    }
+    if (checksumOf(key, mixed) === own.readUInt32BE(0)) return mixed
+  }
+  return undefined
+}
