@@ -1,4 +1,5 @@
-import type { Snapshot } from 'classic-level'
+import type { Iterator, Snapshot } from 'classic-level'
+import { keyText } from '../../base/index.js'
 import { RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { DiskEntry, DiskError, RangeRead, RangeResult } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
@@ -13,7 +14,32 @@ import type { Database } from './level-entries.js'
  */
 const LANE_COUNT = 8
 
+/**
+ * An iterator costs several times as much as reading a few entries with it. So if a call has many such short reads,
+ * each lane moves one iterator from range to range.
+ */
+const SHORT_COUNT_MAX = 8
+const SHORT_READS_MIN = 16
+const SHORT_LANE_COUNT = 4
+const SHORT_CHUNK_BYTES = 16 * 1024
+/**
+ * Moving an iterator runs on the main thread, like a `get`, but may have to pass many deleted entries. Where it has
+ * taken more than `SLOW_SEEK_MS`, reads get iterators of their own for `SLOW_FOR_MS`, which seek in the thread pool.
+ * The place is named by a key's first `PLACE_BYTES`, which for a client's key are its bucket.
+ */
+const SLOW_SEEK_MS = 10
+const SLOW_FOR_MS = 300_000
+const PLACE_BYTES = 3
+const slowUntilMs = new Map<string, number>()
+const placeOf = ({ from }: RangeRead): string => keyText(from.subarray(0, PLACE_BYTES))
+
+const isShort = (read: RangeRead): boolean =>
+  read.countMax <= SHORT_COUNT_MAX &&
+  (slowUntilMs.size === 0 || (slowUntilMs.get(placeOf(read)) ?? 0) < performance.now())
+
 const LEFT_OUT: RangeResult = { entries: [], isExhausted: false }
+
+type SizedResult = RangeResult & { readonly sizeBytes: number }
 
 /**
  * Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never
@@ -29,15 +55,26 @@ export async function readRanges(
     const results = reads.map(() => LEFT_OUT)
     const waiting = reads.entries() // shared by the lanes
     let totalBytes = 0
+    const short = reads.filter((read) => isShort(read) && read.reverse === reads[0]?.reverse)
+    const shared = new Set(short.length >= SHORT_READS_MIN ? short : [])
     const lane = async (): Promise<void> => {
-      for (const [at, read] of waiting) {
-        if (totalBytes >= RANGE_READS_BYTES_MAX) return
-        const { sizeBytes, ...result } = await readRange(database, read, snapshot)
-        results[at] = result
-        totalBytes += sizeBytes
+      let moving: MovingIterator | undefined
+      try {
+        for (const [at, read] of waiting) {
+          if (totalBytes >= RANGE_READS_BYTES_MAX) break
+          const { entries, isExhausted, sizeBytes } = await (shared.has(read)
+            ? (moving ??= new MovingIterator(database, short, snapshot)).read(read)
+            : readRange(database, read, snapshot))
+          results[at] = { entries, isExhausted }
+          totalBytes += sizeBytes
+        }
+        await moving?.runIntoEnd()
+      } finally {
+        await moving?.close()
       }
     }
-    const ends = await Promise.allSettled(Array.from({ length: Math.min(LANE_COUNT, reads.length) }, lane))
+    const laneCount = Math.min(shared.size > 0 ? SHORT_LANE_COUNT : LANE_COUNT, reads.length)
+    const ends = await Promise.allSettled(Array.from({ length: laneCount }, lane))
     if (given === undefined) await snapshot.close()
     for (const end of ends) if (end.status === 'rejected') throw end.reason
     return results
@@ -50,14 +87,9 @@ export async function readRanges(
  * LevelDB skips a damaged block, and `classic-level` reports that only when an iterator runs into its end. A read that
  * stopped before the end would leave keys out silently. So every read here makes its iterator run into an end.
  */
-async function readRange(
-  database: Database,
-  read: RangeRead,
-  snapshot: Snapshot
-): Promise<RangeResult & { readonly sizeBytes: number }> {
+async function readRange(database: Database, read: RangeRead, snapshot: Snapshot): Promise<SizedResult> {
   const { from, to, reverse, countMax, bytesMax } = read
-  snapshot.ref() // throws if it is closed; `iterator` does not check that, and would read the freed native snapshot
-  snapshot.unref()
+  assertOpen(snapshot)
   const iterator = database.iterator({
     gte: from,
     lt: to,
@@ -92,5 +124,70 @@ async function readRange(
   } finally {
     await iterator.close()
     reportClosedIterator(entries.length, sizeBytes)
+  }
+}
+
+/** Throws if the snapshot is closed. `iterator` does not check that. */
+function assertOpen(snapshot: Snapshot): void {
+  snapshot.ref()
+  snapshot.unref()
+}
+
+/**
+ * One iterator for several reads in the same direction. It remembers every damaged block that it has skipped, so their
+ * results only count after `runIntoEnd`.
+ */
+class MovingIterator {
+  readonly #iterator: Iterator<Database, Uint8Array, Uint8Array>
+  /** The last key that the iterator may reach. */
+  readonly #end: Uint8Array
+
+  constructor(database: Database, reads: readonly RangeRead[], snapshot: Snapshot) {
+    const { reverse } = reads[0] as RangeRead
+    const gte = reads.map(({ from }) => from).reduce((least, key) => (Buffer.compare(key, least) < 0 ? key : least))
+    const lte = reads.map(({ to }) => to).reduce((most, key) => (Buffer.compare(key, most) > 0 ? key : most))
+    this.#end = reverse ? gte : lte
+    assertOpen(snapshot)
+    this.#iterator = database.iterator({
+      gte,
+      lte,
+      reverse,
+      highWaterMarkBytes: SHORT_CHUNK_BYTES,
+      fillCache: false,
+      snapshot
+    })
+  }
+
+  async read(read: RangeRead): Promise<SizedResult> {
+    const { from, to, reverse, countMax, bytesMax } = read
+    const entries: DiskEntry[] = []
+    let sizeBytes = 0
+    if (Buffer.compare(from, to) >= 0) return { entries, isExhausted: true, sizeBytes }
+    const beganMs = performance.now()
+    this.#iterator.seek(reverse ? to : from)
+    if (performance.now() - beganMs > SLOW_SEEK_MS) slowUntilMs.set(placeOf(read), beganMs + SLOW_FOR_MS)
+    for (;;) {
+      const chunk = await this.#iterator.nextv(countMax - entries.length)
+      if (chunk.length === 0) return { entries, isExhausted: true, sizeBytes }
+      for (const [key, value] of chunk) {
+        const isAbove = Buffer.compare(key, to) >= 0
+        if (reverse ? Buffer.compare(key, from) < 0 : isAbove) return { entries, isExhausted: true, sizeBytes }
+        if (isAbove) continue // in reverse, the seek stops at `to` itself
+        sizeBytes += key.length + value.length
+        if (entries.push({ key, value }) === countMax || sizeBytes > bytesMax)
+          return { entries, isExhausted: false, sizeBytes }
+      }
+    }
+  }
+
+  /** Rejects if any read has skipped a damaged block. */
+  async runIntoEnd(): Promise<void> {
+    this.#iterator.seek(this.#end)
+    while ((await this.#iterator.nextv(2)).length > 0);
+  }
+
+  async close(): Promise<void> {
+    await this.#iterator.close()
+    reportClosedIterator(0, 0)
   }
 }

@@ -456,6 +456,19 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       expect.equal(await readRanges(disk), [])
     })
 
+    test('many short range reads in one call find what each finds alone', async () => {
+      await write(disk, ...'bcdfgh'.split('').map((key) => put(key, key === 'd' ? 'x'.repeat(20_000) : '123456789')))
+      for (const reverse of [false, true]) {
+        const reads = ['ac', 'bd', 'hz', 'cg', 'ee', 'ef', 'gb', 'az', 'ab', 'iz'].flatMap(([from = '', to = '']) =>
+          [{ countMax: 1 }, { countMax: 3 }, { countMax: 8 }, { countMax: 8, bytesMax: 10 }].map((limits) =>
+            part(from, to, { reverse, ...limits })
+          )
+        )
+        const alone = await Promise.all(reads.map((read) => readRanges(disk, read)))
+        expect.equal(keysOf(await readRanges(disk, ...reads)), keysOf(alone.flat()))
+      }
+    })
+
     test('a long range read keeps its limits exactly', async () => {
       await write(disk, ...Array.from({ length: 3500 }, (_, index) => put(numbered('k', index), 'abc')))
       const results = await readRanges(

@@ -449,6 +449,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       const failure = await readRanges(disk, part('k', 'l', limit)).catch((error: unknown) => error)
       expect.ok(failure instanceof DiskError && failure.code === 'corrupt', `${JSON.stringify(limit)} gives no error`)
     }
+    // These share iterators, and each ends at its count.
+    const short = Array.from({ length: 1000 }, (_, at) => part(`k${at}`, 'l', { countMax: 2 }))
+    const failure = await readRanges(disk, ...short).catch((error: unknown) => error)
+    expect.ok(failure instanceof DiskError && failure.code === 'corrupt', 'short reads give no error')
   })
 
   test('the thread that writes tables has a lower priority than all others', async () => {
