@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer'
-import { entryJson } from '../../client/http/index.js'
+import { entryLine } from '../../client/transfer/index.js'
 import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import { missing } from '../data/session.js'
-import { escapedText, harmlessText, jsonLine } from '../output/escapes.js'
+import { escapedText, harmlessText } from '../output/escapes.js'
 
 export const getCommand = defineDataCommand({
   usage: 'get KEY',
@@ -18,7 +18,7 @@ a line break at the end.`,
     const entry = await db.bytes().byteKeys().getEntry(key)
     if (entry === undefined) return missing(session, key)
     const value = Buffer.from(entry.value)
-    if (json) await streams.print(jsonLine(entryJson({ ...entry, expiresAtMs: entry.expiresAt })))
+    if (json) await streams.print(entryLine({ ...entry, expiresAtMs: entry.expiresAt }))
     else if (streams.isTerminal)
       await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)
     else await streams.print(value)

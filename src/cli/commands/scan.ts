@@ -1,12 +1,16 @@
+import { setImmediate } from 'node:timers/promises'
 import { Handle } from '../../client/database/index.js'
 import type { ScanRequest, StoredEntry } from '../../client/database/index.js'
-import { entryJson } from '../../client/http/index.js'
+import { entryLine } from '../../client/transfer/index.js'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import { escapedText } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 import type { Arguments } from '../parsing/arguments.js'
+
+/** Larger pages save nothing more, and keep a node from its other clients for longer. */
+const PAGE_KEY_COUNT = 5000
 
 type ScanAction = Omit<ScanRequest, 'database'>
 
@@ -58,7 +62,7 @@ function readScan(args: Arguments): ScanAction {
 async function scan(request: ScanAction, { backend, database, json, streams }: Session): Promise<number> {
   const table = new Table(['KEY', 'REVISION', 'EXPIRES', 'VALUE'])
   const textOf = (page: readonly StoredEntry[]): string => {
-    if (json) return page.map((entry) => jsonLine(entryJson(entry))).join('')
+    if (json) return page.map(entryLine).join('')
     if (!request.withValues) return page.map(({ key }) => `${escapedText(Buffer.from(key))}\n`).join('')
     return table.text(
       page.map(({ key, revision, expiresAtMs, value }) => [
@@ -75,7 +79,10 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
     lostCount++
     streams.tell(message)
   }
-  for await (const page of new Handle(backend).pages({ ...request, database }, {}, onLost)) {
+  const handle = new Handle(backend)
+  for await (const page of oneAhead((signal) =>
+    handle.pages({ ...request, database }, { signal }, onLost, PAGE_KEY_COUNT)
+  )) {
     if (page.length === 0) continue
     isEmpty = false
     if (!(await streams.print(textOf(page)))) break
@@ -83,6 +90,23 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
   if (isEmpty && request.prefix?.toString().includes('*') === true)
     streams.tell('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
   return lostCount === 0 ? EXIT.done : EXIT.failed
+}
+
+/** Lets the node gather the next page while the caller prints one. */
+async function* oneAhead<Page>(begin: (signal: AbortSignal) => AsyncIterator<Page, void>): AsyncGenerator<Page, void> {
+  const ended = new AbortController()
+  const pages = begin(ended.signal)
+  try {
+    for (let page = await pages.next(); page.done !== true;) {
+      const next = pages.next()
+      next.catch(() => {}) // it is thrown below, unless the caller has stopped
+      await setImmediate() // so that the request is sent
+      yield page.value
+      page = await next
+    }
+  } finally {
+    ended.abort()
+  }
 }
 
 const timeCell = (ms: number | undefined): string =>

@@ -55,13 +55,15 @@ export class Handle {
   /**
    * The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page.
    * @param onLost gets the error for each lost value, and the scan goes on. Without it, the first is thrown
+   * @param pageKeyCount the most keys of one page
    */
   async *pages(
     request: ScanRequest,
     options: RequestOptions,
-    onLost?: (error: GoKeyDbError) => void
+    onLost?: (error: GoKeyDbError) => void,
+    pageKeyCount = PAGE_KEY_COUNT
   ): AsyncGenerator<readonly StoredEntry[], void> {
-    const limit = Math.min(request.limit, PAGE_KEY_COUNT)
+    const limit = Math.min(request.limit, pageKeyCount)
     let cursor: string | undefined
     for (let left = request.limit; left > 0;) {
       const next = { ...request, limit, cursor }

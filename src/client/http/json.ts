@@ -25,10 +25,20 @@ function latin1Of(bytes: Uint8Array): string {
   return text
 }
 
+const BASE64_DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
+const DIGIT_VALUES = Int8Array.from({ length: 128 }, (_, code) => BASE64_DIGITS.indexOf(String.fromCharCode(code)))
+
+/** Several times as fast as the `atob` of Node.js 20. @throws {GoKeyDbError} if the text is not base64 */
 function fromBase64(base64: string): Uint8Array {
-  const text = atob(base64)
-  const bytes = new Uint8Array(text.length)
-  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+  const digitCount = base64.length - (base64.endsWith('==') ? 2 : base64.endsWith('=') ? 1 : 0)
+  const bytes = new Uint8Array(Math.floor((3 * digitCount) / 4))
+  for (let at = 0, size = 0, bits = 0, bitCount = 0; at < digitCount; at++) {
+    const digit = DIGIT_VALUES[base64.charCodeAt(at)] ?? -1
+    if (digit < 0) throw unexpectedAnswer('bytes that are not in base64', 'unknown')
+    bits = ((bits << 6) | digit) & 0xffff
+    bitCount += 6
+    if (bitCount >= 8) bytes[size++] = bits >> (bitCount -= 8)
+  }
   return bytes
 }
 
@@ -64,13 +74,6 @@ export function stepJson(step: Check | Operation, mayBeText = true): JsonObject 
   else if (expiry !== undefined) json['expiresAt'] = expiry.ms
   return json
 }
-
-export const entryJson = ({ key, revision, value, expiresAtMs }: StoredEntry): JsonObject => ({
-  ...bytesJson('key', key),
-  revision,
-  ...bytesJson('value', value),
-  expiresAt: expiresAtMs
-})
 
 export const entryIn = (json: JsonObject): StoredEntry => ({
   key: bytesIn(json, 'key') ?? '',

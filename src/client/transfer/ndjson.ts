@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { harmlessJson } from '../../base/index.js'
+import type { Bytes, StoredEntry } from '../database/index.js'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import { isObject } from '../http/index.js'
 import type { Entry } from './batch.js'
@@ -16,9 +17,18 @@ const FIELDS: ReadonlySet<string> = new Set(['key', 'keyEncoding', 'value', 'enc
 /** Of a character above this range, `Buffer.from` would take the low byte for base64. */
 const NOT_LATIN1 = /[\u0100-\uffff]/
 
-function fieldText(given: Uint8Array, encodingField: string): string {
+/** A JSON string. Bytes that are not UTF-8 are written in base64, and followed by the field that says so. */
+function fieldText(given: Bytes, encodingField: string): string {
+  if (typeof given === 'string') return harmlessJson(given)
   const bytes = Buffer.isBuffer(given) ? given : Buffer.from(given.buffer, given.byteOffset, given.length)
   return isUtf8(bytes) ? harmlessJson(bytes.toString()) : `"${bytes.toString('base64')}","${encodingField}":"base64"`
+}
+
+/** The line of `scan --json` and `get --json`. */
+export function entryLine({ key, revision, value, expiresAtMs }: StoredEntry): string {
+  const valueField = value === undefined ? '' : `,"value":${fieldText(value, 'encoding')}`
+  const expiryField = expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
+  return `{"key":${fieldText(key, 'keyEncoding')},"revision":${revision}${valueField}${expiryField}}\n`
 }
 
 export const lineOf = ({ database, key, value, expiresAtMs }: Entry): string =>

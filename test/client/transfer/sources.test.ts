@@ -6,11 +6,10 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import fc from 'fast-check'
 import { Level } from 'level'
-import { entryJson } from '../../../src/client/http/index.js'
 import type { Entry } from '../../../src/client/transfer/batch.js'
 import { parseSource } from '../../../src/client/transfer/index.js'
 import type { Source } from '../../../src/client/transfer/index.js'
-import { LINE_BYTES_MAX, lineOf } from '../../../src/client/transfer/ndjson.js'
+import { entryLine, LINE_BYTES_MAX, lineOf } from '../../../src/client/transfer/ndjson.js'
 import { Refused, ReplyReader } from '../../../src/client/transfer/sources/redis-connection.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
@@ -60,7 +59,7 @@ suite('lines of JSON', ({ test }) => {
         expect.equal(await read('-', cut(Buffer.from(entries.map(lineOf).join('')), size)), { entries, refused: [] })
         for (const each of entries) {
           const scanned = JSON.stringify({
-            ...entryJson({ ...each, revision: 1 }),
+            ...(JSON.parse(entryLine({ ...each, revision: 1 })) as object),
             revision: undefined,
             db: each.database
           })
