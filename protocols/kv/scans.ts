@@ -39,8 +39,13 @@ export interface ScanQuery {
 export interface FoundKey {
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Absent if the query did not ask for values, or if this one is lost. */
+  /** Absent if the query did not ask for values, if this one is lost, or if there is `valueBytes`. */
   readonly value?: Uint8Array
+  /**
+   * The size of a large value that was not loaded. Only in the order `bytes` over several buckets, where the key may
+   * not get into the page.
+   */
+  readonly valueBytes?: number
   readonly expiresAtMs?: number
 }
 
@@ -65,14 +70,15 @@ export const SCAN_OVERHEAD_BYTES_MAX = 64
 const FOUND_OVERHEAD_BYTES_MAX = 32
 
 /** The bytes of a key and its value, as `bytesMax` counts them. */
-export const foundBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
+export const foundBytes = ({ key, value, valueBytes }: FoundKey): number =>
+  key.length + (value?.length ?? valueBytes ?? 0)
 
 export const scanQuerySizeGuess = ({ span, after }: ScanQuery): number =>
   SCAN_OVERHEAD_BYTES_MAX + span.from.length + (span.to?.length ?? 0) + (after?.length ?? 0)
 
 export function scanResultSizeGuess({ keys, after }: ScanResult): number {
   let sizeBytes = SCAN_OVERHEAD_BYTES_MAX + (after?.length ?? 0)
-  for (const found of keys) sizeBytes += FOUND_OVERHEAD_BYTES_MAX + foundBytes(found)
+  for (const { key, value } of keys) sizeBytes += FOUND_OVERHEAD_BYTES_MAX + key.length + (value?.length ?? 0)
   return sizeBytes
 }
 
@@ -163,11 +169,12 @@ export function writeScanResult(writer: Writer, { keys, last, after }: ScanResul
   writer.uint(1, last)
   if (after !== undefined) writeKey(writer, 2, after)
   for (const found of keys) {
-    const begun = writer.begin(3, foundBytes(found) + 8)
+    const begun = writer.begin(3, found.key.length + (found.value?.length ?? 0) + 8)
     writeKey(writer, 1, found.key)
     writer.uint(2, found.revision)
     if (found.value !== undefined) writeValue(writer, 3, found.value)
     if (found.expiresAtMs !== undefined) writer.uint(4, found.expiresAtMs)
+    if (found.valueBytes !== undefined) writer.uint(5, found.valueBytes)
     writer.end(begun)
   }
 }
@@ -206,6 +213,7 @@ function readFoundKey(reader: Reader): FoundKey {
   let revision: number | undefined
   let value: Uint8Array | undefined
   let expiresAtMs: number | undefined
+  let valueBytes: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -220,6 +228,9 @@ function readFoundKey(reader: Reader): FoundKey {
       case 4:
         expiresAtMs = readTimeMs(reader)
         break
+      case 5:
+        valueBytes = reader.uint()
+        break
       default:
         reader.skip()
         continue
@@ -227,8 +238,17 @@ function readFoundKey(reader: Reader): FoundKey {
     seen = markSeen(seen, field)
   }
   if (key === undefined || revision === undefined) throw new DecodeError('a scan result lacks a key or its revision')
+  if (valueBytes !== undefined) return foundHead(key, revisionFrom(revision), valueBytes, expiresAtMs)
   return foundKey(key, revisionFrom(revision), value, expiresAtMs)
 }
+
+/** A key with the size of its value, in place of the value. */
+export const foundHead = (
+  key: Uint8Array,
+  revision: Revision,
+  valueBytes: number,
+  expiresAtMs: number | undefined
+): FoundKey => (expiresAtMs === undefined ? { key, revision, valueBytes } : { key, revision, valueBytes, expiresAtMs })
 
 /** Leaves out the fields that are undefined, without the cost of `...` for each key. */
 export function foundKey(

@@ -342,7 +342,7 @@ function drawTuning(random: Prng): Scenario['tuning'] {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
-    valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
+    valueCacheBytes: { 1: 0, 2: 1500, 64: 4 * 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
     // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as
     // backed up. Votes and heartbeats can then overtake those values on a second, urgent stream
     // (`src/core/replication/send-windows.ts`).

@@ -216,6 +216,7 @@ export class NodeParts implements StoreContext {
       this.places.asked,
       held,
       this.listings,
+      listingCache,
       this.exportCalls.fetching,
       this.scrubber,
       new ExpiryReader(this),

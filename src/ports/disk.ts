@@ -90,6 +90,8 @@ export interface RangeRead extends KeyRange {
 export interface RangeEntry extends DiskEntry {
   /** Present if `value` is only a `ValueHead.head`. */
   readonly isHead?: true
+  /** With `isHead`: `ValueHead.restBytes`. */
+  readonly restBytes?: number
   /**
    * Only with `givesDamage`; `value` is empty then. The disk checks only the values that it keeps apart from their
    * keys. The reader still has to verify the checksums of records.

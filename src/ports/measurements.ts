@@ -58,6 +58,8 @@ export interface Measurements {
   /** For how long the disk has been writing the present batch, in ms; 0 if there is none. */
   readonly flushingMs: number
   readonly isScaling: boolean
+  /** The keys and values that scans have read from this node's disk. */
+  readonly scanReadBytes: number
   /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]

@@ -1,11 +1,12 @@
 import { Prng, toBucket, toClusterId, toRevision } from '../../src/base/index.js'
-import { ValueOverlay } from '../../src/core/kv/index.js'
+import { ValueOverlay, valueRecordKey } from '../../src/core/kv/index.js'
 import { compareKeys, isEmptySpan, sharedPrefixOf, spanAfter, spanOf } from '../../src/node/operations/key-spans.js'
 import { ListingCache } from '../../src/node/operations/listing-cache.js'
 import { countOfFullPage, PageMerge } from '../../src/node/operations/page-merge.js'
 import type { PageLimits, PagePart } from '../../src/node/operations/page-merge.js'
 import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from '../../src/node/operations/scan-cursor.js'
 import type { ScanSubject } from '../../src/node/operations/scan-cursor.js'
+import type { Subject } from '../../src/node/operations/stretch.js'
 import type { FoundKey, KeySpan } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 
@@ -162,73 +163,87 @@ suite('PageMerge', ({ test }) => {
 })
 
 suite('ListingCache', ({ test }) => {
-  const read = {
-    bucket: toBucket(1),
-    from: Buffer.from('a'),
-    to: Buffer.from('x'),
-    reverse: false,
-    countMax: 2,
-    bytesMax: 100
-  }
-  const part = {
-    keys: ['b', 'd'].map((key) => ({ key: Buffer.from(key), revision: toRevision(1) })),
-    after: Buffer.from('d')
-  }
-  const write = (overlay: ValueOverlay, key: string, isSet = true, bucket = 1): void => {
+  const subject: Subject = { bucket: toBucket(1), database: 0, generation: 0, reverse: false, values: 'all' }
+  const all = { countMax: Infinity, bytesMax: Infinity }
+  const write = (overlay: ValueOverlay, key: Buffer, revision: number | undefined, bucket = 1): void => {
     overlay.put({
       bucket: toBucket(bucket),
-      key: Buffer.from(key),
-      text: key,
-      value: isSet ? { revision: toRevision(2), value: Buffer.alloc(0) } : undefined
+      key: valueRecordKey(0, 0, key),
+      text: hex(key),
+      value: revision === undefined ? undefined : { revision: toRevision(revision), value: key }
     })
   }
-  const kept = (cache: ListingCache, of = read): string | undefined =>
-    cache
-      .get(of, false)
-      ?.keys.map(({ key }) => Buffer.from(key).toString())
-      .join('')
-  const keep = (cache: ListingCache, of = read, meanwhile = (): void => {}): void => {
-    expect.is(cache.begin(of, false), undefined)
-    const listing = cache.begin(of, false)
-    expect.ok(listing)
+  const keep = (cache: ListingCache, prefix: string, meanwhile = (): void => {}): void => {
+    const stretch = cache.begin(subject, spanOf({ prefix: Buffer.from(prefix) }), 1e6)
     meanwhile()
-    cache.end(listing, part)
+    cache.fill(stretch, { keys: [], after: undefined })
   }
+  const isKept = (cache: ListingCache, key: string): boolean =>
+    cache.find(subject, spanOf({ prefix: Buffer.from(key) }), 'last') !== undefined
 
-  test('applies the writes that came while the disk was read, as far as the read has reached, and forgets with the overlay', () => {
-    const cache = new ListingCache(10_000)
-    const overlay = new ValueOverlay(0, cache)
-    keep(cache, read, () => {
-      for (const key of 'Ace') write(overlay, key)
-      write(overlay, 'b', false)
-      write(overlay, 'a', true, 2)
-      expect.is(kept(cache), undefined)
-    })
-    expect.is(kept(cache), 'cd')
-    overlay.forget()
-    expect.is(kept(cache), undefined)
-    keep(cache, read, () => {
-      overlay.forget()
-    })
-    expect.is(kept(cache), undefined)
+  test('has exactly the keys of its span, whatever is written while the disk is read and afterwards', () => {
+    const random = new Prng('stretches')
+    for (let round = 0; round < 120; round++) {
+      const cache = new ListingCache(1e6)
+      const overlay = new ValueOverlay(0, cache)
+      const reverse = round % 2 === 1
+      const model = new Map<Buffer, number | undefined>()
+      const change = (count: number): void => {
+        for (let left = count; left > 0; left--) {
+          const [key, revision] = [KEYS[1 + random.below(KEYS.length - 1)] as Buffer, sometimes(random, left)]
+          model.set(key, revision)
+          write(overlay, key, revision)
+          write(overlay, key, 9999, 2)
+        }
+      }
+      const within = (span: KeySpan): FoundKey[] =>
+        (reverse ? KEYS.toReversed() : KEYS)
+          .filter((key) => has(span, key) && model.get(key) !== undefined)
+          .map((key) => ({ key, revision: toRevision(model.get(key) ?? 0), value: key }))
+      const shown = (keys: readonly FoundKey[]): string =>
+        keys.map(({ key, revision, value = Buffer.of() }) => `${hex(key)}@${revision}=${hex(value)}`).join()
+      change(150)
+      const span = spanOf({ prefix: anyKey(random).subarray(0, random.below(2)) })
+      const stretch = cache.begin({ ...subject, reverse }, span, random.below(5000))
+      const [found, count] = [within(span), 1 + random.below(60)]
+      change(round % 10 < 2 ? 300 : 20)
+      expect.is(cache.find(stretch.subject, span, 'last'), undefined)
+      cache.fill(stretch, { keys: found.slice(0, count), after: found[count - 1]?.key })
+      for (stretch.isRepeated = round % 3 === 0; random.below(6) > 0; change(10)) {
+        const asked = spanAfter(span, sometimes(random, anyKey(random)), reverse)
+        if (cache.find(stretch.subject, asked, 'last') === undefined) continue
+        const { keys, end } = cache.read(stretch, asked, all, 0)
+        expect.is(shown(keys), shown(within(asked).filter(({ key }) => end === 'span' || has(stretch.span, key))))
+      }
+    }
   })
 
-  test('drops the listing that was used longest ago if its memory is full, and one that has taken too many writes', () => {
-    const cache = new ListingCache(1500)
-    const reads = [2, 3, 4].map((countMax) => ({ ...read, countMax }))
-    for (const each of reads)
-      keep(cache, each, () => {
-        kept(cache)
+  test('forgets with the overlay, also a stretch that is being read', () => {
+    const cache = new ListingCache(10_000)
+    const overlay = new ValueOverlay(0, cache)
+    keep(cache, 'a')
+    keep(cache, 'c', () => {
+      overlay.forget()
+    })
+    expect.equal([isKept(cache, 'a'), isKept(cache, 'c')], [false, false])
+  })
+
+  test('drops an unused stretch if its memory is full, all after a while, and keys that are written but not read', () => {
+    const cache = new ListingCache(2000)
+    for (const prefix of 'ace')
+      keep(cache, prefix, () => {
+        isKept(cache, 'a')
       })
     expect.equal(
-      reads.map((each) => kept(cache, each)),
-      ['bd', undefined, 'bd']
+      ['a', 'c', 'e'].map((prefix) => isKept(cache, prefix)),
+      [true, false, true]
     )
-    const large = new ListingCache(1e9)
-    const overlay = new ValueOverlay(0, large)
-    keep(large)
-    for (let count = 0; count < 1000; count++) write(overlay, 'b')
-    expect.is(kept(large), undefined)
+    for (const nowMs of [0, 60_000]) cache.tick(nowMs)
+    expect.is(cache.nextDeadlineMs, Infinity)
+    const overlay = new ValueOverlay(0, cache)
+    keep(cache, 'b')
+    for (let count = 1; count < 1100; count++) write(overlay, Buffer.from('b1'), count)
+    expect.equal([isKept(cache, 'b'), isKept(cache, 'b2')], [true, false])
   })
 })
 

@@ -111,18 +111,24 @@ const inPagesOf = (limit: number, keys: readonly string[]): string[][] =>
   )
 
 /**
- * Counts the calls that read ranges of the nodes' disks, and the ranges in them. `onRead` is called at the start of
- * each.
+ * Counts the calls that read ranges of the nodes' disks, the ranges in them, and the entries found. `onRead` is called
+ * at the start of each.
  */
-function watchReads(world: World, onRead = (_name: string): void => {}): { calls: number; ranges: number } {
-  const counts = { calls: 0, ranges: 0 }
+function watchReads(
+  world: World,
+  onRead = (_name: string): void => {}
+): { calls: number; ranges: number; entries: number } {
+  const counts = { calls: 0, ranges: 0, entries: 0 }
   for (const { disk, name } of world.running()) {
     const read = disk.readRanges.bind(disk)
     disk.readRanges = (reads, done) => {
       counts.calls++
       counts.ranges += reads.length
       onRead(name)
-      read(reads, done)
+      read(reads, (found) => {
+        if (!(found instanceof DiskError)) for (const { entries } of found) counts.entries += entries.length
+        done(found)
+      })
     }
   }
   return counts
@@ -217,7 +223,7 @@ suite('a scan', ({ test }) => {
     const reads = watchReads(world)
     expect.is((await pages(world, { prefix: bytes('k00{tag}') })).flat().length, 80)
     expect.is((await pages(world, { database: 1, limit: 1000 })).flat().length, KEYS.length)
-    expect.equal(reads, { calls: 2, ranges: 2 })
+    expect.equal([reads.calls, reads.ranges], [2, 2])
   })
 
   test('is refused with the field and its value if an argument or the cursor is bad', async () => {
@@ -477,6 +483,47 @@ suite('a scan', ({ test }) => {
       expect.ok(await world.until(() => turns.length === 60, 5000))
       const most = Math.max(...turns.map((each) => turns.filter((other) => other === each).length))
       expect.ok(most <= countMax, `${most} pages in one turn`)
+    }
+  })
+
+  test('reads each key about once, in small pages and in both directions, while keys are written', async () => {
+    const world = await grown('read once', 'a', 2, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
+    const keys = numbered('k', 30).flatMap((first) => numbered('{', 20).map((tag) => `${first}${tag}}`))
+    await fill(
+      world,
+      keys.toSorted((one, other) => one.slice(5).localeCompare(other.slice(5)))
+    )
+    for (const reverse of [false, true]) {
+      const reads = watchReads(world)
+      const found = await pages(world, { limit: 20, reverse, withValues: true }, () => fill(world, [keys[300] ?? '']))
+      expect.equal(found.flat(), reverse ? keys.toReversed() : keys)
+      expect.ok(reads.entries <= 1.1 * keys.length && reads.ranges <= 100, JSON.stringify(reads))
+    }
+  })
+
+  test("of a queue's head never reads again where jobs were deleted", async () => {
+    const world = await grown('queues', 'a', 1, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
+    const { disk } = world.node('a')
+    const read = disk.readRanges.bind(disk)
+    for (const [database, prefix] of [
+      [0, 'q/'],
+      [0, '{q}/'],
+      [1, 'q/']
+    ] as const) {
+      const jobs = numbered(prefix, 50)
+      let headAt = 0
+      disk.readRanges = (reads, done) => {
+        for (const from of reads.map((each) => textOf(each.from)).filter((text) => text.includes(prefix)))
+          expect.ok(headAt === 0 || from.slice(from.indexOf(prefix)) > (jobs[headAt - 1] ?? ''), `read from ${from}`)
+        read(reads, done)
+      }
+      await fill(world, jobs.slice(0, 20), { database })
+      for (; headAt < 30; headAt++) {
+        const page = await scan(world, 'a', { database, prefix: bytes(prefix), limit: 2, withValues: true })
+        expect.equal(page.kind === 'page' && page.keys.map(({ key }) => textOf(key)), jobs.slice(headAt, headAt + 2))
+        await transact(world, 'a', [{ op: 'delete', key: bytes(jobs[headAt] ?? '') }], { database })
+        await fill(world, [jobs[headAt + 20] ?? ''], { database })
+      }
     }
   })
 

@@ -105,6 +105,30 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'stretch-misses-deletions',
+    area: 'store',
+    about: 'A stretch of keys in memory is not told of deletions.',
+    breaks: 'scan: a page shows the state of a moment during its call',
+    file: 'src/node/operations/listing-cache.ts',
+    find: 'stretch.write(record.key, write.value)',
+    replace: 'if (write.value !== undefined) stretch.write(record.key, write.value)',
+    scenario: 'store-scans-from-memory',
+    scenarioKind: 'store=scans',
+    seedsMax: 20
+  },
+  {
+    id: 'stretch-reaches-too-far',
+    area: 'store',
+    about: 'A stretch claims its whole span, although the read of the disk has ended at a limit.',
+    breaks: 'scan: a page shows the state of a moment during its call',
+    file: 'src/node/operations/stretch.ts',
+    find: 'if (after !== undefined) {',
+    replace: 'if (after === null) {',
+    scenario: 'store-scans-from-memory',
+    scenarioKind: 'store=scans',
+    seedsMax: 20
+  },
+  {
     id: 'cursor-skips-a-key',
     area: 'store',
     about: 'The cursor of a full page names the one key that was gathered beyond the limit.',

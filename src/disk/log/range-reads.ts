@@ -58,9 +58,10 @@ class Progress {
     }
     this.state = isExhausted ? 'exhausted' : 'begun'
     for (const stored of this.#overlay.layOver(entries, covered, reverse)) {
-      const head = this.#read.headsSuffice === true ? headOf(stored)?.head : undefined
-      const entry: RangeEntry = head === undefined ? stored : { key: stored.key, value: head, isHead: true }
-      this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + head.length
+      const head = this.#read.headsSuffice === true ? headOf(stored) : undefined
+      const entry: RangeEntry =
+        head === undefined ? stored : { key: stored.key, value: head.head, isHead: true, restBytes: head.restBytes }
+      this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + entry.value.length
       if (this.entries.push(entry) < countMax && this.sizeBytes <= bytesMax) continue
       this.state = 'limited'
       return

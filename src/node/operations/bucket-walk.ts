@@ -59,7 +59,8 @@ export class BucketWalk {
     let leftCount = remaining.countMax * this.#reach
     for (const run of this.#runs) {
       if (leftCount <= 0) break
-      reads.push({ run, span, reverse, after: run.after, countMax: remaining.countMax, bytesMax: remaining.bytesMax })
+      const countMax = Math.min(remaining.countMax, leftCount)
+      reads.push({ run, span, reverse, after: run.after, countMax, bytesMax: remaining.bytesMax })
       leftCount -= this.#keyCountOf(run.source)
     }
     return reads

@@ -49,6 +49,32 @@ export function spanOf({ prefix = NO_BYTES, lower, upper }: Pick<ScanRequest, 'p
 
 export const isEmptySpan = ({ from, to }: KeySpan): boolean => to !== undefined && compareKeys(from, to) >= 0
 
+export const isInSpan = ({ from, to }: KeySpan, key: Uint8Array): boolean =>
+  (to === undefined || compareKeys(key, to) < 0) && compareKeys(key, from) >= 0
+
+/** An edge of a span lies just below its bytes. Undefined lies above all keys. */
+type Edge = Uint8Array | undefined
+
+/** The edges at which a scan enters and leaves a span. */
+export const startOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.to : span.from)
+export const endOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.from : span.to)
+
+/** The span from another edge on. @param start undefined only in reverse */
+export const withStart = (span: KeySpan, start: Edge, reverse: boolean): KeySpan =>
+  reverse ? { from: span.from, to: start } : { from: start as Uint8Array, to: span.to }
+
+/** Negative if a scan meets `one` first. */
+export function compareEdges(one: Edge, other: Edge, reverse: boolean): number {
+  const order =
+    one === undefined || other === undefined
+      ? Number(one === undefined) - Number(other === undefined)
+      : compareKeys(one, other)
+  return reverse ? -order : order
+}
+
+export const containsSpan = (outer: KeySpan, inner: KeySpan): boolean =>
+  compareKeys(outer.from, inner.from) <= 0 && compareEdges(inner.to, outer.to, false) <= 0
+
 /** The keys of a span that a scan meets after `key`, or all of them if there is no such key. */
 export function spanAfter(span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan {
   if (key === undefined) return span

@@ -1,158 +1,160 @@
-import { keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { parseRecordKey } from '../../core/kv/index.js'
+import { isValueRecord, parseRecordKey } from '../../core/kv/index.js'
 import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index.js'
-import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
-import type { FoundKey } from '../../../protocols/kv/index.js'
-import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
-import type { BucketRead } from '../persistence/range-reader.js'
-import { compareKeys } from './key-spans.js'
-import type { PagePart } from './page-merge.js'
+import type { KeySpan } from '../../../protocols/kv/index.js'
+import { compareEdges, containsSpan, endOf, startOf } from './key-spans.js'
+import type { PageLimits, PagePart } from './page-merge.js'
+import { Stretch } from './stretch.js'
+import type { Known, Subject } from './stretch.js'
 
-/** Every write to a bucket is compared with the bucket's listings, so there must be few. */
-const LISTING_COUNT_MAX = 32
-/** The number of reads that are remembered, to recognise one that is repeated. */
-const SEEN_COUNT_MAX = 256
-/**
- * A listing is dropped once the writes that it has taken are this much larger than the listing was. Replaced keys are
- * not freed before that.
- */
-const CHANGED_BYTES_MIN = 256 * 1024
-
-/** The result of one read of a bucket, with the keys that have ended. */
-export class Listing {
-  readonly read: BucketRead
-  readonly #withValues: boolean
-  #keys: FoundKey[] = []
-  #after: Uint8Array | undefined
-  /** The writes that were applied while the disk was being read. Undefined once the listing is filled. */
-  #early: Array<{ readonly key: Uint8Array; readonly found: FoundKey | undefined }> | undefined = []
-  filledBytes = 0
-  changedBytes = 0
-
-  constructor(read: BucketRead, withValues: boolean) {
-    this.read = { ...read, from: Uint8Array.from(read.from), to: Uint8Array.from(read.to) }
-    this.#withValues = withValues
-  }
-
-  /** Undefined until the listing is filled. The next write changes the array of keys. */
-  get part(): PagePart | undefined {
-    return this.#early === undefined ? { keys: this.#keys, after: this.#after } : undefined
-  }
-
-  fill({ keys, after }: PagePart): void {
-    const early = this.#early ?? []
-    this.#keys = copyOf(keys)
-    this.#after = after === undefined ? undefined : Buffer.from(after)
-    this.#early = undefined
-    this.filledBytes = memoryOf(keys)
-    for (const { key, found } of early) this.#change(key, found)
-  }
-
-  /** Takes a write to the listing's bucket. */
-  write({ key: record, value: stored }: KvWrite): void {
-    if (compareKeys(record, this.read.from) < 0 || compareKeys(record, this.read.to) >= 0) return
-    const given = foundKey(
-      clientKeyOf(record),
-      stored?.revision ?? toRevision(0),
-      this.#withValues ? stored?.value : undefined,
-      stored?.expiresAtMs
-    )
-    if (this.#after !== undefined && this.#compare(given.key, this.#after) > 0) return
-    const [copy] = copyOf([given]) as [FoundKey]
-    this.changedBytes += 2 * SCANNED_KEY_OVERHEAD_BYTES + foundBytes(copy) // it has a buffer of its own
-    const found = stored === undefined ? undefined : copy
-    if (this.#early === undefined) this.#change(copy.key, found)
-    else this.#early.push({ key: copy.key, found })
-  }
-
-  #change(key: Uint8Array, found: FoundKey | undefined): void {
-    if (this.#after !== undefined && this.#compare(key, this.#after) > 0) return
-    const keys = this.#keys
-    let [low, high] = [0, keys.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#compare((keys[middle] as FoundKey).key, key) < 0) low = middle + 1
-      else high = middle
-    }
-    const before = keys[low]
-    keys.splice(
-      low,
-      before !== undefined && compareKeys(before.key, key) === 0 ? 1 : 0,
-      ...(found === undefined ? [] : [found])
-    )
-  }
-
-  #compare(one: Uint8Array, other: Uint8Array): number {
-    return this.read.reverse ? compareKeys(other, one) : compareKeys(one, other)
-  }
-}
+/** Every write to a bucket is compared with the bucket's stretches, so there must be few. */
+const BUCKET_STRETCHES_MAX = 32
+/** A stretch that no scan has used for one or two such times is dropped, so that writes no longer pay for it. */
+const SWEEP_MS = 60_000
+/** The share of the memory that scans in progress divide among their buckets. The rest is for repeated listings. */
+const AHEAD_SHARE = 0.6
+/** With more bytes in one read, its fixed cost no longer matters. */
+const AHEAD_BYTES_MAX = 128 * 1024
 
 /**
- * Keeps the pages of one bucket that are read again and again, such as a list of services, and applies every write to
- * them. So they always show the applied state. A read is only kept when it is made for the second time, so a long scan
- * does not displace them.
+ * The stretches of keys that scans have read, with every applied write applied to them too. So they always show the
+ * applied state (`DESIGN.md`, "Scans").
  */
 export class ListingCache implements OverlayObserver {
   readonly #bytesMax: number
-  /** By the id of their reads. The one that was used longest ago comes first. */
-  readonly #listings = new Map<string, Listing>()
-  #byBucket = new Map<Bucket, Listing[]>()
-  readonly #seen = new Set<string>()
+  /** In the order in which they are dropped if the memory is full. One that was used gets a second chance. */
+  readonly #stretches = new Set<Stretch>()
+  /** The one that was used longest ago comes first. */
+  readonly #byBucket = new Map<Bucket, Stretch[]>()
+  /** Those at which a scan has read ahead, and has more to read. */
+  readonly #ahead = new Set<Stretch>()
+  #sweepAtMs = 0
+  #sizeBytes = 0
 
   /** @param bytesMax 0 disables the cache */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
-  /**
-   * The applied state of a read's range, from its beginning on, if it is here. Writes may have made it longer or
-   * shorter than the read's limits.
-   */
-  get(read: BucketRead, withValues: boolean): PagePart | undefined {
-    if (!this.#byBucket.has(read.bucket)) return undefined
-    const id = idOf(read, withValues)
-    const listing = this.#listings.get(id)
-    if (listing === undefined) return undefined
-    this.#listings.delete(id)
-    this.#listings.set(id, listing)
-    return listing.part
+  get isEnabled(): boolean {
+    return this.#bytesMax > 0
   }
 
-  /**
-   * To be called at the moment that a read of the disk sees. If it returns a listing, the caller has to pass that to
-   * `end`.
-   */
-  begin(read: BucketRead, withValues: boolean): Listing | undefined {
-    if (this.#bytesMax === 0) return undefined
-    const id = idOf(read, withValues)
-    if (this.#listings.has(id)) return undefined
-    if (!this.#seen.delete(id)) {
-      if (this.#seen.size === SEEN_COUNT_MAX) this.#seen.clear()
-      this.#seen.add(id)
-      return undefined
+  get nextDeadlineMs(): number {
+    return this.#stretches.size > 0 ? this.#sweepAtMs : Infinity
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    for (const stretch of this.#stretches) {
+      if (stretch.isIdle) this.drop(stretch)
+      stretch.isIdle = true
     }
-    const listing = new Listing(read, withValues)
-    this.#listings.set(id, listing)
-    this.#trim(undefined)
-    return listing
+    this.#sweepAtMs = nowMs + SWEEP_MS
   }
 
-  /** @param part undefined if the read has failed */
-  end(listing: Listing, part: PagePart | undefined): void {
-    const fits = part !== undefined && memoryOf(part.keys) <= this.#bytesMax
-    if (fits) listing.fill(part)
-    this.#trim(fits ? undefined : listing)
+  /** How many bytes a scan of this many buckets may read ahead in each. */
+  aheadBytes(bucketCount: number): number {
+    return Math.min(
+      AHEAD_BYTES_MAX,
+      Math.floor((AHEAD_SHARE * this.#bytesMax) / Math.max(bucketCount, this.#ahead.size))
+    )
+  }
+
+  /**
+   * A stretch in which `span` begins, or at whose end it does.
+   * @param choice the one that was used last is found more quickly than the one that reaches farthest
+   */
+  find(subject: Subject, span: KeySpan, choice: 'last' | 'farthest'): Stretch | undefined {
+    const stretches = this.#byBucket.get(subject.bucket)
+    if (stretches === undefined) return undefined
+    const { reverse } = subject
+    const start = startOf(span, reverse)
+    let best: Stretch | undefined
+    for (let at = stretches.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
+      const stretch = stretches[at] as Stretch
+      if (!isAbout(stretch, subject) || compareEdges(startOf(stretch.span, reverse), start, reverse) > 0) continue
+      if (compareEdges(endOf(stretch.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
+        best = stretch
+    }
+    if (best === undefined) return undefined
+    if (stretches.at(-1) !== best) stretches.push(...stretches.splice(stretches.indexOf(best), 1))
+    best.isUsed = true
+    best.isIdle = false
+    return best
+  }
+
+  /** `Stretch.read`, which may change the stretch's size. */
+  read(stretch: Stretch, span: KeySpan, limits: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): Known {
+    this.#sizeBytes -= stretch.sizeBytes
+    const known = stretch.read(span, limits, loggedMs)
+    this.#sizeBytes += stretch.sizeBytes
+    this.#trim()
+    return known
+  }
+
+  /**
+   * Begins a stretch, at the moment that the read of the disk sees. The caller has to `fill` or `drop` it.
+   * @param roomBytes by how much writes may make it grow
+   */
+  begin(subject: Subject, span: KeySpan, roomBytes: number): Stretch {
+    // The edges of a query may be views of a large frame.
+    const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
+    const stretch = new Stretch(subject, own, roomBytes)
+    const stretches = this.#byBucket.get(subject.bucket) ?? []
+    this.#byBucket.set(subject.bucket, stretches)
+    this.#stretches.add(stretch)
+    this.#sizeBytes += stretch.sizeBytes
+    if (stretches.push(stretch) > BUCKET_STRETCHES_MAX) this.drop(stretches[0] as Stretch)
+    return stretch
+  }
+
+  /**
+   * Fills a stretch, unless it has been dropped meanwhile, and drops the stretches that lie within it.
+   * @param before the stretch that it continues
+   */
+  fill(stretch: Stretch, { keys, after }: PagePart, before?: Stretch): void {
+    if (!this.#stretches.has(stretch)) return
+    this.#sizeBytes -= stretch.sizeBytes
+    stretch.fill(keys, after)
+    this.#sizeBytes += stretch.sizeBytes
+    if (stretch.sizeBytes > this.#bytesMax) return this.drop(stretch)
+    if (before !== undefined) {
+      this.#ahead.delete(before)
+      before.isUsed = false
+      stretch.isUsed = true
+      if (after !== undefined) this.#ahead.add(stretch)
+      if (before.keptCount === 0) this.drop(before)
+    }
+    const { subject, span } = stretch
+    for (const other of this.#byBucket.get(subject.bucket)?.filter((each) => each !== stretch) ?? [])
+      if (isAbout(other, subject) && containsSpan(span, other.span)) this.drop(other)
+    this.#trim()
+  }
+
+  drop(stretch: Stretch): void {
+    if (!this.#stretches.delete(stretch)) return
+    this.#ahead.delete(stretch)
+    this.#sizeBytes -= stretch.sizeBytes
+    const { bucket } = stretch.subject
+    const stretches = this.#byBucket.get(bucket) as Stretch[]
+    stretches.splice(stretches.indexOf(stretch), 1)
+    if (stretches.length === 0) this.#byBucket.delete(bucket)
   }
 
   written(write: KvWrite): void {
     if (this.#byBucket.size === 0) return
-    for (const listing of this.#byBucket.get(write.bucket) ?? []) {
-      const before = listing.changedBytes
-      listing.write(write)
-      if (listing.changedBytes > listing.filledBytes + CHANGED_BYTES_MIN) this.#trim(listing)
-      else if (listing.changedBytes >> 16 !== before >> 16) this.#trim(undefined) // the limit of the whole cache is checked once in 64 KiB
+    const stretches = this.#byBucket.get(write.bucket)
+    if (stretches === undefined || !isValueRecord(write.key)) return
+    const record = parseRecordKey(write.key)
+    if (record.kind !== 'value') return
+    for (const stretch of stretches) {
+      if (stretch.subject.database !== record.database || stretch.subject.generation !== record.generation) continue
+      this.#sizeBytes -= stretch.sizeBytes
+      stretch.write(record.key, write.value)
+      this.#sizeBytes += stretch.sizeBytes
     }
+    this.#trim()
   }
 
   blockWritten(block: AppliedBlock): void {
@@ -163,43 +165,24 @@ export class ListingCache implements OverlayObserver {
   }
 
   forget(): void {
-    this.#listings.clear()
-    this.#byBucket.clear()
+    for (const stretch of this.#stretches) this.drop(stretch)
   }
 
-  /** Drops one listing, and then the oldest until the limits are kept. */
-  #trim(dropped: Listing | undefined): void {
-    let [count, sizeBytes] = [0, 0]
-    this.#byBucket = new Map()
-    for (const [id, listing] of [...this.#listings].reverse()) {
-      if (listing !== dropped) sizeBytes += listing.filledBytes + listing.changedBytes
-      if (listing === dropped || ++count > LISTING_COUNT_MAX || sizeBytes > this.#bytesMax) this.#listings.delete(id)
-      else this.#byBucket.set(listing.read.bucket, [...(this.#byBucket.get(listing.read.bucket) ?? []), listing])
+  #trim(): void {
+    if (this.#sizeBytes <= this.#bytesMax) return
+    // Somewhat more is dropped, because finding the first of a `Set` passes over the places of those that were deleted.
+    for (const stretch of this.#stretches) {
+      if (this.#sizeBytes <= 0.98 * this.#bytesMax) return
+      if (!stretch.isUsed) this.drop(stretch)
+      else if (this.#stretches.delete(stretch)) this.#stretches.add(stretch)
+      stretch.isUsed = false
     }
   }
 }
 
-const idOf = ({ bucket, from, to, reverse, countMax }: BucketRead, withValues: boolean): string =>
-  [bucket, reverse, countMax, withValues, from.length, keyText(from), keyText(to)].join()
-
-const memoryOf = (keys: readonly FoundKey[]): number =>
-  keys.reduce((sum, found) => sum + SCANNED_KEY_OVERHEAD_BYTES + foundBytes(found), 0)
-
-/** Copies keys and values into one buffer, so that they keep no other buffer alive. */
-function copyOf(keys: readonly FoundKey[]): FoundKey[] {
-  const buffer = Buffer.allocUnsafeSlow(keys.reduce((sum, found) => sum + foundBytes(found), 0))
-  let used = 0
-  const copy = (bytes: Uint8Array): Buffer => {
-    buffer.set(bytes, used)
-    return buffer.subarray(used, (used += bytes.length))
-  }
-  return keys.map(({ key, revision, value, expiresAtMs }) =>
-    foundKey(copy(key), revision, value && copy(value), expiresAtMs)
-  )
-}
-
-/** The client's key in the key of a value's record. */
-export function clientKeyOf(record: Uint8Array): Uint8Array {
-  const parsed = parseRecordKey(record)
-  return parsed.kind === 'value' ? parsed.key : record
-}
+const isAbout = ({ subject, isFilled }: Stretch, { database, generation, reverse, values }: Subject): boolean =>
+  isFilled &&
+  subject.database === database &&
+  subject.generation === generation &&
+  subject.reverse === reverse &&
+  subject.values === values

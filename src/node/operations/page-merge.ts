@@ -133,7 +133,7 @@ export class PageMerge<Source> {
         ({ after, isDone }) => !isDone && (horizon === undefined || after === undefined || compare(after, horizon) < 0)
       )
       .sort(({ after: one }, { after: other }) =>
-        one === undefined || other === undefined
+        one === other || one === undefined || other === undefined
           ? Number(other === undefined) - Number(one === undefined)
           : compare(one, other)
       )

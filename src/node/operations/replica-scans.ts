@@ -1,20 +1,20 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { hasEnded, recordText, valueRecordRange } from '../../core/kv/index.js'
-import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
-import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import { hasEnded, recordText } from '../../core/kv/index.js'
+import { foundBytes } from '../../../protocols/kv/index.js'
+import type { ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Damage } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { BucketRead, BucketRecord, BucketResult } from '../persistence/range-reader.js'
+import type { BucketRecord, BucketResult } from '../persistence/range-reader.js'
 import { failed, MOVED } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import { BucketReader } from './bucket-reader.js'
+import type { PlannedRead } from './bucket-reader.js'
 import { BucketWalk } from './bucket-walk.js'
-import { spanAfter } from './key-spans.js'
-import { clientKeyOf } from './listing-cache.js'
-import type { Listing, ListingCache } from './listing-cache.js'
+import type { ListingCache } from './listing-cache.js'
 import { PageMerge } from './page-merge.js'
-import type { PagePart, Run, RunRead } from './page-merge.js'
+import type { RunRead } from './page-merge.js'
 import { Slots } from './slots.js'
 
 /** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
@@ -31,12 +31,6 @@ const BUSY_MS_MAX = 200
  * throw reads away.
  */
 const USUAL_ROUNDS_MAX = 4
-/**
- * A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by
- * `AHEAD_COUNT_MAX` in a whole round.
- */
-const AHEAD_FACTOR = 3
-const AHEAD_COUNT_MAX = 10_000
 
 /**
  * One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds
@@ -67,6 +61,8 @@ export class ReplicaScans {
   readonly #slots = new Slots(SLOTS.runningMax)
   /** Each answers a large page. They keep their slots until then. */
   readonly #largePages: Array<() => void> = []
+  /** `readBytes`: the keys and values that scans have read from the disk. */
+  readonly totals = { readBytes: 0 }
 
   constructor(node: ClusterContext, listings: ListingCache) {
     this.#node = node
@@ -79,7 +75,8 @@ export class ReplicaScans {
     if (this.#slots.waitingCount >= SLOTS.waitingMax)
       return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
     const work = (leave: () => void): void => {
-      new ReplicaScan(this.#node, this.#listings, asked, sliceVersion, (result) => {
+      const reader = new BucketReader(this.#listings, asked.queue, asked.query)
+      new ReplicaScan(this.#node, reader, this.totals, asked, sliceVersion, (result) => {
         const answer = (): void => {
           if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result)))
             asked.work.settle(result)
@@ -117,7 +114,8 @@ function firstEndMs(answer: RequestResult): number {
 /** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
 class ReplicaScan {
   readonly #node: ClusterContext
-  readonly #listings: ListingCache
+  readonly #reader: BucketReader
+  readonly #totals: ReplicaScans['totals']
   readonly #asked: Asked
   readonly #sliceVersion: number
   readonly #done: (result: RequestResult) => void
@@ -125,20 +123,21 @@ class ReplicaScan {
   readonly #page: PageMerge<Bucket> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
-  readonly #endedCounts = new Map<Bucket, number>()
   /** The `recordText` of the records that have turned out to be lost. */
   readonly #lost = new Set<string>()
   #roundCount = 0
 
   constructor(
     node: ClusterContext,
-    listings: ListingCache,
+    reader: BucketReader,
+    totals: ReplicaScans['totals'],
     asked: Asked,
     sliceVersion: number,
     done: (result: RequestResult) => void
   ) {
     this.#node = node
-    this.#listings = listings
+    this.#reader = reader
+    this.#totals = totals
     this.#asked = asked
     this.#sliceVersion = sliceVersion
     this.#done = done
@@ -159,6 +158,7 @@ class ReplicaScan {
             query,
             buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
           )
+    if (this.#isValid) for (const bucket of buckets) if (counts.keyCountIn(bucket) === 0) reader.noteEmpty(bucket)
     this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
   }
 
@@ -194,38 +194,29 @@ class ReplicaScan {
     const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
     else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
-    else if (this.#tookCached(reads)) this.next()
-    else this.#read(reads)
+    else {
+      const dry = reads.filter((read) => !this.#tookFromMemory(read))
+      if (dry.length > 0) this.#read(dry)
+      else this.next()
+    }
   }
 
   /** Called once in each round. */
   #shouldPause(nowMs: number): boolean {
+    if (this.#roundCount === 0) return false
     this.#hasResult ||= this.#result() !== undefined
     if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
-    return nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)
-  }
-
-  /**
-   * Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not
-   * fit in.
-   */
-  get #mayCache(): boolean {
-    return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
+    return nowMs > this.#pauseAtMs && (this.#reader.hasMetExpired || this.#roundCount >= USUAL_ROUNDS_MAX)
   }
 
   /**
    * A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up,
-   * waiting scans read the disk.
+   * scans wait for a job of the disk, which may then have nothing to read.
    */
-  #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
-    const { queue, query } = this.#asked
-    if (read === undefined || !this.#mayCache || !queue.hasReadBudget) return false
-    const part = this.#listings.get(this.#bucketRead(read, 0), query.withValues)
-    if (part === undefined) return false
-    queue.countRead(part.keys.reduce((sum, found) => sum + foundBytes(found), 0))
-    this.#roundCount++
-    this.#add(read.run, part, this.#timeMs)
-    return true
+  #tookFromMemory(read: RunRead<Bucket>): boolean {
+    const part = this.#asked.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
+    if (part !== undefined) this.#page.add(read.run, part)
+    return part !== undefined
   }
 
   /**
@@ -237,58 +228,38 @@ class ReplicaScan {
     return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
   }
 
-  #bucketRead(
-    { run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>,
-    aheadCountMax: number
-  ): BucketRead {
-    const {
-      queue: {
-        machine: { counts }
-      },
-      query: { database, withValues }
-    } = this.#asked
-    const { from, to } = valueRecordRange(
-      database,
-      counts.generation(bucket, database),
-      spanAfter(span, after, reverse)
-    )
-    return {
-      bucket,
-      from,
-      to,
-      reverse,
-      countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)),
-      bytesMax,
-      headsSuffice: !withValues,
-      givesDamage: true
-    }
-  }
-
   #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
-    const { ranges } = this.#node
-    const { withValues } = this.#asked.query
-    let timeMs = 0
-    let listing: Listing | undefined
-    ranges.read(
+    const reader = this.#reader
+    let [timeMs, loggedMs] = [0, 0]
+    let planned: readonly PlannedRead[] = []
+    this.#node.ranges.read(
       () => {
         if (!this.#isValid) return []
         timeMs = this.#timeMs
-        const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
-        if (planned[0] !== undefined && this.#mayCache) listing = this.#listings.begin(planned[0], withValues)
+        loggedMs = this.#asked.queue.machine.counts.timeMs
+        planned = reads.map((read) => reader.plan(read, reads.length))
         this.#roundCount++
-        return planned
+        return planned.flatMap(({ disk }) => disk ?? [])
       },
       (outcome) => {
-        const results = outcome.kind === 'read' ? outcome.results : []
-        const damaged = results.flatMap(({ records }, at) =>
-          records.filter(isDamaged).map((record) => ({ ...record, bucket: (reads[at] as RunRead<Bucket>).run.source }))
+        const onDisk = planned.filter(({ disk }) => disk !== undefined)
+        const results = new Map<PlannedRead, BucketResult>(
+          outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at] as PlannedRead, result]) : []
         )
-        const needed = damaged.filter((record) => this.#needsRepair(record, timeMs))
-        const parts = needed.length > 0 ? [] : results.map((result) => partOf(result, withValues))
-        if (listing !== undefined) this.#listings.end(listing, damaged.length > 0 ? undefined : parts[0])
+        const needed: DamagedRecord[] = []
+        for (const [{ asked }, { records }] of results)
+          for (const record of records) {
+            this.#totals.readBytes += record.key.length + record.stored.value.length
+            const damaged = isDamaged(record) ? { ...record, bucket: asked.run.source } : undefined
+            if (damaged !== undefined && this.#needsRepair(damaged, timeMs)) needed.push(damaged)
+          }
+        for (const read of planned) {
+          const isUsed = outcome.kind === 'read' && needed.length === 0
+          const part = isUsed ? reader.end(read, results.get(read), timeMs, loggedMs) : undefined
+          if (!isUsed) reader.cancel(read)
+          if (part !== undefined) this.#page.add(read.asked.run, part)
+        }
         if (needed.length > 0 && this.#isValid) return this.#repair(needed.slice(0, REPAIRS_MAX))
-        for (const [at, part] of parts.entries())
-          if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
         if (outcome.kind === 'read' || !this.#isValid) {
           this.next()
           return
@@ -318,13 +289,6 @@ class ReplicaScan {
       })
   }
 
-  #add(run: Run<Bucket>, part: PagePart, timeMs: number): void {
-    const keys = withoutEnded(part.keys, timeMs)
-    if (keys.length < part.keys.length)
-      this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
-    this.#page.add(run, { keys, after: part.after })
-  }
-
   /** What is certain so far. Undefined if that would not get the scan any further. */
   #result(): ScanResult | undefined {
     const part = this.#page.page()
@@ -336,24 +300,4 @@ class ReplicaScan {
     if (bucket === query.buckets.first && after === query.after) return undefined
     return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
   }
-}
-
-/** The same array if no key has ended, which is usual. */
-function withoutEnded(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
-  for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
-  return keys
-}
-
-/** Undefined if the disk has left the read out, to limit its memory. */
-function partOf({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
-  if (rest !== undefined && last === undefined) return undefined
-  const keys = records.map(({ key, stored, damage }) =>
-    foundKey(
-      clientKeyOf(key),
-      stored.revision,
-      withValues && damage === undefined ? stored.value : undefined,
-      stored.expiresAtMs
-    )
-  )
-  return { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) }
 }

@@ -2,13 +2,14 @@
 import { toBucket } from '../../base/index.js'
 import type { BucketRange } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { foundBytes, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { foundBytes, foundKey, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
 import { failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
 import type { Deadline, StoreContext } from './bucket-requests.js'
 import { countOfFullPage, PageMerge } from './page-merge.js'
 import type { ScanPlace, ScanSubject } from './scan-cursor.js'
+import { transact } from './transact.js'
 
 /**
  * How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the
@@ -17,6 +18,8 @@ import type { ScanPlace, ScanSubject } from './scan-cursor.js'
 const QUERY_COUNT_MAX = 16
 /** A page that takes more rounds than this is slow by itself, like one for which a replica has stopped early. */
 const QUICK_ROUNDS_MAX = 64
+/** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */
+const LOAD_COUNT_MAX = 64
 
 export interface PageRequest {
   readonly subject: ScanSubject
@@ -149,14 +152,56 @@ export class PageGathering {
   }
 
   #finish(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
-    const { subject, limit } = this.#request
+    const { limit } = this.#request
     const after = keys.length > limit ? keys[limit - 1]?.key : undefined
-    if (after === undefined) this.#done({ kind: 'page', keys, next })
-    else
-      this.#done({
-        kind: 'page',
-        keys: keys.slice(0, limit),
-        next: { bucket: bucketOf(after, subject.database), after }
-      })
+    const page = after === undefined ? keys : keys.slice(0, limit)
+    const place = after === undefined ? next : this.#placeAfter(after)
+    if (page.some(({ valueBytes }) => valueBytes !== undefined)) this.#load(page, place)
+    else this.#done({ kind: 'page', keys: page, next: place })
+  }
+
+  #placeAfter(key: Uint8Array): ScanPlace {
+    return { bucket: bucketOf(key, this.#request.subject.database), after: key }
+  }
+
+  /**
+   * Gets the large values of the keys that have made it into the page. A key that is gone by then is left out. The page
+   * ends early if half of its time is over, or its values have grown too much.
+   */
+  #load(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
+    const loaded: Array<FoundKey | undefined> = [...keys]
+    const places = keys.flatMap(({ valueBytes }, at) => (valueBytes === undefined ? [] : at))
+    let [endAt, grownBytes] = [keys.length, 0]
+    inParallel(
+      places,
+      LOAD_COUNT_MAX,
+      (at, done) => {
+        const { key, revision, expiresAtMs, valueBytes = 0 } = keys[at] as FoundKey
+        const { options, isHalfOver } = this.#deadline
+        if (at !== places[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
+        if (at >= endAt) return done(undefined)
+        if (options === undefined) return done({ code: 'read_timeout', reason: 'the deadline passed' })
+        const { database } = this.#request.subject
+        const operations = [{ op: 'get', key }] as const
+        transact(this.#node, { database, checks: [], operations, onFailure: 'abort' }, options, (answer) => {
+          if (answer.kind === 'failed' && answer.detail.code !== 'value_lost') return done(answer.detail)
+          const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
+          if (result === undefined) loaded[at] = foundKey(key, revision, undefined, expiresAtMs)
+          else if (result.kind !== 'value') loaded[at] = undefined
+          else {
+            loaded[at] = foundKey(key, result.revision, result.value, result.expiresAtMs)
+            grownBytes += result.value.length - valueBytes
+          }
+          done(undefined)
+        })
+      },
+      ([problem]) => {
+        if (problem !== undefined) return this.#done(failure(problem))
+        const page = loaded.slice(0, endAt).filter((found) => found !== undefined)
+        const count = countOfFullPage(page, { countMax: Infinity, bytesMax: SCAN_BYTES_MAX }) ?? page.length
+        const last = count < page.length ? page[count - 1] : endAt < keys.length ? keys[endAt - 1] : undefined
+        this.#done({ kind: 'page', keys: page.slice(0, count), next: last ? this.#placeAfter(last.key) : next })
+      }
+    )
   }
 }

@@ -41,6 +41,8 @@ export interface BucketRecord {
   readonly key: Uint8Array
   /** With `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
+  /** The size of a value that was left empty. */
+  readonly valueBytes?: number
   /** Only with `givesDamage`. `stored` is then the head with an empty value, or meaningless if there is no head. */
   readonly damage?: Damage
   /** Present if `damage.bytes` is an intact hole, which has a head. */
@@ -302,8 +304,9 @@ const NO_HEAD: StoredValue = storedValue(new Uint8Array(0), 0 as Revision, undef
 function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRead): BucketRecord {
   const { damage } = entry
   try {
-    if (damage === undefined)
-      return { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
+    if (damage === undefined && entry.isHead === true)
+      return { key, stored: decodeValueHead(entry.key, entry.value), valueBytes: entry.restBytes ?? 0 }
+    if (damage === undefined) return { key, stored: decodeValueRecord(entry.key, entry.value) }
     return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHead(entry.key, damage.head.head), damage }
   } catch (error) {
     if (givesDamage !== true || !(error instanceof DecodeError)) throw error

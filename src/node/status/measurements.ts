@@ -1,5 +1,6 @@
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
 import { ratesOf } from './activity-report.js'
+import type { Queries } from '../operations/queries.js'
 import { OVERDRAFT_SHARE } from '../replicas/log-budget.js'
 import type { ReceivedRequests } from '../requests/received-requests.js'
 import type { RequestMeter } from '../requests/request-meter.js'
@@ -9,13 +10,14 @@ import type { NodeView } from './reports.js'
 interface MeasuredParts {
   readonly meter: RequestMeter
   readonly receivedRequests: ReceivedRequests
+  readonly queries: Queries
   readonly fitnessMonitor: { readonly fitness: string }
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
 export function measurementsOf(
   view: NodeView,
-  { meter, receivedRequests, fitnessMonitor }: MeasuredParts
+  { meter, receivedRequests, queries, fitnessMonitor }: MeasuredParts
 ): Measurements {
   const {
     cluster: { map },
@@ -31,6 +33,7 @@ export function measurementsOf(
     isFit: fitnessMonitor.fitness === 'fit',
     flushingMs: Math.max(0, nowMs - commit.flushingSinceMs),
     isScaling: map?.plan?.state === 'running' || map?.plan?.state === 'cancelling',
+    scanReadBytes: queries.scans.totals.readBytes,
     rates: () => ratesOf([meter.rates(nowMs)]),
     replicas: () => replicasOf(view),
     gossip: () => gossipOf(view)

@@ -91,6 +91,7 @@ function requests({ status, node, redis }: Readings): Family[] {
       "Requests to partitions, including the node's own, that failed.",
       status.requests.failed
     ),
+    counter('scan_read_bytes_total', "Keys and values that scans have read from this node's disk.", node.scanReadBytes),
     gauge('watches', "Open watches of this node's clients.", status.remembered.underWay['watches'] ?? 0),
     counter('redis_commands_total', 'Commands of Redis clients.', redis?.commandCount),
     counter('redis_connections_total', 'Connections that Redis clients have opened.', redis?.connectionCount),

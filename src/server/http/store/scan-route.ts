@@ -197,7 +197,7 @@ class ScanStream implements StreamOwner {
   onDrain(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    // A sorted page of database 0 takes a seek in each of 1,024 buckets, whatever its size.
+    // A sorted page of database 0 looks into each of 1,024 buckets, whatever its size.
     const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
     const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
     exchange.api.store.scan(
