@@ -10,6 +10,7 @@ import {
   writeSavedKey
 } from '../../../protocols/kv/index.js'
 import type { BlockCounts, SavedKey } from '../../../protocols/kv/index.js'
+import { nowMs } from '../database/index.js'
 import { BlockSender } from './block-sender.js'
 import type { Unsent } from './block-sender.js'
 import type { Cluster } from './cluster.js'
@@ -27,6 +28,13 @@ const IDLE_MS_MAX = 2000
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
 /** Enough to keep the nodes busy while some requests wait for disks. More would only wait at the masters. */
 const RUNNING_COUNT_MAX = 6
+/**
+ * The load is the number of full requests that may be under way. A lower one first makes the requests smaller, down to
+ * `min` of their size, and then fewer.
+ */
+const LOAD = { min: 1 / 8, first: 1.5 } as const
+/** A slower request halves the load, long before requests miss the 5 s that a node gets, and have to be repeated. */
+const SLOW_MS_MIN = 1500
 const NO_BYTES = Buffer.alloc(0)
 
 /** A key to write. `value: undefined` deletes it, which only a writer that replaces may do. */
@@ -76,8 +84,7 @@ export class BlockWriter {
   #idleTimer: NodeJS.Timeout | undefined
   readonly #unsent: Array<Unsent & { readonly keyCount: number }> = []
   #runningCount = 0
-  /** Halved whenever a request is refused in part, or has an unknown outcome. */
-  #runningCountMax = RUNNING_COUNT_MAX
+  #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /** Never a `GoKeyDbError`, which a walk would take for a lost export, and begin again although the time is over. */
   #failure: BackupError | undefined
@@ -177,7 +184,7 @@ export class BlockWriter {
   /** Begins as many requests as it may. */
   #pump(): void {
     try {
-      while (this.#failure === undefined && this.#runningCount < this.#runningCountMax) {
+      while (this.#failure === undefined && this.#runningCount < Math.round(this.#load / this.#requestShare)) {
         const request = this.#nextRequest()
         if (request.length === 0) return
         this.#idleTimer?.refresh()
@@ -189,11 +196,17 @@ export class BlockWriter {
     }
   }
 
+  get #requestShare(): number {
+    return Math.max(LOAD.min, this.#load / RUNNING_COUNT_MAX)
+  }
+
   #nextRequest(): Unsent[] {
     const request: Unsent[] = []
     const hasEnough = this.#gatheredBytes >= GATHERED_BYTES.min
     let [sizeBytes, keyCount, turnCount] = [0, 0, 0]
-    while (sizeBytes < REQUEST.sizeBytes && keyCount < REQUEST.keyCount && request.length < REQUEST.blockCount) {
+    const share = (): number =>
+      Math.max(sizeBytes / REQUEST.sizeBytes, keyCount / REQUEST.keyCount, request.length / REQUEST.blockCount)
+    while (share() < this.#requestShare) {
       const block = this.#unsent.shift()
       if (block !== undefined) {
         request.push(block)
@@ -272,10 +285,14 @@ export class BlockWriter {
   }
 
   async #send(request: readonly Unsent[]): Promise<void> {
+    const [beganMs, load] = [nowMs(), this.#load]
     try {
       const wasSmooth = await this.#sender.send(request, (bucket, counts) => this.#applied(bucket, counts))
-      const countMax = this.#runningCountMax
-      this.#runningCountMax = wasSmooth ? Math.min(RUNNING_COUNT_MAX, countMax + 1) : Math.ceil(countMax / 2)
+      // Requests that are slow together halve the load once.
+      this.#load =
+        wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
+          ? Math.min(RUNNING_COUNT_MAX, this.#load + this.#requestShare / 2)
+          : Math.max(LOAD.min, Math.min(this.#load, load / 2))
     } catch (error) {
       this.#fail(error)
     }

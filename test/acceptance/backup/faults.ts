@@ -23,7 +23,7 @@ const KEY_COUNT = 40_000
 /** More than fit into two pages. */
 const ACCOUNT_COUNT = 5000
 const BALANCE = 100
-/** Of about 10 requests that restore `KEY_COUNT` keys, after three that ask for the time or set the mark. */
+/** Of about 20 requests that restore `KEY_COUNT` keys, after three that ask for the time or set the mark. */
 const PASSED_REQUEST_COUNT = 6
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 

@@ -7,6 +7,7 @@ import { Nodes } from '../../../src/client/http/index.js'
 import { BLOCKS_BODY_BYTES_MAX, checkBlock, decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.js'
 import type { SentBlock } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
+import { keysSent } from './helpers.js'
 
 const MINUTE_MS = 60_000
 const DONE = { written: 1, kept: 0, expired: 0, deleted: 0 }
@@ -79,6 +80,27 @@ suite('the writer of blocks', ({ test }) => {
     expect.equal([slots, addedCount], [[0, 1, 2, 3, 4, 5], 17])
     await writer.abort()
     expect.match((await adding) ?? '', 'given up')
+  })
+
+  test('sends less at a time once the cluster refuses blocks', async () => {
+    const refused = new Set<number>()
+    const cluster = clusterOf(({ sequence }) => {
+      if (sequence % 8 !== 0 || refused.has(sequence)) return DONE
+      refused.add(sequence)
+      return failed('overloaded', 'unchanged')
+    })
+    const counts: number[] = []
+    const ask: Cluster['ask'] = (request, options) => {
+      counts.push(keysSent(request).length)
+      return cluster.ask(request, options)
+    }
+    const writer = new BlockWriter({ ask }, { replace: false })
+    await writer.add(Array.from({ length: 224 }, (_, database) => newKey('key', 'v', database)))
+    expect.is((await writer.end()).writtenCount, 224)
+    expect.equal(
+      counts.filter((count) => count > 8),
+      [32, 32, 32, 32, 32, 32, 16, 16]
+    )
   })
 
   test('repeats a block unchanged, and at the next node if that one fails all blocks', async () => {
