@@ -1,4 +1,5 @@
 import { crc32 } from '../../../src/core/disk-format/index.js'
+import { encodeSavedKeys, encodeSentBlocks, type SentBlock } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withGuarded } from './fixture.js'
@@ -45,6 +46,22 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(lines, /"index":1,"error":{"code":"forbidden"/)
       expect.match(await add(grant('successor', { write: ['a*'] }), 'a'), /"value":"1"/)
       expect.match(await add(grant('other', { write: ['a*', 'b*'] }), 'a'), /"value":"2"/)
+    }))
+
+  test('a block needs the right to write each of its keys, and fails alone', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      // Bucket 512 has database 1. The deadline has passed, and all bytes are ASCII.
+      const blockOf = (...names: string[]): SentBlock => {
+        const [place, value] = [{ bucket: 512, database: 1, expiresAtMs: undefined }, Buffer.from('v')]
+        const keys = encodeSavedKeys(names.map((name) => ({ ...place, key: Buffer.from(name), value })))
+        return { slot: 0, sequence: 1, deadlineMs: 1, mode: 'keep', keys }
+      }
+      const body = encodeSentBlocks([blockOf('a1', 'b'), blockOf('a1', 'a2'), blockOf('a2', 'a1')]).toString()
+      const [request, token] = ['POST /v1/blocks?session=the-same-session', grant('a', { write: ['a*'] })]
+      expect.match(await send(request, token, body), /^200 .*"forbidden".*"lateAtMs".*key 2 is not above/)
+      expect.match(await send(request, token, body.slice(0, -1)), /^400 .*block 3, at byte \d+, is cut off/)
+      expect.match(await send('POST /v1/blocks', token, body), /^400 .*session/)
+      expect.match(await send(request, grant('reader', { read: ['*'] }), body), /^403/)
     }))
 
   test('neither bounds nor an edited cursor lead a scan out of its prefix', () =>

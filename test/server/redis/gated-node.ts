@@ -155,7 +155,9 @@ export class GatedNode implements RedisNode {
       })
     },
     writeBlock: (block, options, answer) => {
-      this.#driver.store.writeBlock(block, options, answer)
+      this.#call('transact', undefined, answer, (told) => {
+        this.#driver.store.writeBlock(block, options, told)
+      })
     },
     export: (request, options, answer) => {
       this.#driver.store.export(request, options, answer)

@@ -73,7 +73,7 @@ export const blocksRoutes: Route[] = [
         })
       }
     }),
-    body: { description: 'Blocks, as docs/reference/http.md describes them.', content: { [BINARY]: s.binary() } }
+    body: { description: 'Blocks, as docs/reference/http.md describes them.', content: { [BINARY]: s.binary(undefined, '') } }
   }
 ]
 
