@@ -26,7 +26,7 @@ import type { TimeSlice } from './time-slice.js'
  * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
  * cost too little for that, and listings have a limit in the node.
  */
-const COST_MS = { operation: 0.01, watchTarget: 0.01, blockByte: 0.00001 }
+const COST_MS = { operation: 0.01, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -149,7 +149,7 @@ function guardedStore(
     },
     writeBlock: (block, options, answer) => {
       if (refuses(blockProblem(principal, block), answer)) return
-      slice.charge(block.keys.length * COST_MS.blockByte)
+      slice.charge(COST_MS.block + block.keys.length * COST_MS.blockByte)
       store.writeBlock({ ...block, slot: principal.ownIdempotencyKey(0, block.slot) }, own(options), answer)
     },
     scan: (request, options, answer) => {

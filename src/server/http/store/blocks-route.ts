@@ -16,6 +16,8 @@ import { SESSION_PATTERN, slotKey } from './transactions-request.js'
 const BINARY = 'application/octet-stream'
 /** Blocks with this many bytes are begun in one turn of the client. The node checks each of their keys. */
 const STEP_BYTES = 64 * 1024
+/** A block counts as at least this many, for the work that it causes whatever its size. */
+const BLOCK_BYTES_MIN = 1024
 
 const resultSchema = s.named(
   'BlockResult',
@@ -73,7 +75,10 @@ export const blocksRoutes: Route[] = [
         })
       }
     }),
-    body: { description: 'Blocks, as docs/reference/http.md describes them.', content: { [BINARY]: s.binary(undefined, '') } }
+    body: {
+      description: 'Blocks, as docs/reference/http.md describes them.',
+      content: { [BINARY]: s.binary(undefined, '') }
+    }
   }
 ]
 
@@ -108,14 +113,14 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
   const step = (): void => {
     for (let bytes = 0; bytes < STEP_BYTES && nextIndex < blocks.length; nextIndex++) {
       const block = blocks[nextIndex] as SentBlock
-      bytes += block.keys.length
+      bytes += Math.max(BLOCK_BYTES_MIN, block.keys.length)
       begin(nextIndex, block)
     }
     if (nextIndex < blocks.length) exchange.inTurn(step)
   }
   if (openCount === 0) return end()
   exchange.releaseRequest()
-  step()
+  exchange.inTurn(step)
 }
 
 function resultText(answer: BlockAnswer): string {
