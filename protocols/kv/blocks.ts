@@ -4,8 +4,8 @@
  *
  *     slot(2) ‖ sequence(6) ‖ deadline(6) ‖ mode(1: 0 keep, 1 replace) ‖ size of the keys(4) ‖ keys (`saved-keys.ts`)
  */
-import { DecodeError, Reader, Writer } from '../types/index.js'
-import type { Bucket, Revision } from '../types/index.js'
+import { DecodeError } from '../types/index.js'
+import type { Bucket, Reader, Revision, Writer } from '../types/index.js'
 import { bucketFrom, fieldSet, markSeen, requireFields } from '../fields.js'
 import { readTimeMs } from './keys-and-values.js'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from './limits.js'
