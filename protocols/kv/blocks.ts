@@ -41,7 +41,7 @@ export interface SentBlock extends BlockContent {
   readonly slot: number
 }
 
-/** A block in a node. Its slot is an idempotency key, of 1 to 128 bytes. */
+/** A block in a node. Its slot is an idempotency key of 1 to 128 bytes, unless it is a `plainBlock`. */
 export interface Block extends BlockContent {
   readonly slot: Uint8Array
 }
@@ -61,6 +61,20 @@ export type BlockResult =
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
   /** Nothing changed: at this logged time the deadline had passed, or was too far ahead. */
   | { readonly kind: 'untimely'; readonly timeMs: number }
+
+/**
+ * A block of deletions that a node makes itself. Only that node repeats it, so the session makes it take effect once,
+ * and it has neither a slot nor a deadline.
+ */
+export const plainBlock = (keys: Uint8Array): Block => ({
+  slot: new Uint8Array(0),
+  sequence: 0,
+  deadlineMs: 0,
+  mode: 'replace',
+  keys
+})
+
+export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 
 /** The bucket of a block's first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
@@ -117,9 +131,11 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
  */
 export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void): void {
   const { slot, sequence, deadlineMs, mode, keys } = block
-  if (slot.length === 0 || slot.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
+  const isPlain = slot.length === 0 && sequence === 0
+  if (!isPlain && (slot.length === 0 || slot.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX))
     throw new DecodeError(`its slot must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes`)
-  if (!Number.isSafeInteger(sequence) || sequence < 1) throw new DecodeError('its sequence number must be at least 1')
+  if (!isPlain && (!Number.isSafeInteger(sequence) || sequence < 1))
+    throw new DecodeError('its sequence number must be at least 1')
   if (!Number.isInteger(deadlineMs) || deadlineMs < 0 || deadlineMs > TIME_MS_MAX)
     throw new DecodeError('its deadline is not a time in ms since 1970')
   const at = new SavedKeyCursor(keys)
@@ -127,6 +143,7 @@ export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void):
   const { bucket } = at
   for (;;) {
     if (at.isDeleted && mode === 'keep') throw new DecodeError(`key ${at.count} is a deletion, which needs "replace"`)
+    if (isPlain && !at.isDeleted) throw new DecodeError(`key ${at.count} is not a deletion, which needs a slot`)
     visit?.(at)
     const { database, keyAt, valueAt } = at
     if (!at.next()) return

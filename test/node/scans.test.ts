@@ -668,7 +668,7 @@ suite('a clear', ({ test }) => {
       database: 0,
       prefix: bytes('k')
     })
-    expect.equal(asked, ['linearizable'])
+    expect.equal([...new Set(asked)], ['linearizable'])
   })
 
   test('that has reached only some partitions does not claim that nothing was changed', async () => {

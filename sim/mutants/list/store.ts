@@ -44,6 +44,18 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'prefix-cleared-before-its-last-page',
+    area: 'store',
+    about: 'The deletion of a prefix is answered when its last page has been read, and that page is never deleted.',
+    breaks: 'store-answers: no key with the prefix stands from the call to the answer',
+    file: 'src/node/operations/clear.ts',
+    find: '(request === undefined && blocks.length === 0)',
+    replace: 'request === undefined',
+    scenario: 'store-expiry',
+    scenarioKind: 'store=transactions',
+    seedsMax: 20
+  },
+  {
     id: 'master-logs-its-own-clock',
     area: 'store',
     about: "A node goes by its own wall clock, not by the median of the members' clocks.",

@@ -8,6 +8,7 @@ import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { Call, ClearCall, StoreClients, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
+import type { AppliedDeletions } from '../model/blocks.js'
 import { bucketFor } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
@@ -42,7 +43,6 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
   )
   for (const [name, same] of calls) {
     for (const left of pair(evidence, same, commands.get(name) ?? [], placed)) {
-      if (isPartOfClear(left, clients.clears)) continue
       report(
         'store-answers',
         left.loggedUs,
@@ -54,10 +54,11 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
   for (const command of [...commands.values()].flat()) {
     // The simulator's other clients (`../../run/clients.ts`) send the short form. Their answers are checked for
     // linearizability.
-    if (command.isShort || isPartOfClear(command, clients.clears)) continue
+    if (command.isShort) continue
     report('store-answers', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
   checkClears(evidence, clients.clears, placed)
+  checkDeletions(evidence, clients.clears)
   return placed
 }
 
@@ -137,27 +138,41 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
 }
 
 /**
- * Whether a command deletes only keys with a prefix that its node was asked to clear before. A clear that says
- * "unchanged" may have found them gone.
+ * Whether a block deletes only keys with the prefix of this call, and before its answer if that is known. A call that
+ * says "unchanged" may have found them gone.
  */
-const isPartOfClear = (
-  { peer, loggedUs, result, transaction: { database, operations } }: AppliedTransaction,
-  clears: readonly ClearCall[]
-): boolean =>
-  clears.some((call) => {
-    const { request } = call
-    if (call.peer !== peer || call.calledUs > loggedUs || request.database !== database || request.prefix === undefined)
-      return false
-    if (
-      outcomeOf(call) === 'unchanged' &&
-      !(
-        result.kind === 'committed' && result.results?.every((each) => each.kind === 'delete' && !each.deleted) === true
+function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: AppliedDeletions): boolean {
+  const { request } = call
+  if (call.peer !== peer || call.calledUs > loggedUs || request.database === 'all' || request.prefix === undefined)
+    return false
+  if (outcomeOf(call) === 'unchanged' ? deletedCount > 0 : outcomeOf(call) !== 'unknown' && loggedUs > call.returnedUs)
+    return false
+  const prefix = textOf(request.prefix)
+  return keys.every(({ database, key }) => database === request.database && textOf(key).startsWith(prefix))
+}
+
+/**
+ * Each block of deletions belongs to a clear of a prefix, whose answer counts the keys that its blocks have deleted.
+ */
+function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]): void {
+  const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
+  for (const { block, owners } of parts)
+    if (owners.length === 0) report('store-answers', block.loggedUs, `${show(block)} was applied, which no call allows`)
+  for (const call of calls) {
+    if (call.answer?.kind !== 'cleared' || !('prefix' in call.request)) continue
+    let [least, most] = [0, 0]
+    for (const { block, owners } of parts.filter((part) => part.owners.includes(call))) {
+      most += block.deletedCount
+      if (owners.length === 1) least += block.deletedCount
+    }
+    if (call.answer.keyCount < least || call.answer.keyCount > most)
+      report(
+        'store-answers',
+        call.returnedUs,
+        `by the logs, ${least} to ${most} keys were deleted: ${describeCall(call)}`
       )
-    )
-      return false
-    const prefix = textOf(request.prefix)
-    return operations.every(({ op, key }) => op === 'delete' && textOf(key).startsWith(prefix))
-  })
+  }
+}
 
 /**
  * A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says

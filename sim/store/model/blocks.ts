@@ -1,7 +1,7 @@
 /** What a block does and answers, written from the contract in `protocols/kv/blocks.ts`. */
 import { toRevision } from '../../../src/base/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
-import type { Block, BlockResult } from '../../../protocols/kv/index.js'
+import type { Block, BlockResult, SavedKey } from '../../../protocols/kv/index.js'
 import { textOf } from '../text.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
@@ -15,6 +15,13 @@ export interface LoggedBlock extends Moment {
   readonly result: BlockResult | { readonly kind: 'superseded' }
   /** Whether this copy has taken effect. */
   readonly isApplied: boolean
+}
+
+/** A block without a slot, by which a node deletes keys with a prefix. */
+export interface AppliedDeletions extends Moment {
+  readonly peer: string
+  readonly keys: readonly SavedKey[]
+  readonly deletedCount: number
 }
 
 /** The same for all copies of a block. The workload uses no sequence number twice, in any bucket. */
@@ -38,9 +45,9 @@ interface BlockEvaluation {
 export const DEADLINE_MS_MAX = 300_000
 
 /** For a block whose slot has no result for it. */
-export function evaluateBlock({ keys, mode, deadlineMs }: Block, before: Before): BlockEvaluation {
+export function evaluateBlock({ slot, keys, mode, deadlineMs }: Block, before: Before): BlockEvaluation {
   const { timeMs, aheadMs } = before
-  if (deadlineMs < timeMs || deadlineMs > timeMs + DEADLINE_MS_MAX)
+  if (slot.length > 0 && (deadlineMs < timeMs || deadlineMs > timeMs + DEADLINE_MS_MAX))
     return { result: { kind: 'untimely', timeMs }, written: [] }
   const counts = { written: 0, kept: 0, expired: 0, deleted: 0 }
   const written = decodeSavedKeys(keys).flatMap((saved): BlockEvaluation['written'] => {

@@ -1,7 +1,7 @@
 import { toPartitionId, toRevision } from '../../../src/base/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
 import { bucketOf, bucketRange } from '../../../src/core/placement/index.js'
-import { blockBucket, decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
+import { blockBucket, decodeCommandEntry, decodeSavedKeys, decodeSliceCommand } from '../../../protocols/kv/index.js'
 import type {
   Block,
   BlockResult,
@@ -16,7 +16,7 @@ import type { LoggedEntry, Logs } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
 import { blockName, evaluateBlock } from './blocks.js'
-import type { LoggedBlock } from './blocks.js'
+import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
@@ -74,6 +74,7 @@ export class Model {
   readonly timelines = new Timelines()
   readonly transactions: AppliedTransaction[] = []
   readonly blocks: LoggedBlock[] = []
+  readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
   /** The changes of single keys. */
   readonly changes: Change[] = []
@@ -290,11 +291,15 @@ export class Model {
     }
     const find = (database: number, key: string): Item | undefined => this.timelines.find(database, key)?.now
     const { result, written } = evaluateBlock(block, { find, revision, timeMs, aheadMs })
-    this.blocks.push({ ...copy, result, isApplied: result.kind === 'block' })
+    if (block.slot.length > 0) this.blocks.push({ ...copy, result, isApplied: result.kind === 'block' })
     if (result.kind !== 'block') return true
     partition.revision = result.revision
     for (const { database, key, item } of written)
       this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+    if (block.slot.length === 0) {
+      this.deletions.push({ ...moment, peer, keys: decodeSavedKeys(block.keys), deletedCount: result.deleted })
+      return true
+    }
     // As for transactions, no copy arrives during the minute for which a slot may be kept longer.
     this.#blockSlots.set(slot, { sequence: block.sequence, result, untilMs: timeMs + IDEMPOTENCY_MS })
     this.#totals.add('blocks: in a log that is ahead of the clocks', aheadMs > 1000 ? 1 : 0)

@@ -144,7 +144,8 @@ export class EntryChanges {
    */
   #runBlockOnce(block: Block, bucket: Bucket): StoreResult {
     const { timeMs, idempotencyBytes } = this.#counts
-    const record = recordKeyOf(block) as Buffer
+    const record = recordKeyOf(block)
+    if (record === undefined) return this.#writeBlock(block, bucket)
     const text = recordText(bucket, record)
     const slot = this.#records.read(bucket, record, text)
     const first = slot === undefined || hasEnded(slot, timeMs) ? undefined : repeatedResult(block, slot.value)

@@ -8,6 +8,7 @@ import {
   decodeStoreResult,
   encodeStoreResult,
   encodeTransaction,
+  hasSlot,
   resultValueBytes,
   TIME_MS_MAX
 } from '../../../protocols/kv/index.js'
@@ -45,7 +46,7 @@ export const withoutResults = (result: StoreResult): StoreResult =>
 
 /** The key of the record in the write's bucket. Undefined if it has no idempotency key. */
 export function recordKeyOf(write: Repeatable): Buffer | undefined {
-  if ('keys' in write) return idempotencyRecordKey(0, write.slot, true)
+  if ('keys' in write) return hasSlot(write) ? idempotencyRecordKey(0, write.slot, true) : undefined
   const { database, idempotencyKey, idempotencySequence } = write
   return idempotencyKey === undefined
     ? undefined

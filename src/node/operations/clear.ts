@@ -1,8 +1,8 @@
-import { causeOf, outcomeByCode } from '../../base/index.js'
-import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import { causeOf, outcomeByCode, toBucket } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { FoundKey, LoggedWrite, Operation, StoreResult } from '../../../protocols/kv/index.js'
+import { blockBucket, encodeSavedKeys, plainBlock } from '../../../protocols/kv/index.js'
+import type { FoundKey, LoggedWrite, SavedKey, StoreResult } from '../../../protocols/kv/index.js'
 import { databaseProblem } from '../../ports/index.js'
 import type { ClearAnswer, ClearRequest, StoreOptions } from '../../ports/index.js'
 import {
@@ -17,17 +17,22 @@ import {
   restOf
 } from './bucket-requests.js'
 import type { StepDone, StoreContext } from './bucket-requests.js'
-import type { PageRequest } from './scan-page.js'
+import type { Page, PageRequest } from './scan-page.js'
 import { firstPageOf } from './scans.js'
 import type { Scans } from './scans.js'
 
-/**
- * How many commands of one clear are under way at a time. The answers to this many full transactions fit into a
- * session.
- */
+/** How many commands of one clear, or of one lane of a prefix, are under way at a time. */
 const COMMAND_COUNT_MAX = 64
-/** A prefix is deleted in pages of this many keys. Other clients' writes wait behind one page at most. */
-const PAGE_KEY_COUNT = 2000
+/** The buckets of a prefix are divided among this many lanes, which keep several masters busy. */
+const LANE_COUNT = 4
+/**
+ * A lane's first page has the least number of keys. The number doubles while a page takes less than this share of the
+ * timeout, and is halved otherwise: deletions get only the time that other clients leave.
+ */
+const PAGE_KEY_COUNT = { min: 64, max: 2048 }
+const PAGE_TIMEOUT_SHARE = 1 / 8
+/** Clients' writes wait behind one block. With keys of 1 KiB it is still within `BLOCK_SIZE_BYTES_MAX`. */
+const BLOCK_KEY_COUNT = 256
 
 /** One call of `StoreApi.clear` (`DESIGN.md`, "Clears and counts"). */
 export class Clearing {
@@ -36,6 +41,7 @@ export class Clearing {
   readonly #options: StoreOptions
   readonly #answer: (answer: ClearAnswer) => void
   #keyCount = 0
+  #hasFailed = false
 
   constructor(
     node: StoreContext,
@@ -58,17 +64,7 @@ export class Clearing {
     if (problem !== undefined) this.#answer(failure(problem))
     else if (request.database === 'all' || request.prefix === undefined || request.prefix.length === 0)
       this.#clearDatabase(request.database)
-    else
-      this.#deletePage(
-        firstPageOf({
-          database: request.database,
-          prefix: request.prefix,
-          reverse: false,
-          order: 'any',
-          withValues: false,
-          limit: PAGE_KEY_COUNT
-        })
-      )
+    else this.#deletePrefix(request.database, request.prefix)
   }
 
   /**
@@ -112,46 +108,78 @@ export class Clearing {
     )
   }
 
-  /** Each page has the whole timeout, because the number of pages has no limit. */
-  #deletePage(request: PageRequest): void {
-    const deadline = new Deadline(this.#node, this.#options)
-    const { database } = request.subject
-    this.#scans.page(request, deadline, (page) => {
-      if (page.kind === 'failed') {
-        this.#finish([page.detail])
-        return
+  #deletePrefix(database: number, prefix: Uint8Array): void {
+    const whole = firstPageOf({
+      database,
+      prefix,
+      reverse: false,
+      order: 'any',
+      withValues: false,
+      limit: PAGE_KEY_COUNT.min
+    })
+    const problems: KvErrorDetail[] = []
+    inParallel(
+      lanesOf(whole.buckets),
+      LANE_COUNT,
+      (buckets, done) => {
+        this.#step({ ...whole, buckets, place: { bucket: buckets.first, after: undefined } }, [], (found) => {
+          problems.push(...found)
+          done(undefined)
+        })
+      },
+      () => {
+        this.#finish(problems)
       }
-      const deleting = new Deadline(this.#node, this.#options)
-      inParallel(
-        deletionsOf(page.keys, database),
-        COMMAND_COUNT_MAX,
-        ({ bucket, operations }, done) => {
-          this.#log(
-            bucket,
-            { op: 'transaction', transaction: { database, checks: [], operations, onFailure: 'abort' } },
-            deleting,
-            done,
-            (result) => {
-              if (result.kind !== 'committed') return unexpected(result)
-              // If the results were lost, the keys are counted as the scan saw them.
-              this.#keyCount +=
-                result.results?.filter((each) => each.kind === 'delete' && each.deleted).length ?? operations.length
-              return undefined
-            }
-          )
-        },
-        (problems) => {
-          if (problems.length > 0 || page.next === undefined) this.#finish(problems)
-          else this.#deletePage({ ...request, place: page.next })
-        }
-      )
+    )
+  }
+
+  /**
+   * Deletes the keys of a lane's last page, and meanwhile reads its next one. Each step has the whole timeout, because
+   * the number of steps has no limit.
+   */
+  #step(
+    request: PageRequest | undefined,
+    blocks: readonly SavedKey[][],
+    ended: (problems: readonly KvErrorDetail[]) => void
+  ): void {
+    if (this.#hasFailed || (request === undefined && blocks.length === 0)) return ended([])
+    const deadline = new Deadline(this.#node, this.#options)
+    const beganMs = this.#node.turn.nowMs
+    let found: Page | undefined
+    const read = (asked: PageRequest, done: StepDone): void => {
+      this.#scans.page(asked, deadline, (page) => {
+        found = page
+        done(page.kind === 'failed' ? page.detail : undefined)
+      })
+    }
+    inParallel<PageRequest | SavedKey[]>(
+      request === undefined ? [...blocks] : [request, ...blocks],
+      COMMAND_COUNT_MAX,
+      (item, done) => (Array.isArray(item) ? this.#delete(item, deadline, done) : read(item, done)),
+      (problems) => {
+        this.#hasFailed ||= problems.length > 0
+        if (problems.length > 0 || request === undefined || found?.kind !== 'page') return ended(problems)
+        const isQuick = this.#node.turn.nowMs - beganMs < PAGE_TIMEOUT_SHARE * this.#options.timeoutMs
+        const limit = Math.min(PAGE_KEY_COUNT.max, Math.max(PAGE_KEY_COUNT.min, request.limit * (isQuick ? 2 : 1 / 2)))
+        const next = found.next && { ...request, place: found.next, limit }
+        this.#step(next, deletionsOf(found.keys, request.subject.database), ended)
+      }
+    )
+  }
+
+  #delete(keys: readonly SavedKey[], deadline: Deadline, done: StepDone): void {
+    const block = plainBlock(encodeSavedKeys(keys))
+    this.#log(blockBucket(block), { op: 'block', block }, deadline, done, (result) => {
+      if (result.kind !== 'block') return unexpected(result)
+      this.#keyCount += result.deleted
+      return undefined
     })
   }
 
   /** @param take takes the command's result, and returns what is wrong with it */
   #log(
     bucket: Bucket,
-    write: LoggedWrite & { op: 'clear' | 'transaction' },
+    write: LoggedWrite & { op: 'clear' | 'block' },
     { options }: Deadline,
     done: StepDone,
     take: (result: StoreResult) => KvErrorDetail | undefined
@@ -190,17 +218,22 @@ const unexpected = ({ kind }: StoreResult): KvErrorDetail => ({
   reason: `a replica answered a clear with "${kind}"`
 })
 
-/** Groups keys, which come bucket by bucket, into the operations of transactions. */
-function deletionsOf(
-  keys: readonly FoundKey[],
-  database: number
-): Array<{ readonly bucket: Bucket; readonly operations: Operation[] }> {
-  const groups: ReturnType<typeof deletionsOf> = []
+function lanesOf({ first, last }: BucketRange): BucketRange[] {
+  const size = Math.ceil((last - first + 1) / LANE_COUNT)
+  const lanes: BucketRange[] = []
+  for (let at: number = first; at <= last; at += size)
+    lanes.push({ first: toBucket(at), last: toBucket(Math.min(last, at + size - 1)) })
+  return lanes
+}
+
+/** Groups keys, which come bucket by bucket and in order, into the deletions of blocks. */
+function deletionsOf(keys: readonly FoundKey[], database: number): SavedKey[][] {
+  const groups: SavedKey[][] = []
   for (const { key } of keys) {
-    const [bucket, group] = [bucketOf(key, database), groups.at(-1)]
-    if (group?.bucket === bucket && group.operations.length < TRANSACTION_OPERATION_COUNT_MAX)
-      group.operations.push({ op: 'delete', key })
-    else groups.push({ bucket, operations: [{ op: 'delete', key }] })
+    const deletion = { bucket: bucketOf(key, database), database, key, value: undefined, expiresAtMs: undefined }
+    const group = groups.at(-1)
+    if (group?.[0]?.bucket === deletion.bucket && group.length < BLOCK_KEY_COUNT) group.push(deletion)
+    else groups.push([deletion])
   }
   return groups
 }

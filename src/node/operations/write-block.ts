@@ -1,7 +1,7 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { BLOCK_DEADLINE_MS_MAX, blockBucket, checkBlock } from '../../../protocols/kv/index.js'
+import { BLOCK_DEADLINE_MS_MAX, blockBucket, checkBlock, hasSlot } from '../../../protocols/kv/index.js'
 import type { Block, StoreResult } from '../../../protocols/kv/index.js'
 import { readableKey } from '../../ports/index.js'
 import type { BlockAnswer, StoreOptions } from '../../ports/index.js'
@@ -31,6 +31,7 @@ export function writeBlock(
 
 function blockProblem(block: Block): KvErrorDetail | undefined {
   try {
+    if (!hasSlot(block)) throw new DecodeError('its slot is empty')
     checkBlock(block, ({ key, database, bucket, count }) => {
       const actual = bucketOf(key, database)
       if (actual !== bucket)

@@ -1,7 +1,14 @@
 import type { Bucket } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import { placeOf, valueBytesOf } from '../../core/kv/index.js'
-import { blockKeyCount, commandSizeGuess, definitionOf, writeValueBytes } from '../../../protocols/kv/index.js'
+import {
+  blockKeyCount,
+  commandSizeGuess,
+  decodeSavedKeys,
+  definitionOf,
+  hasSlot,
+  writeValueBytes
+} from '../../../protocols/kv/index.js'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { AwaitedResults } from './awaited-results.js'
@@ -268,7 +275,8 @@ export class WriteAdmission {
   /** Whether a write has to be refused on a full disk for the record of its idempotency key. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
-    if (operation.op === 'block') return this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX
+    if (operation.op === 'block')
+      return hasSlot(operation.block) && this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX
     if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
     const { transaction } = operation
     if (transaction.idempotencySequence === undefined) return true
@@ -301,6 +309,13 @@ export class WriteAdmission {
     try {
       const { machine } = this.#queue
       if (operation.op === 'clear') return machine.keyCount > machine.counts.clearedCount
+      if (operation.op === 'block')
+        return (
+          !hasSlot(operation.block) &&
+          decodeSavedKeys(operation.block.keys).some(
+            ({ key, database }) => machine.read(bucket, key, database) !== undefined
+          )
+        )
       if (operation.op !== 'transaction')
         return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
       const { database, operations } = operation.transaction

@@ -1,6 +1,6 @@
 /** What a write needs before it can go into a log. */
 import type { Repeatable } from '../../core/kv/index.js'
-import { definitionOf, hasExpiry, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { definitionOf, hasExpiry, hasSlot, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
 
 /**
@@ -22,6 +22,6 @@ export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
 
 /** Whether its entry has to carry the time, even if nothing in the partition is going to end yet. */
 export function needsTime(write: LoggedWrite): boolean {
-  if (write.op !== 'transaction') return write.op === 'time' || write.op === 'block'
+  if (write.op !== 'transaction') return write.op === 'time' || (write.op === 'block' && hasSlot(write.block))
   return hasIdempotencyKey(write) || write.transaction.operations.some(hasExpiry)
 }
