@@ -406,6 +406,7 @@ export class RequestQueue implements ReplicaListener {
 
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
   #answer(work: PendingRead, moment: ReadMoment): void {
+    if (work.query === undefined || work.query.kind === 'transaction') this.#owner.spareTime.requestCount++
     if (!this.replica.serves) {
       // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))
@@ -415,7 +416,6 @@ export class RequestQueue implements ReplicaListener {
       work.settle(failed('misrouted', MOVED))
       return
     }
-    if (work.query === undefined || work.query.kind === 'transaction') this.#owner.spareTime.requestCount++
     try {
       if (work.readKeys !== undefined) work.readKeys(this)
       else if (work.query === undefined) this.#get(work, moment)
