@@ -118,9 +118,9 @@ export class PageMerge<Source> {
   #settle(): void {
     const compare = this.#compare
     if (this.#added.length > 0) {
-      const keys = this.#keys.concat(...this.#added)
-      // V8's sort finds the sorted runs, and merges them.
-      if (keys.length > (this.#added[0]?.length ?? 0)) keys.sort((one, other) => compare(one.key, other.key))
+      const { reverse, countMax } = this.#limits
+      const added = mergeAll(this.#added, reverse, countMax)
+      const keys = mergeTwo(this.#keys, added, reverse, countMax)
       const count = countOfFullPage(keys, this.#limits)
       keys.length = count ?? keys.length
       this.#horizon = count === undefined ? undefined : keys.at(-1)?.key
@@ -150,6 +150,33 @@ export class PageMerge<Source> {
     }
     return low
   }
+}
+
+/** The first `countMax` keys of sorted lists, of which there is at least one. */
+function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, countMax: number): readonly FoundKey[] {
+  if (lists.length === 1) return lists[0] as readonly FoundKey[]
+  const half = lists.length >> 1
+  const [one, other] = [lists.slice(0, half), lists.slice(half)]
+  return mergeTwo(mergeAll(one, reverse, countMax), mergeAll(other, reverse, countMax), reverse, countMax)
+}
+
+/** Several times as fast as `sort`, which calls a function for each comparison, and sorts short lists anew. */
+function mergeTwo(
+  one: readonly FoundKey[],
+  other: readonly FoundKey[],
+  reverse: boolean,
+  countMax: number
+): FoundKey[] {
+  const keys: FoundKey[] = []
+  let oneAt = 0
+  let otherAt = 0
+  while (oneAt < one.length && otherAt < other.length && keys.length < countMax) {
+    const isOne = compareKeys((one[oneAt] as FoundKey).key, (other[otherAt] as FoundKey).key) < 0 !== reverse
+    keys.push((isOne ? one[oneAt++] : other[otherAt++]) as FoundKey)
+  }
+  while (oneAt < one.length && keys.length < countMax) keys.push(one[oneAt++] as FoundKey)
+  while (otherAt < other.length && keys.length < countMax) keys.push(other[otherAt++] as FoundKey)
+  return keys
 }
 
 /** How many of these keys fill a page, or undefined if all of them do not. */
