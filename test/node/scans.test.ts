@@ -390,6 +390,49 @@ suite('a scan', ({ test }) => {
     expect.equal(await pages(world, {}), [keys])
   })
 
+  test('fetches large values only for the keys of its page, and leaves out one that is gone by then', async () => {
+    const world = await grown('values last', 'a', 2)
+    const keys = numbered('k', 12)
+    await fill(world, keys, { value: Buffer.alloc(5000, 1) })
+    await world.run(3000)
+    const { disk } = world.node('a')
+    const [read, get] = [disk.readRanges.bind(disk), disk.get.bind(disk)]
+    const fetched = new Set<string>()
+    disk.get = (key) => {
+      fetched.add(textOf(key.subarray(3)))
+      return get(key)
+    }
+    disk.readRanges = (reads, done) => {
+      read(reads, (found) => {
+        world.events.after(200_000, () => {
+          done(found)
+        })
+      })
+    }
+    const answers: ScanAnswer[] = []
+    world
+      .node('a')
+      .driver?.store.scan(
+        { database: 0, reverse: false, order: 'bytes', withValues: true, limit: 3 },
+        { timeoutMs: 5000 },
+        (answer) => {
+          answers.push(answer)
+        }
+      )
+    await world.run(20)
+    await transact(world, 'a', [{ op: 'delete', key: bytes('k0001') }])
+    await world.until(() => answers.length > 0, 5000)
+    const [page] = answers
+    expect.equal(
+      keys.slice(3).filter((key) => fetched.has(key)),
+      []
+    )
+    expect.equal(page?.kind === 'page' && page.keys.map(({ key, value }) => [textOf(key), value?.length]), [
+      ['k0000', 5000],
+      ['k0002', 5000]
+    ])
+  })
+
   test('does not stop with one key just when it has read the first large value of every bucket', async () => {
     const world = await grown('first pass', 'a', 1)
     const keys = ['a', 'b'].flatMap((first) => numbered(`${first}{`, 32).map((key) => `${key}}`))
@@ -497,7 +540,7 @@ suite('a scan', ({ test }) => {
       const reads = watchReads(world)
       const found = await pages(world, { limit: 20, reverse, withValues: true }, () => fill(world, [keys[300] ?? '']))
       expect.equal(found.flat(), reverse ? keys.toReversed() : keys)
-      expect.ok(reads.entries <= 1.1 * keys.length && reads.ranges <= 100, JSON.stringify(reads))
+      expect.ok(reads.entries <= 1.25 * keys.length && reads.ranges <= 130, JSON.stringify(reads))
     }
   })
 
@@ -514,7 +557,7 @@ suite('a scan', ({ test }) => {
       let headAt = 0
       disk.readRanges = (reads, done) => {
         for (const from of reads.map((each) => textOf(each.from)).filter((text) => text.includes(prefix)))
-          expect.ok(headAt === 0 || from.slice(from.indexOf(prefix)) > (jobs[headAt - 1] ?? ''), `read from ${from}`)
+          expect.ok(headAt < 2 || from.slice(from.indexOf(prefix)) > (jobs[headAt - 1] ?? ''), `read from ${from}`)
         read(reads, done)
       }
       await fill(world, jobs.slice(0, 20), { database })

@@ -1,4 +1,4 @@
-import { BUCKET_COUNT } from '../../base/index.js'
+import { BUCKET_COUNT, keyText } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { hasEnded, parseRecordKey, valueRecordRange } from '../../core/kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
@@ -47,6 +47,11 @@ export class BucketReader {
   readonly #isOneBucket: boolean
   /** A walk in the order `any` finishes bucket after bucket, and has nothing to read ahead. */
   readonly #usesCache: boolean
+  /**
+   * A first page of many buckets may well be the last. So at first, only those of its reads are kept that have reached
+   * the end of the span, which may lie before many deleted keys.
+   */
+  readonly #isFirstTime: boolean
   readonly #values: Subject['values']
   readonly #expiredCounts = new Map<Bucket, number>()
   /** The buckets that were read from the disk. */
@@ -62,6 +67,11 @@ export class BucketReader {
     this.#isOneBucket = query.buckets.first === query.buckets.last
     const isMerge = query.order === 'bytes' && !this.#isOneBucket
     this.#usesCache = cache.isEnabled && (isMerge || this.#isOneBucket)
+    this.#isFirstTime =
+      this.#usesCache &&
+      isMerge &&
+      query.after === undefined &&
+      !cache.isRepeated(`${query.buckets.first} ${keyText(startOf(query.span, query.reverse) ?? ALL_KEYS.from)}`)
     this.#values = !query.withValues ? 'none' : isMerge ? 'small' : 'all'
   }
 
@@ -138,7 +148,9 @@ export class BucketReader {
     if (result === undefined) return this.#withoutExpired(asked, partOf(known), timeMs)
     const { records, rest, last } = result
     const isLeftOut = rest !== undefined && last === undefined
-    if (isLeftOut || records.some(({ damage }) => damage !== undefined)) this.cancel(planned)
+    const isWanted = !this.#isFirstTime || rest === undefined || next?.before !== undefined
+    const isKept = next !== undefined && isWanted && !isLeftOut && records.every(({ damage }) => damage === undefined)
+    if (!isKept) this.cancel(planned)
     if (isLeftOut) return undefined
     this.#read.add(asked.run.source)
     const read = records.map(({ key, stored, damage, valueBytes }) =>
@@ -147,10 +159,10 @@ export class BucketReader {
         : foundKey(clientKeyOf(key), stored.revision, undefined, stored.expiresAtMs)
     )
     const after = rest === undefined || last === undefined ? undefined : clientKeyOf(last)
-    if (next !== undefined)
+    if (isKept)
       this.#cache.fill(next.stretch, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
     const part = this.#withoutExpired(asked, { keys: known.keys.concat(read), after }, timeMs)
-    const count = next === undefined ? undefined : countOfFullPage(part.keys, asked)
+    const count = isKept ? countOfFullPage(part.keys, asked) : undefined
     if (count === undefined || count === part.keys.length) return part
     return { keys: part.keys.slice(0, count), after: part.keys[count - 1]?.key }
   }

@@ -1,3 +1,4 @@
+import { textHash } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { isValueRecord, parseRecordKey } from '../../core/kv/index.js'
 import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index.js'
@@ -9,6 +10,8 @@ import type { Known, Subject } from './stretch.js'
 
 /** Every write to a bucket is compared with the bucket's stretches, so there must be few. */
 const BUCKET_STRETCHES_MAX = 32
+/** How many queries are remembered, to recognise one that is repeated. */
+const SEEN_COUNT_MAX = 2048
 /** A stretch that no scan has used for one or two such times is dropped, so that writes no longer pay for it. */
 const SWEEP_MS = 60_000
 /** The share of the memory that scans in progress divide among their buckets. The rest is for repeated listings. */
@@ -28,6 +31,7 @@ export class ListingCache implements OverlayObserver {
   readonly #byBucket = new Map<Bucket, Stretch[]>()
   /** Those at which a scan has read ahead, and has more to read. */
   readonly #ahead = new Set<Stretch>()
+  readonly #seen = new Set<number>()
   #sweepAtMs = 0
   #sizeBytes = 0
 
@@ -51,6 +55,15 @@ export class ListingCache implements OverlayObserver {
       stretch.isIdle = true
     }
     this.#sweepAtMs = nowMs + SWEEP_MS
+  }
+
+  /** Whether a query with this description was made lately. */
+  isRepeated(text: string): boolean {
+    const hash = textHash(text)
+    if (this.#seen.has(hash)) return true
+    if (this.#seen.size === SEEN_COUNT_MAX) this.#seen.clear()
+    this.#seen.add(hash)
+    return false
   }
 
   /** How many bytes a scan of this many buckets may read ahead in each. */
