@@ -159,14 +159,14 @@ function partitions({ status, node }: Readings): Family[] {
       byRole(['master', 'slave'], ({ keyCount }) => keyCount)
     ),
     gauge(
-      'keys_to_remove',
-      'Keys in those replicas that have expired or were cleared, and are still on the disk.',
-      byRole(['master', 'slave'], ({ deadKeyCount }) => deadKeyCount)
-    ),
-    gauge(
       'data_bytes',
       'Size of both kinds of keys and their values.',
       byRole(['master', 'slave'], ({ storedBytes }) => storedBytes)
+    ),
+    gauge(
+      'keys_to_remove',
+      'Keys in those replicas that have expired or were cleared, and are still on the disk.',
+      byRole(['master', 'slave'], ({ deadKeyCount }) => deadKeyCount)
     ),
     counter(
       'elections_won_total',
