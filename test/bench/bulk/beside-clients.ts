@@ -16,7 +16,7 @@ import { expectEqual } from './whole-database.js'
 const SET_KEY_COUNT = 100
 /** A bound for a load that runs until other work has finished. */
 const SET_SECONDS_MAX = 3600
-const WARM_UP_SECONDS = 4
+const WARM_UP_SECONDS = 6
 const USUAL_SECONDS = 5
 
 const EXPIRING_KEY_COUNT_MAX = 100_000
@@ -47,7 +47,7 @@ async function steadySets(
 }
 
 async function latencyBesideImport(subject: GoKeyDbSubject, input: Input): Promise<Measured> {
-  await steadySets(subject, 2000, WARM_UP_SECONDS)
+  await steadySets(subject, 500, WARM_UP_SECONDS)
   const usual = await steadySets(subject, 500, USUAL_SECONDS)
   const keyCount = await subject.count()
   const beganMs = performance.now()
