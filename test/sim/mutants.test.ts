@@ -41,6 +41,7 @@ const AREAS = [
   'store',
   'access',
   'damage',
+  'blocks',
   'determinism'
 ]
 

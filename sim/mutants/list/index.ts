@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.js'
 import { accessMutants } from './access.js'
 import { attendanceMutants } from './attendance.js'
+import { blockMutants } from './blocks.js'
 import { commitMutants } from './commit.js'
 import { damageMutants } from './damage.js'
 import { determinismMutants } from './determinism.js'
@@ -55,6 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...storeMutants,
   ...accessMutants,
   ...damageMutants,
+  ...blockMutants,
   ...determinismMutants
 ]
 
