@@ -15,7 +15,7 @@ const DURATION_US_MAX = 2_000_000
 export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3, 3])
+  const nodes = options.nodes ?? pick(random, [1, 1, 1, 2, 3, 3, 3, 3])
   const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
   const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
   const freeze: Step = {
@@ -32,11 +32,11 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
     clients: undefined,
     store: {
       workloads: ['blocks', 'transactions', 'expiry', 'watches', ...others],
-      operationsPerSecond: options.operationsPerSecond ?? 20,
+      operationsPerSecond: options.operationsPerSecond ?? 12,
       timeoutUsMin: 200_000,
-      timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000])
+      timeoutUsMax: pick(random, [300_000, 300_000, 1_000_000])
     },
     steps: [...base.steps, freeze]
   }
-  return random.chance(1, 4) ? onSegments(seed, scenario) : withWideLinks(scenario)
+  return random.chance(1, 6) ? onSegments(seed, scenario) : withWideLinks(scenario)
 }

@@ -78,9 +78,10 @@ const WHOLE_MS = 60_000
  */
 const RECONNECT_MS = 15_000
 
+const hasBlocks = ({ store }: Scenario): boolean => store?.workloads.includes('blocks') === true
+
 /** Runs with damage or blocks leave out the final checks that only wait. Those would cost more than all else. */
-const isBrief = (scenario: Scenario): boolean =>
-  hasDamage(scenario) || scenario.store?.workloads.includes('blocks') === true
+const isBrief = (scenario: Scenario): boolean => hasDamage(scenario) || hasBlocks(scenario)
 
 /**
  * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,
@@ -450,7 +451,8 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  for (const node of world.running()) {
+  // Clients of blocks have just finished theirs through all nodes, so one node is enough.
+  for (const node of world.running().slice(0, hasBlocks(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
       for (let attempt = 0; node.driver !== undefined && !node.hasDeparted; attempt++) {

@@ -123,7 +123,7 @@ export class StoreRun {
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
     if (this.#has('locks')) this.#locks = runLocks(stage)
-    if (this.#has('blocks')) this.#blockClients = new BlockClients(stage)
+    if (this.#has('blocks')) this.#blockClients = new BlockClients(stage, this.#scans)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
       if (this.#has('upgrade')) this.#checkClusterVersion()

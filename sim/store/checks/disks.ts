@@ -149,5 +149,20 @@ function difference(
     expected.delete(name)
   }
   const [missing] = expected.values()
-  return missing === undefined ? undefined : `it lacks ${show(missing)}`
+  if (missing !== undefined) return `it lacks ${show(missing)}`
+  return model.blocks.length === 0 ? undefined : orderProblem(records)
+}
+
+/** The order by expiry names exactly the records that expire. Blocks derive its entries in a way of their own. */
+function orderProblem(records: readonly DiskEntry[]): string | undefined {
+  const [named, expiring] = [new Set<string>(), new Set<string>()]
+  for (const record of records) {
+    const { bucket, key } = parseDataKey(record.key)
+    const parsed = parseRecordKey(key)
+    const { expiresAtMs } = parsed.kind === 'expiry' ? parsed : decodeValueRecord(record.key, record.value)
+    if (parsed.kind === 'expiry') named.add(show([bucket, parsed.record, expiresAtMs]))
+    else if (expiresAtMs !== undefined) expiring.add(show([bucket, key, expiresAtMs]))
+  }
+  const odd = [...named, ...expiring].find((each) => named.has(each) !== expiring.has(each))
+  return odd === undefined ? undefined : `its order by expiry ${named.has(odd) ? 'has' : 'lacks'} ${odd}`
 }

@@ -2,7 +2,8 @@
  * The workload `blocks`: clients write blocks over the keys of the other workloads, and into empty buckets. They repeat
  * a block through other nodes, or give it up and use its slot for the next one. Copies of old blocks arrive late.
  */
-import { compareSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import { compareSavedKeys, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, Operation, SavedKey } from '../../../protocols/kv/index.js'
 import type { BlockCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
@@ -12,6 +13,8 @@ import { bytesOf, textOf } from '../text.js'
 import { trueWallMs } from '../wall-time.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
+import { readScan } from './scans.js'
+import type { Scan } from './scans.js'
 import { LOOSE_KEYS, SPACES } from './spaces.js'
 
 const CLIENT_COUNT = 3
@@ -59,31 +62,47 @@ const sharedBuckets = (): Place[][] => [
   ).values()
 ]
 
+const isFinal = (detail: KvErrorDetail): boolean =>
+  detail.code === 'bad_request' || (detail.code === 'write_unknown' && detail.reason.includes('slot'))
+
 class BlockWriter extends Actor {
   /** The blocks that a node has reported as applied. */
   readonly succeeded: Block[] = []
   readonly #buckets: readonly Place[][]
+  readonly #scans: Scan[]
   #places: readonly Place[] = []
   #sequence = 0
 
-  constructor(stage: Stage, name: string, buckets: readonly Place[][]) {
+  constructor(stage: Stage, name: string, buckets: readonly Place[][], scans: Scan[]) {
     super(stage, name)
     this.#buckets = buckets
+    this.#scans = scans
   }
 
-  /** One block, with late copies of it, and a request for one of its keys at about the same time. */
+  /** One block, with a late copy of it. One of its keys is set at about the same time, and read afterwards. */
   round(again: () => void): void {
     const { random, stage } = this
     const nowMs = Math.round(trueWallMs(stage.world.events.nowUs))
     const block = this.draw(nowMs + this.pick(DEADLINES_MS), () => nowMs + this.pick(EXPIRIES_MS))
-    if (random.chance(1, 3))
+    const place = this.pick<Place>(random.chance(2, 3) ? decodeSavedKeys(block.keys) : this.#places)
+    if (random.chance(1, 4))
       this.after(this.pick([1000, 100_000, 1_000_000]), () => {
         if (!stage.isClosing) this.#send(block, () => {})
       })
-    if (random.chance(1, 2)) this.#touch(this.pick(this.#places))
-    if (random.chance(3, 4)) return this.insistOn(block, again)
-    this.#send(block, () => {})
-    again()
+    if (random.chance(1, 2))
+      this.after(this.pick([300, 3000, 30_000]), () => {
+        this.#ask(place.database, { op: 'set', key: place.key, value: bytesOf(this.unique()) }, () => {})
+      })
+    this.after(this.pick([300, 3000]), () => {
+      if (random.chance(1, 4)) {
+        this.#send(block, () => {})
+        again()
+      } else
+        this.insistOn(block, () => {
+          if (random.chance(1, 4)) this.#setAndDelete(this.pick(this.#places), again)
+          else this.#read(place, again)
+        })
+    })
   }
 
   /** The next block in this client's slot: often in the bucket of the last one, and sometimes in an empty one. */
@@ -113,14 +132,25 @@ class BlockWriter extends Actor {
     return this.random.chance(1, 10) ? this.pick(['', '7']) : this.unique()
   }
 
-  #touch({ database, key }: Place): void {
-    const operation: Operation = this.random.chance(1, 2)
-      ? { op: 'get', key }
-      : { op: 'set', key, value: bytesOf(this.unique()) }
-    this.after(this.pick([300, 3000, 30_000]), () => {
-      if (!this.stage.isClosing)
-        this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, () => {})
+  #ask(database: number, operation: Operation, over: () => void): void {
+    if (this.stage.isClosing) over()
+    else this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, over)
+  }
+
+  /** The deletion has to find a key that no block has written. */
+  #setAndDelete({ database, key }: Place, over: () => void): void {
+    const own = Buffer.concat([key, bytesOf(this.unique())])
+    this.#ask(database, { op: 'set', key: own, value: own }, () => {
+      this.#ask(database, { op: 'delete', key: own }, over)
     })
+  }
+
+  /** Right after its answer, a block is often not on the disks yet. */
+  #read({ database, key }: Place, over: () => void): void {
+    const isInOneBucket = database > 0 || key.includes('{'.charCodeAt(0))
+    if (!isInOneBucket || this.random.chance(1, 2)) return this.#ask(database, { op: 'get', key }, over)
+    const request = { database, prefix: key, reverse: false, order: 'bytes', withValues: true, limit: 5 } as const
+    this.#scans.push(readScan(this, request, 1, over))
   }
 
   #send(block: Block, over: (call: BlockCall) => void, avoided?: string): void {
@@ -129,13 +159,13 @@ class BlockWriter extends Actor {
     }, avoided)
   }
 
-  /** Repeats a block through changing nodes until it has a result, or its deadline rules one out. */
+  /** Repeats a block through changing nodes until it has a result, or its slot or its deadline rules one out. */
   insistOn(block: Block, over: () => void, avoided?: string): void {
     this.#send(
       block,
       ({ answer, through }) => {
         if (answer?.kind === 'block') this.succeeded.push(block)
-        if (answer !== undefined && (answer.kind !== 'failed' || answer.detail.code === 'bad_request')) over()
+        if (answer !== undefined && (answer.kind !== 'failed' || isFinal(answer.detail))) over()
         else
           this.after(REPEAT_AFTER_US, () => {
             this.insistOn(block, over, through)
@@ -150,21 +180,24 @@ export class BlockClients {
   readonly #stage: Stage
   readonly #writers: readonly BlockWriter[]
 
-  /** Starts the workload. */
-  constructor(stage: Stage) {
+  /** Starts the workload. Its scans are added to `scans`, so that they are checked like all others. */
+  constructor(stage: Stage, scans: Scan[]) {
     const buckets = sharedBuckets()
     this.#stage = stage
-    this.#writers = Array.from({ length: CLIENT_COUNT }, (_, at) => new BlockWriter(stage, `block${at}`, buckets))
+    this.#writers = Array.from(
+      { length: CLIENT_COUNT },
+      (_, at) => new BlockWriter(stage, `block${at}`, buckets, scans)
+    )
     for (const writer of this.#writers)
-      writer.loop(1 / 3, (again) => {
+      writer.loop(1 / 2, (again) => {
         writer.round(again)
       })
   }
 
   /**
-   * In half of the runs, all wall clocks leap beyond the records of the slots, which costs less than waiting. Then
+   * In a third of the runs, all wall clocks leap beyond the records of the slots, which costs less than waiting. Then
    * copies of successful blocks arrive, as from a node that was frozen so long. Sometimes the clocks are then set back,
-   * and another block is written to a log that is ahead of them.
+   * and more blocks are written to a log that is ahead of them.
    * @returns whether all were answered within `limitMs`
    */
   async deliverOldCopies(limitMs: number): Promise<boolean> {
@@ -179,17 +212,17 @@ export class BlockClients {
     const moveClocks = (byMs: number): void => {
       for (const { clock } of world.nodes.values()) clock.wallErrorMs += byMs
     }
-    if (random.chance(1, 2)) return true
+    if (random.chance(2, 3)) return true
     moveClocks(LEAP_MS)
     // The masters may or may not have removed the records by then.
     await world.run(writer.pick([0, 0, 2000]))
     const old = random.shuffle(this.#writers.flatMap(({ succeeded }) => succeeded)).slice(0, LATE_COPY_COUNT)
     if (!(await write(old))) return false
-    if (random.chance(2, 3)) return true
+    if (random.chance(1, 2)) return true
     const nowMs = Math.round(trueWallMs(world.events.nowUs)) + LEAP_MS
-    const draw = (): Block => writer.draw(nowMs + DEADLINE_MS_MAX / 2, () => nowMs + DAY_MS)
-    if (!(await write([draw()]))) return false
+    const draw = (each: BlockWriter): Block => each.draw(nowMs + DEADLINE_MS_MAX / 2, () => nowMs + DAY_MS)
+    if (!(await write([draw(writer)]))) return false
     moveClocks(-SET_BACK_MS)
-    return await write([draw()])
+    return await write(this.#writers.map(draw))
   }
 }

@@ -199,7 +199,9 @@ export function runWatches(stage: Stage, broken: (text: string) => void): StoreW
     broken,
     SPACES.slice(0, 4).map(({ database, prefix }) => ({ database, kind: 'prefix', key: bytesOf(prefix) }))
   )
-  const watchers = [...others, host, new Visitor(stage, broken, host)]
+  const watchers = stage.load.workloads.includes('blocks')
+    ? [...others.slice(1), host] // such seeds have to be cheap
+    : [...others, host, new Visitor(stage, broken, host)]
   for (const watcher of watchers)
     watcher.after(500_000, () => {
       watcher.connect()
