@@ -55,7 +55,7 @@ What to run
   --expect             nodes start alike, and found one cluster among crashes, cuts and lost disks
   --no-copies          members without copies come, pause and vanish, among the faults of --scaling; at most 4s
   --damage             records are damaged on every node, on the real log, among the faults of --scaling; at most 4s
-  --blocks             clients write blocks beside transactions and watches, among the faults of --scaling; at most 2s
+  --blocks             clients write blocks beside transactions and watches, among the faults of --scaling; at most 1.5s
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --names              nodes know only one name, which is partly wrong, stale or down, and all addresses change
   --revocations        nodes restart and are cut off while tokens are revoked, whose holders go on trying

@@ -1,12 +1,12 @@
 import { Prng } from '../../src/base/index.js'
 import type { Scenario, Step, Workload } from '../scenario/index.js'
-import { cheapened, pick, scalingScenario } from './draw-scenario.js'
+import { cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { withShortHistory } from './store.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
-const DURATION_US_MAX = 2_000_000
+const DURATION_US_MAX = 1_500_000
 
 /**
  * Clients write blocks beside transactions and watches, among the faults of `scalingScenario` and a frozen node. Some
@@ -16,7 +16,8 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick(random, [1, 1, 1, 2, 3, 3, 3, 3])
-  const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const scaling = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const base = random.chance(3, 4) ? withTwoPartitionsAtMost(scaling) : scaling
   const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
   const freeze: Step = {
     id: base.steps.length + 1,

@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import { calmLink } from '../network/link-options.js'
 import { BREAKAGES, FORGERIES } from '../scenario/faults.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
-import { cheapened, drawScenario, pick, scalingScenario } from './draw-scenario.js'
+import { cheapened, drawScenario, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments } from './segments.js'
 
@@ -26,8 +26,8 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const flavour = pick(random, ['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
   const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4] : [3])
-  const base = cheapened(
-    (flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes })
+  const base = withTwoPartitionsAtMost(
+    cheapened((flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes }))
   )
   const later = (action: Action): Drawn => ({
     when: { kind: 'at', atUs: random.between(Math.min(FIRST_DAMAGE_US, durationUs), durationUs) },
@@ -37,11 +37,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     Array.from({ length: count }, () => later({ do: 'damage', node: 'any', kind: pick(random, kinds), key: undefined }))
   const destroys = random.chance(1, 5)
   const steps: Drawn[] = [
-    ...base.steps.flatMap((step) => {
-      const { action } = step
-      if (action.do === 'scale') return { ...step, action: { ...action, partitions: action.partitions > 2 ? 2 : 1 } }
-      return flavour !== 'moving' && isLateStart(base, action) ? [] : step
-    }),
+    ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
     { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
     ...damage(pick(random, [6, 12, 20]), BREAKAGES),
     ...damage(destroys ? 3 : 0, ['every-copy']),
@@ -62,7 +58,6 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     ...base,
     name: `damage ${seed}`,
     about: 'Records are damaged on every node.',
-    partitions: base.partitions > 2 ? 2 : 1,
     network: calmLink,
     slowness: {},
     replicas,

@@ -270,6 +270,17 @@ export const cheapened = (base: Scenario): Scenario => ({
   )
 })
 
+/** Cheaper still: the scenario changes between one partition and two. */
+export const withTwoPartitionsAtMost = (base: Scenario): Scenario => ({
+  ...base,
+  partitions: base.partitions > 2 ? 2 : 1,
+  steps: base.steps.map((step) =>
+    step.action.do === 'scale'
+      ? { ...step, action: { ...step.action, partitions: step.action.partitions > 2 ? 2 : 1 } }
+      : step
+  )
+})
+
 /** The scenario for measuring speed: five nodes with a steady load and no faults. */
 export function steadyScenario(durationUs: number): Scenario {
   return {
