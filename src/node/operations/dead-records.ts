@@ -16,8 +16,8 @@ import type { Round } from './watched-search.js'
 
 /** One round reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
-/** What a record with a key of 16 bytes adds to `expiryBytes`. */
-const USUAL_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 16
+/** What a record with a short key adds to `expiryBytes`. */
+const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
 /**
  * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
  * it.
@@ -120,7 +120,9 @@ export class DeadRecords {
     const { timeMs } = counts
     const due = this.dueBuckets(timeMs)
     if (due.length === 0) return undefined
-    const share = Math.ceil(countMax / Math.min(ROUND_BUCKETS_MAX, due.length))
+    // Half as much again as the average, so that one read is enough for most buckets.
+    const expected = (1.5 * counts.expired.keyCount) / due.length
+    const share = Math.ceil(Math.max(expected, countMax / Math.min(ROUND_BUCKETS_MAX, due.length)))
     const reads: BucketRead[] = []
     let left = countMax
     for (const bucket of due) {
@@ -128,7 +130,7 @@ export class DeadRecords {
       const { from, hasBacklog } = this.#cursor(bucket)
       // Each bucket costs a seek, which takes as long as many removals. So one that is known to have much is read
       // whole.
-      const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / USUAL_ORDER_BYTES) : share)
+      const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / SHORT_ORDER_BYTES) : share)
       left -= count
       const bytesMax = (ROUND_BYTES_MAX * count) / countMax
       // One record more tells when the bucket is due again.
