@@ -155,9 +155,13 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
   record({ kind: constant('transaction'), result: storeResult }),
   record({
     kind: constant('scan'),
-    keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), {
-      maxLength: 3
-    }),
+    keys: fc.array(
+      fc.oneof(
+        record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'),
+        record({ key: anyKey, revision, valueBytes: fc.nat(2 ** 20), expiresAtMs: timeMs }, 'expiresAtMs')
+      ),
+      { maxLength: 3 }
+    ),
     last: anyBucket,
     after: keyOrNone
   }),
