@@ -209,6 +209,11 @@ export class ValueOverlay {
 
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
+  /** The next write of this record has to read what it replaces. */
+  forgetSize(text: string): void {
+    this.#sizes.put(text, undefined)
+  }
+
   /**
    * All single writes that are not in the database yet, and some that just arrived there, in no order. A later write of
    * a key changes its object.

@@ -111,8 +111,9 @@ export class Repairs implements RecordRepairs {
   }
 
   found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void {
-    if (this.#jobs.size < OPEN_MAX || this.#jobs.has(recordText(bucket, key)))
-      this.#open({ bucket, key }, reason, finder)
+    const text = recordText(bucket, key)
+    this.#node.overlay.forgetSize(text) // see `#look`; another member may decide before this one has looked
+    if (this.#jobs.size < OPEN_MAX || this.#jobs.has(text)) this.#open({ bucket, key }, reason, finder)
     else this.overflowed.add(bucket)
   }
 
@@ -270,6 +271,8 @@ export class Repairs implements RecordRepairs {
       job.damage = undefined
       return
     }
+    // The record may become a hole of size 0. Every replica must then subtract that size when it is overwritten.
+    this.#node.overlay.forgetSize(job.text)
     const { sliceVersion } = replica.machine
     const before = job.damage
     const isSame =
