@@ -423,7 +423,7 @@ export class Reconciler {
       if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#node.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
       this.#askAgainAtMs.delete(replica.partition)
-      this.#node.replicas.retire(replica, retiredIndex)
+      this.#node.replicas.retireKeepingPlaced(replica, retiredIndex)
       return
     }
     if (

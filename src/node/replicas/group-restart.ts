@@ -1,5 +1,5 @@
-import { SYSTEM_PARTITION } from '../../base/index.js'
-import type { MemberId, PartitionId, Term } from '../../base/index.js'
+import { emptySlice, SYSTEM_PARTITION, toBucket, toRevision } from '../../base/index.js'
+import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.js'
 import {
   encodeLogStart,
   encodeReplicaState,
@@ -9,8 +9,8 @@ import {
   sessionKey,
   withChecksum
 } from '../../core/disk-format/index.js'
-import { encodeSession } from '../../core/kv/index.js'
-import type { KvState } from '../../core/kv/index.js'
+import { encodeSession, KvState } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
 import { recoveredStart } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
@@ -89,4 +89,23 @@ function restarted(
     ...emptyPartition,
     group: { ...before.group, hardState, logStart: start, appliedIndex: start.index, configuration }
   }
+}
+
+/** Joins the pieces into one state with exactly these buckets. Buckets that none of the pieces covers are empty. */
+export function joined(range: BucketRange, pieces: readonly KvState[]): KvState {
+  const [head] = pieces
+  const start = head?.slice.range.first ?? range.last + 1
+  if (head !== undefined && start === range.first) {
+    head.seal(undefined)
+    head.extend(pieces.slice(1), range.last)
+    return head
+  }
+  const state = new KvState({
+    revision: toRevision(0),
+    slice: emptySlice({ first: range.first, last: toBucket(start - 1) }),
+    sessions: [],
+    bucketOf
+  })
+  state.extend(pieces, range.last)
+  return state
 }

@@ -1,12 +1,10 @@
-import { emptySlice, toBucket, toRevision } from '../../base/index.js'
 import type { BucketRange, MemberId, PartitionId } from '../../base/index.js'
 import { isMergedAway, partitionById, rolesOf } from '../../core/cluster-map/index.js'
 import { dataKey, describeKey, installingKey } from '../../core/disk-format/index.js'
-import { KvState } from '../../core/kv/index.js'
-import { bucketOf } from '../../core/placement/index.js'
+import type { KvState } from '../../core/kv/index.js'
 import { isRecoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupRecovery, MapPartition } from '../../../protocols/cluster/index.js'
-import { restartedKeys } from './group-restart.js'
+import { joined, restartedKeys } from './group-restart.js'
 import type { KvMachine } from './kv-machine.js'
 import type { Replica } from './replica.js'
 import type { SplitAndMergeParts } from './split-and-merge.js'
@@ -289,23 +287,4 @@ function isSuperseded(map: ClusterMap, { partition, group, retiredIndex }: Repli
   return (
     retiredIndex !== undefined || isMergedAway(map, partition) || (recovery !== undefined && group.term < recovery.term)
   )
-}
-
-/** Joins the pieces into one state with exactly these buckets. Buckets that none of the pieces covers are empty. */
-function joined(range: BucketRange, pieces: readonly KvState[]): KvState {
-  const [head] = pieces
-  const start = head?.slice.range.first ?? range.last + 1
-  if (head !== undefined && start === range.first) {
-    head.seal(undefined)
-    head.extend(pieces.slice(1), range.last)
-    return head
-  }
-  const state = new KvState({
-    revision: toRevision(0),
-    slice: emptySlice({ first: range.first, last: toBucket(start - 1) }),
-    sessions: [],
-    bucketOf
-  })
-  state.extend(pieces, range.last)
-  return state
 }

@@ -380,8 +380,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         continue
       }
       if (replica.isReceiving) this.#isStartDue = true
-      else if (this.#self === undefined || !this.#splitAndMerge.keepMergedAway(replica, placed, this.#self))
-        this.retire(replica, replica.group.lastIndex)
+      else if (!this.retireKeepingPlaced(replica, replica.group.lastIndex)) this.#oldHalves.add(partition)
     }
     for (const partition of this.retired.settled)
       if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)
@@ -398,6 +397,16 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     // data is deleted.
     const isOthers = buckets !== undefined && this.#owners.others(buckets, replica.partition).size > 0
     this.#retire(replica, retiredIndex, isOthers ? undefined : buckets)
+  }
+
+  /**
+   * Like `retire`, but keeps the keys that the map still places here (`SplitAndMerge.keepPlaced`).
+   * @returns false if the replica has to stay for now
+   */
+  retireKeepingPlaced(replica: Replica, retiredIndex: LogIndex): boolean {
+    const outcome = this.#self === undefined ? 'rest' : this.#splitAndMerge.keepPlaced(replica, this.#self)
+    if (outcome === 'rest') this.retire(replica, retiredIndex)
+    return outcome !== 'wait'
   }
 
   retireWithoutBuckets(replica: Replica): void {

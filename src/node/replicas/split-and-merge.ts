@@ -20,7 +20,7 @@ import type { NodeEvents } from '../context/node-events.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import type { BucketOwners } from './bucket-owners.js'
-import { storedKeys } from './group-restart.js'
+import { joined, storedKeys } from './group-restart.js'
 import type { RetiredReplicas } from './retired-replicas.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './kv-machine.js'
@@ -256,28 +256,42 @@ export class SplitAndMerge implements Neighbours {
       const state = machine.splitFrom(range.first)
       if (!this.#mayKeep(placed, state, self)) continue
       kept.push(range)
-      this.#keep(placed, state)
+      this.#keep(placed.id, state)
     }
     return kept
   }
 
   /**
-   * Called for a replica whose partition was merged into another one. If exactly its buckets have been split off again
-   * since, its keys become a stale copy of that partition, as in `keepSplitOff`. They may have the last good copy of a
-   * value.
-   * @returns whether that has happened, which retires the replica
+   * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
+   * missed splits or merges, the map may still place some of its buckets here, in other partitions. Their keys may have
+   * the last good copy of a value, so they become a stale copy of the first such partition, as in `keepSplitOff`. That
+   * copy may have too few or too many buckets, like any that is older than a merge or split.
+   * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
+   * retired, and 'wait' if it has to stay until another replica's buckets are free
    */
-  keepMergedAway(replica: Replica, placed: MapPartition, self: MemberId): boolean {
-    const { replicas } = this.#parts
-    const state = replicas.queue(replica.partition)?.machine.state
-    const { first, last } = placed.range
-    if (state?.slice.range.first !== first || state.slice.range.last !== last) return false
-    if (!replica.isReadable || !this.#mayKeep(placed, state, self)) return false
+  keepPlaced(replica: Replica, self: MemberId): 'rest' | 'done' | 'wait' {
+    const { replicas, buckets, retired } = this.#parts
+    const machine = replicas.queue(replica.partition)?.machine
+    if (machine === undefined || !replica.isReadable) return 'rest'
+    const { range, keyCounts } = machine.slice
+    const hasKeysIn = ({ first, last }: BucketRange): boolean =>
+      keyCounts.some((count, at) => count > 0 && range.first + at >= first && range.first + at <= last)
+    const placed = replicas.map?.partitions.find(
+      (each) => each.replicas.includes(self) && replicas.get(each.id) === undefined && hasKeysIn(each.range)
+    )
+    if (placed === undefined) return 'rest'
+    const { first } = placed.range
+    const kept = { first, last: range.last }
+    if (!retired.isClear(placed.id) || buckets.others(kept, replica.partition).size > 0) return 'wait'
     replica.store()
+    if (first > range.first) {
+      this.#keep(placed.id, machine.splitFrom(first))
+      return 'rest'
+    }
+    const { state } = machine
     replicas.retireWithoutBuckets(replica)
-    state.seal(undefined)
-    this.#keep(placed, state)
-    return true
+    this.#keep(placed.id, joined(kept, [state]))
+    return 'done'
   }
 
   #mayKeep({ id, replicas: desired }: MapPartition, state: KvState, self: MemberId): boolean {
@@ -286,7 +300,8 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /** Starts a replica that has this state and no log, and waits for a snapshot. */
-  #keep({ id, range }: MapPartition, state: KvState): void {
+  #keep(id: PartitionId, state: KvState): void {
+    const { range } = state.slice
     const { replicas, retired, commit } = this.#parts
     const boot = { ...(retired.get(id) ?? emptyPartition), isRetired: false }
     const { logStart } = boot.group

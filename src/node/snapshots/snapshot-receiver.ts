@@ -250,7 +250,7 @@ export class SnapshotReceiver {
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
     // The old copy may have the last good copy of a value that the sender has not tried to read yet.
-    const mustStay = header.isVerified !== true && hasOldState
+    const mustStay = header.isVerified !== true && (hasOldState || this.#replacesOthers(replica, slice?.range))
     if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
       throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
     if (mustStay && !keepsState) throw new DecodeError(SNAPSHOT_NOT_VERIFIED)
@@ -287,6 +287,15 @@ export class SnapshotReceiver {
     )
     commit.afterUrgentFlush(() => {
       this.#clear(install, 0)
+    })
+  }
+
+  /** Whether another replica has keys in these buckets, because this node has missed a merge. */
+  #replacesOthers(replica: Replica, range: BucketRange | undefined): boolean {
+    return this.#node.replicas.all.some((other) => {
+      const first = other.machine.slice?.range.first
+      const isInside = range !== undefined && first !== undefined && first >= range.first && first <= range.last
+      return isInside && other !== replica && other.machine.keyCount > 0
     })
   }
 
