@@ -113,6 +113,7 @@ export const damageMutants: readonly Mutant[] = [
     file: 'src/node/coordinator/removals.ts',
     find: 'storedBytes === 0) return true',
     replace: 'storedBytes >= 0) return true',
+    scenario: 'last-copy-is-removed',
     seedsMax: 40
   },
   {
@@ -121,8 +122,42 @@ export const damageMutants: readonly Mutant[] = [
     about: 'A node that has missed a merge and a split deletes the right half before its new copy has arrived.',
     breaks: NOT_LOST,
     file: 'src/node/replicas/split-and-merge.ts',
-    find: 'if (!replica.isReadable || !this.#mayKeep(placed, state, self)) return false',
-    replace: 'if (replica.isReadable || !this.#mayKeep(placed, state, self)) return false',
+    find: "if (machine === undefined || !replica.isReadable) return 'rest'",
+    replace: "if (machine === undefined || replica.isReadable) return 'rest'",
+    scenario: 'last-copy-misses-merges',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'wider-half-deleted-at-once',
+    about: 'A half that was merged away is deleted if its buckets now belong to several partitions.',
+    breaks: NOT_LOST,
+    file: 'src/node/replicas/split-and-merge.ts',
+    find: 'if (placed === undefined) return',
+    replace: 'if (placed === undefined || placed.range.last < range.last) return',
+    scenario: 'last-copy-misses-splits',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'right-half-deleted-with-the-left',
+    about: 'A removed copy that has missed a split is deleted with the keys of a partition that stays on the node.',
+    breaks: NOT_LOST,
+    file: 'src/node/coordinator/reconciler.ts',
+    find: 'replicas.retireKeepingPlaced(',
+    replace: 'replicas.retire(',
+    scenario: 'last-copy-in-a-removed-half',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
+    id: 'size-of-lost-value-kept',
+    about: 'A replica subtracts the cached size of a lost value, while the others subtract that of its hole.',
+    breaks: EQUAL,
+    file: 'src/core/kv/overlay.ts',
+    find: 'forgetSize(text: string): void {\n',
+    replace: 'forgetSize(text: string): void {\n    if (text.length > 0) return\n',
+    scenario: 'lost-value-with-a-cached-size',
     seedsMax: 40
   },
   {

@@ -1,10 +1,11 @@
 import type { Mutant } from '../mutant.js'
 
-const mutant = (id: string, about: string, file: string, find: string, replace: string): Mutant => ({
+const mutant = (id: string, scenario: string, about: string, file: string, find: string, replace: string): Mutant => ({
   id,
   area: 'snapshots',
-  segments: true,
-  seedsMax: 200,
+  scenario,
+  scenarioKind: 'damage',
+  seedsMax: 40,
   about,
   breaks: 'a copy is never deleted while it has the last good copy of a value',
   file: `src/node/${file}.ts`,
@@ -16,6 +17,7 @@ const mutant = (id: string, about: string, file: string, find: string, replace: 
 export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'removal-without-a-whole-copy',
+    'last-copy-is-removed',
     'A master removes a member although no new copy was written, and without reading its own.',
     'coordinator/removals',
     '(hasNewCopy && repairs',
@@ -23,6 +25,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   ),
   mutant(
     'damaged-log-removed-at-once',
+    'last-copy-has-a-damaged-log',
     'A master removes a replica with a damaged log without reading its own copy.',
     'coordinator/removals',
     'if (leaver.hasLostLog) return this.#verified.ensure(replica)',
@@ -30,6 +33,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   ),
   mutant(
     'replaced-in-place-unverified',
+    'last-copy-on-a-full-disk',
     'A replica deletes its old copy to make space for a snapshot whose sender has not read its own.',
     'snapshots/snapshot-receiver',
     'header.isVerified !== true &&',

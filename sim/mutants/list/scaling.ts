@@ -61,20 +61,8 @@ export const scalingMutants: readonly Mutant[] = [
       'A partition that is being merged still answers reads on its old master, even if its keys are already written elsewhere.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
-    find: lines(
-      'if (!this.machine.owns(work.bucket)) {',
-      "      work.settle(failed('misrouted', MOVED))",
-      '      return',
-      '    }',
-      '    try {'
-    ),
-    replace: lines(
-      'if (work.bucket < 0) {',
-      "      work.settle(failed('misrouted', MOVED))",
-      '      return',
-      '    }',
-      '    try {'
-    ),
+    find: 'if (!this.machine.owns(work.bucket)) {',
+    replace: 'if (work.bucket < 0) {',
     scenario: 'merge-under-leases',
     scenarioKind: 'scaling',
     seedsMax: 100
