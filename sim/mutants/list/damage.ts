@@ -134,7 +134,7 @@ export const damageMutants: readonly Mutant[] = [
     breaks: NOT_LOST,
     file: 'src/node/replicas/split-and-merge.ts',
     find: 'if (placed === undefined) return',
-    replace: 'if (placed === undefined || placed.range.last < range.last) return',
+    replace: 'if (placed === undefined || placed.range.first > range.first) return',
     scenario: 'last-copy-misses-splits',
     seedsMax: 40
   },
