@@ -52,7 +52,7 @@ export class Removals {
    * @param silenceMsMax a follower that has been silent for this long is given up, with whatever it has
    */
   allows(replica: Replica, member: MemberId, self: MemberId, silenceMsMax: number): boolean {
-    const { repairs, turn } = this.#node
+    const { health, repairs, turn } = this.#node
     const {
       machine: { slice, storedBytes },
       group: { followers, configuration }
@@ -62,7 +62,9 @@ export class Removals {
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
     const wasNeverFilled = leaver.isLearner && leaver.matchIndex === 0 && addedBefore.includes(member)
-    if (wasNeverFilled || turn.nowMs - leaver.silentSinceMs >= silenceMsMax) return true
+    // Only the link to it may be down, and a repair may be waiting for its answer.
+    const isAsked = health.isPresent(member) && repairs.openIn(slice.range).length > 0
+    if (wasNeverFilled || (turn.nowMs - leaver.silentSinceMs >= silenceMsMax && !isAsked)) return true
     const hasNewCopy =
       added.includes(self) ||
       followers.some((each) => added.includes(each.member) && each.hasState && each.matchIndex >= configuration.index)
