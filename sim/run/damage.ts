@@ -55,6 +55,10 @@ export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action 
 const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
   replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
 
+/** A shortened log leads to snapshots, which can spread a forgery to a majority before any comparison. */
+const needsWholeLogs = ({ steps }: Scenario): boolean =>
+  steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
+
 /** The same on both sides of a bucket. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
@@ -176,7 +180,8 @@ export class Damage {
       const holders = copies.filter(({ records }) => records.has(nameOf(victim.key)))
       return !this.#harmed.has(key) && 2 * honest.length > holders.length
     }
-    const victims = tryHarm(own, harm, record, random, isAllowed)?.victims
+    const sparesLogs = !isForged && needsWholeLogs(this.#context.scenario)
+    const victims = tryHarm(own, harm, record, random, isAllowed, sparesLogs)?.victims
     if (victims === undefined) return false
     for (const victim of victims) {
       this.#harmed.set(keyOf(victim.key), isForged)
@@ -336,14 +341,15 @@ function copyOf(node: VirtualNode): Copy[] {
 
 /**
  * Harms a record, and takes that back unless all that it hits is allowed: values of whole replicas for which
- * `isAllowed` is true, and log entries that the stored state contains.
+ * `isAllowed` is true, and unless `sparesLogs`, log entries that the stored state contains.
  */
 function tryHarm(
   { disk, records, appliedIndexes }: Copy,
   harm: Harm,
   { key }: DiskEntry,
   random: Prng,
-  isAllowed: (victim: DiskEntry) => boolean
+  isAllowed: (victim: DiskEntry) => boolean,
+  sparesLogs = false
 ): { readonly victims: readonly DiskEntry[]; readonly undo: () => void } | undefined {
   const bad = new Set(disk.badRecords().map((record) => idOf(record.key)))
   const undo = disk.harm(harm, key, random)
@@ -355,7 +361,7 @@ function tryHarm(
   })
   const appliedCount = hit.filter((record) => {
     const span = logRecordSpan(record)
-    return span !== undefined && span.last <= (appliedIndexes.get(span.partition) ?? 0)
+    return !sparesLogs && span !== undefined && span.last <= (appliedIndexes.get(span.partition) ?? 0)
   }).length
   if (victims.length > 0 && victims.length + appliedCount === hit.length && victims.every(isAllowed))
     return { victims, undo }
