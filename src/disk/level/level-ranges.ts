@@ -20,7 +20,8 @@ const LANE_COUNT = 8
  */
 const SHORT_COUNT_MAX = 8
 const SHORT_READS_MIN = 16
-const SHORT_LANE_COUNT = 4
+/** Beginning and ending an iterator costs as much as several reads, so a lane should get `readCount` of them. */
+const SHORT_LANES = { min: 2, max: 4, readCount: 32 } as const
 const SHORT_CHUNK_BYTES = 16 * 1024
 /**
  * Moving an iterator runs on the main thread, like a `get`, but may have to pass many deleted entries. Where it has
@@ -36,6 +37,20 @@ const placeOf = ({ from }: RangeRead): string => keyText(from.subarray(0, PLACE_
 const isShort = (read: RangeRead): boolean =>
   read.countMax <= SHORT_COUNT_MAX &&
   (slowUntilMs.size === 0 || (slowUntilMs.get(placeOf(read)) ?? 0) < performance.now())
+
+let passEnd: Promise<void> | undefined
+
+/**
+ * Resolves for all lanes together, at the end of this pass of the event loop. Waking a thread of the pool costs more
+ * than a short read, and reads that begin together find the threads awake.
+ */
+const endOfPass = (): Promise<void> =>
+  (passEnd ??= new Promise((resolve) => {
+    setImmediate(() => {
+      passEnd = undefined
+      resolve()
+    })
+  }))
 
 const LEFT_OUT: RangeResult = { entries: [], isExhausted: false }
 
@@ -73,7 +88,10 @@ export async function readRanges(
         await moving?.close()
       }
     }
-    const laneCount = Math.min(shared.size > 0 ? SHORT_LANE_COUNT : LANE_COUNT, reads.length)
+    const laneCount =
+      shared.size > 0
+        ? Math.max(SHORT_LANES.min, Math.min(SHORT_LANES.max, Math.floor(reads.length / SHORT_LANES.readCount)))
+        : Math.min(LANE_COUNT, reads.length)
     const ends = await Promise.allSettled(Array.from({ length: laneCount }, lane))
     if (given === undefined) await snapshot.close()
     for (const end of ends) if (end.status === 'rejected') throw end.reason
@@ -166,6 +184,7 @@ class MovingIterator {
     const beganMs = performance.now()
     this.#iterator.seek(reverse ? to : from)
     if (performance.now() - beganMs > SLOW_SEEK_MS) slowUntilMs.set(placeOf(read), beganMs + SLOW_FOR_MS)
+    await endOfPass()
     for (;;) {
       const chunk = await this.#iterator.nextv(countMax - entries.length)
       if (chunk.length === 0) return { entries, isExhausted: true, sizeBytes }
