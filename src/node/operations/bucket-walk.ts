@@ -5,8 +5,8 @@ import { countOfFullPage } from './page-merge.js'
 import type { PageLimits, PagePart, Run, RunRead } from './page-merge.js'
 
 /**
- * If the buckets of a round have not filled the page, as when few keys have the prefix, the next round reads this many
- * times as far ahead.
+ * If the buckets of a round have not filled the page, as when few keys have the prefix, the next round reads as far
+ * ahead as their share of such keys suggests, but at most this many times as far as the last one.
  */
 const REACH_FACTOR = 4
 
@@ -22,6 +22,8 @@ export class BucketWalk {
   readonly #keys: FoundKey[] = []
   #sizeBytes = 0
   #reach = 1
+  /** The sum of `keyCountOf` over the finished buckets. */
+  #passedCount = 0
   /** The first bucket of the previous round. */
   #roundBucket: Bucket | undefined
 
@@ -53,10 +55,11 @@ export class BucketWalk {
     if (remaining === undefined) return []
     const { span, reverse } = this.#limits
     const reads: Array<RunRead<Bucket>> = []
+    const likelyReach = Math.max(1, this.#passedCount / this.#keys.length)
     // While one bucket takes several rounds, it is in vain to read those behind it.
-    this.#reach = this.bucket === this.#roundBucket ? 1 : this.#reach * REACH_FACTOR
+    this.#reach = this.bucket === this.#roundBucket ? 1 : Math.min(likelyReach, this.#reach * REACH_FACTOR)
     this.#roundBucket = this.bucket
-    let leftCount = remaining.countMax * this.#reach
+    let leftCount = Math.ceil(remaining.countMax * this.#reach)
     for (const run of this.#runs) {
       if (leftCount <= 0) break
       const countMax = Math.min(remaining.countMax, leftCount)
@@ -76,7 +79,9 @@ export class BucketWalk {
       this.#sizeBytes += foundBytes(found)
     }
     run.after = taken.length < keys.length ? taken.at(-1)?.key : after
-    if (run.after === undefined) this.#runs.shift()
+    if (run.after !== undefined) return
+    this.#runs.shift()
+    this.#passedCount += this.#keyCountOf(run.source)
   }
 
   /** The keys so far. `after` is undefined if nothing of `bucket` has been read. */
