@@ -63,8 +63,9 @@ function reconcilerWith(
   return new Reconciler(
     fakeContext({
       replicas: {
-        retire: (_, index) => {
+        retireKeepingPlaced: (_, index) => {
           retire(index)
+          return true
         },
         recoveredGroups: { mayHaveLastKeys: () => false }
       },

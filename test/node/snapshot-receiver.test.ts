@@ -95,7 +95,13 @@ class Receiving {
           }
         },
         cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted },
-        replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets() {}, keepSplitOff: () => [] },
+        replicas: {
+          all: [replica],
+          get: () => replica,
+          bucketConflict: () => undefined,
+          freeBuckets() {},
+          keepSplitOff: () => []
+        },
         turn: {
           input: (input) => {
             if (input.kind === 'work-done') this.#turns.push(input.completion as InstallCompletion)

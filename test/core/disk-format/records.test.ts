@@ -259,7 +259,8 @@ suite('value records', ({ test }) => {
   test('with a correct checksum but an invalid content are refused with the name of their key', () => {
     for (const [hex, pattern] of [
       ['', /unknown value format/],
-      ['0201', /unknown value format 2/],
+      ['0201', /this copy has no bytes of the value/],
+      ['0401', /unknown value format 4/],
       ['1001', /unknown value type 1, which needs a newer version/],
       ['f101000000000000', /unknown value type 15/],
       ['01010000', /truncated expiry/],
