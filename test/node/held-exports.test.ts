@@ -107,4 +107,26 @@ suite('the export of a backup', ({ test }) => {
     await world.run(1000)
     expect.match(await read(world, await hold(world, 'c')), 'has 0 of the 1 keys of bucket')
   })
+
+  test('takes a wrong count for damage only if the cursor is its own', async () => {
+    const world = await grown('held snapshots', 'abc', 1)
+    const keys = [1, 2, 3, 4].map((number) => Buffer.from(`{tag}${number}`))
+    // Two pages, with or without the first key.
+    for (const key of keys)
+      await transact(world, 'a', [{ op: 'set', key, value: key === keys.at(-1) ? KEY : Buffer.alloc(300_000) }])
+    await world.run(10_000)
+    const firstPage = async (): Promise<[id: string, cursor: Buffer]> => {
+      const id = await hold(world)
+      const answer = await ask(world, 'c', { step: 'read', id, cursor: undefined })
+      return [id, Buffer.from((answer.kind === 'page' && answer.cursor) || [])]
+    }
+    const [id, changed] = await firstPage()
+    changed[2] = 1 // the highest byte of the count
+    expect.match(await read(world, id, changed), 'the cursor is not one of this export')
+
+    const lost = keys[0] as Buffer
+    world.node('b').disk.write([{ kind: 'delete', key: dataKey(bucketOf(lost), lost) }], () => {})
+    await world.run(1000)
+    expect.match(await read(world, ...(await firstPage())), 'has 3 of the 4 keys of bucket')
+  })
 })

@@ -39,6 +39,7 @@ const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
 const CURSOR_HEAD_BYTES = 8
 const NOTHING = new Uint8Array(0)
+const FOREIGN_CURSOR = 'the cursor is not one of this export'
 
 interface Held {
   readonly state: FrozenState
@@ -51,6 +52,11 @@ interface Held {
    * then comes from another replica.
    */
   readonly onDamage: (reason: string) => void
+  /**
+   * For each bucket that is partly read, the last cursor whose count this node has made itself. A client can send any
+   * bytes as a cursor, so no other count proves damage.
+   */
+  readonly ownCursors: Map<Bucket, Uint8Array>
   releaseAtMs: number
 }
 
@@ -116,6 +122,7 @@ export class HeldExports {
       counts,
       isDiskFilling: watchFilling(commit),
       onDamage,
+      ownCursors: new Map(),
       releaseAtMs: turn.nowMs + UNREAD_MS_MAX
     })
     const point = {
@@ -152,7 +159,7 @@ export class HeldExports {
       last: toBucket(Math.min(held.buckets.last, query.buckets.last))
     }
     const place = placeOf(cursor, buckets)
-    if (place === undefined) return settle(gone('the cursor is not one of this export'))
+    if (place === undefined) return settle(gone(FOREIGN_CURSOR))
     held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
     const reads = readsFrom(held.counts, { ...query, buckets }, place)
     if (reads.length === 0) return settle(pageOf([], undefined))
@@ -266,7 +273,7 @@ function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[]
  * @param fetched for the first damaged records, in their order. The page ends before the next one
  */
 function collect(
-  { counts, onDamage }: Held,
+  { counts, onDamage, ownCursors }: Held,
   query: HeldQuery,
   place: Place,
   reads: readonly BucketRead[],
@@ -276,12 +283,20 @@ function collect(
   const keys: SavedKey[] = []
   let sizeBytes = 0
   let next: Place | undefined
+  const isOwnPlace =
+    (place.passedCount === 0 && place.from.length === 0) ||
+    Buffer.compare(ownCursors.get(place.bucket) ?? NOTHING, query.cursor) === 0
+  const isOwnCount = (bucket: Bucket): boolean => isWhole(query) && (isOwnPlace || bucket !== place.bucket)
+  const endInside = (end: Place): RequestResult => {
+    if (isOwnCount(end.bucket)) ownCursors.set(end.bucket, cursorOf(end))
+    return pageOf(keys, end)
+  }
   for (const [at, { records, rest }] of results.entries()) {
     const { bucket } = reads[at] as BucketRead
     let passedCount = bucket === place.bucket ? place.passedCount : 0
     for (const { key: record, stored: read, damage } of records) {
       if (sizeBytes >= PAGE_BYTES_MAX || (damage !== undefined && fetched.length === 0))
-        return pageOf(keys, { bucket, passedCount, from: record })
+        return endInside({ bucket, passedCount, from: record })
       passedCount++
       const stored = damage === undefined ? read : replaced(damage, fetched.shift() as Fetched)
       if (typeof stored === 'string') return gone(stored)
@@ -301,12 +316,14 @@ function collect(
       })
       sizeBytes += record.length + (stored.value?.length ?? 0)
     }
-    if (rest !== undefined) return pageOf(keys, { bucket, passedCount, from: rest.from })
+    if (rest !== undefined) return endInside({ bucket, passedCount, from: rest.from })
     if (isWhole(query) && passedCount !== counts.keyCountIn(bucket)) {
+      if (!isOwnCount(bucket)) return gone(FOREIGN_CURSOR)
       const reason = `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
       onDamage(reason)
       return gone(reason)
     }
+    if (isOwnCount(bucket)) ownCursors.delete(bucket)
     const following = reads[at + 1]
     if (following?.bucket === bucket) next = { bucket, passedCount, from: following.from }
     else if (bucket < query.buckets.last) next = { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING }
