@@ -118,6 +118,17 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
+    id: 'unheard-member-not-awaited',
+    about: 'After a restart, a repair does not wait for a member that has been down since before it.',
+    breaks: NOT_LOST,
+    file: 'src/node/repair/repairs.ts',
+    find: 'this.#startedMs = node.turn.nowMs',
+    replace: 'this.#startedMs = -Infinity',
+    scenario: 'last-copy-is-unheard-of',
+    seedsMax: 40
+  },
+  {
+    ...KIND,
     id: 'merged-half-deleted-at-once',
     about: 'A node that has missed a merge and a split deletes the right half before its new copy has arrived.',
     breaks: NOT_LOST,

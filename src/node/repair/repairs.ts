@@ -95,6 +95,7 @@ export class Repairs implements RecordRepairs {
   readonly #jobs = new Map<string, Job>()
   readonly #lost: LostRecords
   readonly #loggedMs = new Map<string, number>()
+  readonly #startedMs: number
   #stepAtMs = 0
   #nextId: number
   #isMakingStandIns = false
@@ -103,6 +104,7 @@ export class Repairs implements RecordRepairs {
   constructor(node: ClusterContext) {
     this.#node = node
     this.#lost = new LostRecords(node)
+    this.#startedMs = node.turn.nowMs
     this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // so that no answer to an earlier process counts
   }
 
@@ -308,11 +310,12 @@ export class Repairs implements RecordRepairs {
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
     const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
     // A dead member is waited for until the map gives it up. One whose copy is only moving away may be restarting.
+    // If this process has never heard of it, its absence counts from the start of the process.
     const isAwaited = (member: MemberId): boolean =>
       health.isPresent(member) ||
       (cluster.map !== undefined &&
         memberById(cluster.map, member)?.leaving === false &&
-        nowMs - (health.goneSinceMs(member) ?? nowMs) < options.tuning.replaceAfterMs)
+        nowMs - Math.max(health.goneSinceMs(member) ?? nowMs, this.#startedMs) < options.tuning.replaceAfterMs)
     const members = [...new Set([...placed, ...[...voters, ...learners].filter(isAwaited)])].filter(
       (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
     )
