@@ -437,6 +437,7 @@ class Run {
       case 'term':
         return
       case 'command':
+        if (fact.command === 'map-cancel' || fact.command === 'map-finish') this.#commands.settings.planChanged()
         this.#occurred({ event: `${fact.command}-${fact.stage}`, node: fact.node, partition: fact.partition })
         return
       default:

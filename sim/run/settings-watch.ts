@@ -51,6 +51,8 @@ export class SettingsWatch {
   readonly #requests: Request[] = []
   /** When each request to cancel a plan was answered. Refused requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
+  /** The epochs of the plans that the coordinator has cancelled by itself. */
+  readonly #givenUp = new Set<number>()
   /** Nodes that were asked to leave. They may be gone before their edits are answered or carried out. */
   readonly #leaving = new Set<string>()
 
@@ -120,6 +122,16 @@ export class SettingsWatch {
     }
   }
 
+  /** A plan was cancelled or has ended. The coordinator cancels one that makes no progress, as an operator would. */
+  planChanged(): void {
+    for (const { driver } of this.#world.running()) {
+      const plan = driver?.map()?.plan
+      if (plan?.reason.startsWith('it waited too long') !== true || this.#givenUp.has(plan.epoch)) continue
+      this.#givenUp.add(plan.epoch)
+      this.#cancellations.add({ endUs: this.#world.events.nowUs })
+    }
+  }
+
   askedToLeave(node: string): void {
     this.#leaving.add(node)
   }
@@ -154,7 +166,11 @@ export class SettingsWatch {
   }
 
   #problemOf(setting: Setting, map: MapReport): string | undefined {
-    const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
+    const all = this.#requests.filter((request) => request.setting === setting)
+    // A command whose answer is lost is sent again. If another one has begun a plan since, the repetition is refused.
+    const mayBeDone = (request: Request): boolean =>
+      !request.isRefused || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
+    const requests = all.filter(mayBeDone)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
     // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced
@@ -167,6 +183,7 @@ export class SettingsWatch {
     // A cancellation may have reverted any earlier request.
     const isCertain = (request: Request): boolean =>
       standings.get(request) === 'new' &&
+      !request.isRefused &&
       request.endUs < Infinity &&
       !mayBeAbandoned(request) &&
       !mayBeReplaced(request) &&
