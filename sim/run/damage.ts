@@ -235,9 +235,11 @@ export class Damage {
     harmFor: (disk: SegmentDisk, key: Uint8Array) => Harm
   ): boolean {
     if (this.#harmed.has(keyOf(record.key))) return false
+    const sparesLogs = needsWholeLogs(this.#context.scenario)
     const outcomes = copies.flatMap((copy) => {
       const own = copy.records.get(nameOf(record.key))
-      return own === undefined ? [] : [tryHarm(copy, harmFor(copy.disk, own.key), own, random, (hit) => hit === own)]
+      if (own === undefined) return []
+      return [tryHarm(copy, harmFor(copy.disk, own.key), own, random, (hit) => hit === own, sparesLogs)]
     })
     const isDone = outcomes.length > 0 && !outcomes.includes(undefined)
     if (isDone) this.#harmed.set(keyOf(record.key), true)
@@ -349,7 +351,7 @@ function tryHarm(
   { key }: DiskEntry,
   random: Prng,
   isAllowed: (victim: DiskEntry) => boolean,
-  sparesLogs = false
+  sparesLogs: boolean
 ): { readonly victims: readonly DiskEntry[]; readonly undo: () => void } | undefined {
   const bad = new Set(disk.badRecords().map((record) => idOf(record.key)))
   const undo = disk.harm(harm, key, random)
