@@ -2,11 +2,15 @@ import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import {
   dataKeyOn,
+  decodeReplicaState,
   decodeValueHead,
   describeKey,
+  encodeReplicaState,
   isDataKey,
   isHole,
-  parseDataKey
+  parseDataKey,
+  parseMetaKey,
+  replicaStateKey
 } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, KvAnswer } from '../../src/ports/index.js'
 import { idOf, only } from '../disk/byte-map.js'
@@ -59,6 +63,22 @@ const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
 const needsWholeLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
 
+/**
+ * A new replica can get a destroyed value from a log, or from a snapshot under way, after others have replaced it by a
+ * hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "What it cannot do").
+ */
+const maySizesDiffer = (scenario: Scenario): boolean =>
+  mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-copy')
+
+/** Sets the partition's bytes to 0 in a replica's state record. Returns any other record as it is. */
+function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
+  const meta = key[0] === replicaStateKey(SYSTEM_PARTITION)[0] ? parseMetaKey(key) : undefined
+  if (meta?.kind !== 'replica-state') return value
+  const state = decodeReplicaState(meta.partition, value)
+  if (state.slice === undefined) return value
+  return encodeReplicaState(meta.partition, { ...state, slice: { ...state.slice, sizeBytes: 0 } })
+}
+
 /** The same on both sides of a bucket. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
@@ -99,9 +119,11 @@ export class Damage {
         context.violate('nothing-lost', `a client is told that ${key} is lost, but a good copy was left`)
     }
     if (!this.#isUsed) return
+    const hidesSizes = maySizesDiffer(context.scenario)
     // A hole stands for its value, so that the other invariants need not know about losses.
     const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
-      if (!isDataKey(key) || !isHole(value)) return value
+      if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
+      if (!isHole(value)) return value
       const destroyed = this.#destroyed.get(keyOf(key))
       if (destroyed === undefined)
         context.violate('nothing-lost', `${describeKey(key)} is stored as a hole, but a good copy was left`)
