@@ -24,6 +24,14 @@ export const lastCopyMutants: readonly Mutant[] = [
     '(hasNewCopy || repairs'
   ),
   mutant(
+    'removal-after-an-old-verification',
+    'last-copy-is-removed-next',
+    'A master removes a member because it verified its own copy before that removal became due.',
+    'snapshots/verified-copies',
+    'last.isOutdated = true',
+    'last.isOutdated = false'
+  ),
+  mutant(
     'damaged-log-removed-at-once',
     'last-copy-has-a-damaged-log',
     'A master removes a replica with a damaged log without reading its own copy.',

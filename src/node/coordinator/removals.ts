@@ -37,6 +37,7 @@ export class Removals {
       seen.configuration = configuration
       return
     }
+    if (seen?.desired.some((member) => !desired.includes(member)) === true) this.#verified.outdate(replica)
     const isAdded = (member: MemberId): boolean => {
       // The earlier configuration, because a slave may get the entry that adds a member before it gets the map.
       if (seen !== undefined) return !isMember(seen.configuration, member) && !seen.desired.includes(member)

@@ -14,6 +14,8 @@ interface Verification {
   /** Undefined while the copy is being read. */
   endedMs: number | undefined
   isWhole: boolean
+  /** Whether a deletion has become due since the reading began. */
+  isOutdated: boolean
   onWhole: (() => void) | undefined
 }
 
@@ -32,10 +34,16 @@ export class VerifiedCopies {
     this.#scrubber = scrubber
   }
 
+  /** Called when another deletion becomes due. A verification that began earlier does not allow it. */
+  outdate(replica: Replica): void {
+    const last = this.#last.get(replica)
+    if (last !== undefined) last.isOutdated = true
+  }
+
   /** Whether the replica's copy has just been verified. */
   isWhole(replica: Replica): boolean {
     const last = this.#last.get(replica)
-    return last?.isWhole === true && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
+    return last?.isWhole === true && !last.isOutdated && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
   }
 
   /**
@@ -54,7 +62,7 @@ export class VerifiedCopies {
     }
     const isRepeated = last?.isWhole === false
     if (isRepeated && (turn.nowMs < (last.endedMs ?? 0) + RETRY_MS || repairs.openIn(range).length > 0)) return false
-    const verification: Verification = { endedMs: undefined, isWhole: false, onWhole }
+    const verification: Verification = { endedMs: undefined, isWhole: false, isOutdated: false, onWhole }
     this.#last.set(replica, verification)
     log.info('a master verifies its copy before another one is deleted', { partition })
     this.#scrubber.verify(partition, (outcome) => {
