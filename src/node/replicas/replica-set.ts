@@ -552,6 +552,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return replica
   }
 
+  get self(): MemberId | undefined {
+    return this.#self
+  }
+
   /** Whether this node's log of the system partition has entries that are not applied yet. */
   get isMapChanging(): boolean {
     const group = this.#system?.replica.group

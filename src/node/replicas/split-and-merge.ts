@@ -39,6 +39,8 @@ const FIRST_TERM = toTerm(2)
 export interface ReplicaRegistry {
   /** The cluster map as of the last `ReplicaSet.start`. */
   readonly map: ClusterMap | undefined
+  /** This node's member, as of the same call. */
+  readonly self: MemberId | undefined
   get(partition: PartitionId): Replica | undefined
   queue(partition: PartitionId): RequestQueue | undefined
   /**
@@ -121,8 +123,8 @@ export class SplitAndMerge implements Neighbours {
    * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
    *
    * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
-   * that the state from the split does not reflect. In that case no replica is started from that state, and a new
-   * replica gets a snapshot later.
+   * that the state from the split does not reflect. In that case the new replica needs a snapshot. If the map places
+   * the keys here, they stay as a stale copy until then, because they may have the last good copy of a value.
    */
   splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas } = this.#parts
@@ -130,6 +132,11 @@ export class SplitAndMerge implements Neighbours {
     const isObsolete = this.#isObsolete(right)
     assert(this.maySplitOff(right), 'the split was checked before')
     log.info('a partition splits', { partition: left, right, at: range.first, isPast: isObsolete })
+    const placed = replicas.map?.partitions.find((each) => each.range.first === range.first)
+    if (isObsolete && placed !== undefined && this.#mayKeep(placed, state, replicas.self)) {
+      this.#keep(placed.id, state)
+      return
+    }
     buckets.claim(right, range)
     if (isObsolete) {
       this.#drop(right, range)
@@ -294,9 +301,10 @@ export class SplitAndMerge implements Neighbours {
     return 'done'
   }
 
-  #mayKeep({ id, replicas: desired }: MapPartition, state: KvState, self: MemberId): boolean {
+  #mayKeep({ id, replicas: desired }: MapPartition, state: KvState, self: MemberId | undefined): boolean {
     const { replicas, retired } = this.#parts
-    return state.keyCount > 0 && desired.includes(self) && replicas.get(id) === undefined && retired.isClear(id)
+    const isPlacedHere = self !== undefined && desired.includes(self)
+    return state.keyCount > 0 && isPlacedHere && replicas.get(id) === undefined && retired.isClear(id)
   }
 
   /** Starts a replica that has this state and no log, and waits for a snapshot. */
