@@ -58,7 +58,7 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
   test('a recovery names the lost members, separated by commas', async () => {
     expect.is((await ask('recover?lost=a,%20b,a&timeout=9000')).status, 200)
     expect.equal(fixture.node.calls, [{ kind: 'recover', lost: ['a', 'b'], timeoutMs: 9000 }])
-    for (const nobody of ['recover?lost=,', 'recover?lost=%ff']) expect.is((await ask(nobody)).status, 400, nobody)
+    for (const path of ['recover?lost=,', 'recover?lost=%ff']) expect.is((await ask(path)).status, 400, path)
     expect.is((await ask('recover?timeout=9000')).status, 200)
     expect.equal(fixture.node.calls.slice(1), [{ kind: 'recover', lost: [], timeoutMs: 9000 }])
   })
