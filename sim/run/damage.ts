@@ -297,6 +297,9 @@ export class Damage {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
     const isRepaired = await this.#settles(() => {
+      // Healing may have started a node just now. Its disk counts too.
+      const starting = [...world.nodes.values()].find((node) => node.isUp && node.driver === undefined)
+      if (starting !== undefined) return `${starting.name} is still starting`
       const mistaken = present().find(
         ({ driver }) => (driver?.status().integrity.lostValues ?? 0) > this.#destroyed.size
       )
