@@ -1,5 +1,5 @@
 /** What a member answers when it is asked for records, and what such an answer means (`DESIGN.md`, "Which copy"). */
-import type { Bucket, LogIndex } from '../../base/index.js'
+import type { Bucket, LogIndex, MemberId } from '../../base/index.js'
 import { isHole } from '../../core/disk-format/index.js'
 import type { RecordCopy } from '../../../protocols/kv/index.js'
 import type { RecordName } from '../context/record-repairs.js'
@@ -69,7 +69,12 @@ export interface PresentDamage {
 export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 
 /** The meaning of an answer whose bytes do not fit the remains. */
-export function meaningOf(storageKey: Uint8Array, answer: RecordCopy, damage: PresentDamage): Meaning {
+export function meaningOf(
+  storageKey: Uint8Array,
+  member: MemberId,
+  answer: RecordCopy,
+  damage: PresentDamage
+): Meaning {
   const { position, record, older, isAbsent } = answer
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
@@ -82,7 +87,9 @@ export function meaningOf(storageKey: Uint8Array, answer: RecordCopy, damage: Pr
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
     // The log no longer reaches back to a member that has kept up. The next answer will be from a later index.
-    if (position.index >= sinceIndex && group.termAt(position.index) === undefined) return 'later'
+    // That is not so if it waits for this master's snapshot, which waits for this repair.
+    const isStuck = !hasRecord && group.followers.some((each) => each.member === member && each.isBeingFilled)
+    if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   }
   if (!hasRecord) return 'none'
   if (remains.head !== undefined)

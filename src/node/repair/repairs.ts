@@ -375,7 +375,7 @@ export class Repairs implements RecordRepairs {
     const { record, older, isAbsent } = answer
     if (this.#take(job, [record, older])) return
     const storageKey = this.#storageKey(job)
-    const meaning: Meaning = damage === undefined ? 'none' : meaningOf(storageKey, answer, damage)
+    const meaning: Meaning = damage === undefined ? 'none' : meaningOf(storageKey, member, answer, damage)
     if (meaning === 'same' && isAbsent) {
       this.#giveUp(job, `${job.reason}; another replica has no such key, so the key itself is damaged`)
       return
