@@ -32,6 +32,14 @@ export const lastCopyMutants: readonly Mutant[] = [
     'last.isOutdated = false'
   ),
   mutant(
+    'returning-member-counts-as-new',
+    'last-copy-and-a-returning-member',
+    'A master takes the old copy of a member that returns to the group for a new one.',
+    'coordinator/removals',
+    '!seen.members.has(member)',
+    '!isMember(configuration, member)'
+  ),
+  mutant(
     'damaged-log-removed-at-once',
     'last-copy-has-a-damaged-log',
     'A master removes a replica with a damaged log without reading its own copy.',

@@ -1,6 +1,5 @@
 import type { MemberId } from '../../base/index.js'
 import { isMember } from '../../core/replication/index.js'
-import type { Configuration } from '../../../protocols/replication/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import type { VerifiedCopies } from '../snapshots/verified-copies.js'
@@ -8,7 +7,8 @@ import type { VerifiedCopies } from '../snapshots/verified-copies.js'
 /** A group as this node has seen it last. */
 interface Seen {
   readonly desired: readonly MemberId[]
-  configuration: Configuration
+  /** All members that it has had. One that returns may still have its old copy, and catch up from the log. */
+  readonly members: Set<MemberId>
   /** The members that the desired placement has added. Their copies are written after it was decided. */
   readonly added: readonly MemberId[]
   /** The same for the placement before it. */
@@ -33,19 +33,25 @@ export class Removals {
   follow(replica: Replica, desired: readonly MemberId[], self: MemberId): void {
     const { configuration, lastIndex } = replica.group
     const seen = this.#seen.get(replica)
+    const withPresent = (members: Set<MemberId>): Set<MemberId> => {
+      for (const member of [...configuration.voters, ...configuration.learners]) members.add(member)
+      return members
+    }
     if (seen?.desired.length === desired.length && desired.every((member) => seen.desired.includes(member))) {
-      seen.configuration = configuration
+      withPresent(seen.members)
       return
     }
     if (seen?.desired.some((member) => !desired.includes(member)) === true) this.#verified.outdate(replica)
     const isAdded = (member: MemberId): boolean => {
-      // The earlier configuration, because a slave may get the entry that adds a member before it gets the map.
-      if (seen !== undefined) return !isMember(seen.configuration, member) && !seen.desired.includes(member)
+      // The earlier configurations, because a slave may get the entry that adds a member before it gets the map.
+      if (seen !== undefined) return !seen.members.has(member) && !seen.desired.includes(member)
       if (lastIndex === 0) return member === self
       // After a restart the configuration may be old. After a split it is not, and the master is known.
       return replica.master !== undefined && !isMember(configuration, member)
     }
-    this.#seen.set(replica, { desired, configuration, added: desired.filter(isAdded), addedBefore: seen?.added ?? [] })
+    const added = desired.filter(isAdded)
+    const members = withPresent(seen?.members ?? new Set())
+    this.#seen.set(replica, { desired, members, added, addedBefore: seen?.added ?? [] })
   }
 
   /**
