@@ -4,6 +4,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { compareSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { parseObject } from '../http/index.js'
+import { halfRestored } from './backup.js'
 import { survey } from './cluster.js'
 import type { Cluster, KeySelection } from './cluster.js'
 import { decoded } from './pages.js'
@@ -23,7 +24,8 @@ export async function readKeys(
   observer: Observer
 ): Promise<void> {
   const { database, prefix = Buffer.alloc(0) } = selection
-  const { clusterId, keyCount } = await survey(cluster)
+  const { clusterId, keyCount, unfinishedRestore } = await survey(cluster)
+  if (unfinishedRestore !== undefined) throw halfRestored()
   const countMax = database === undefined ? keyCount : await keyCountOf(cluster, database)
   const only = database === undefined || database === 0 ? undefined : bucketOf(prefix, database)
   let doneCount = 0

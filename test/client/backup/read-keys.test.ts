@@ -1,0 +1,33 @@
+/** The reader of `gokeydb export` against a made-up cluster. */
+import { BUCKET_COUNT } from '../../../src/base/index.js'
+import { readKeys } from '../../../src/client/backup/index.js'
+import { Nodes } from '../../../src/client/http/index.js'
+import { expect, suite } from '../../harness.js'
+
+const HELD = {
+  id: 'export',
+  clusterId: 'cluster',
+  partition: 1,
+  buckets: { first: 0, last: BUCKET_COUNT - 1 },
+  index: 1,
+  revision: 1,
+  timeMs: 1,
+  aheadMs: 0,
+  keys: 1
+}
+
+suite('the reader of keys', ({ test }) => {
+  test('refuses a half-restored cluster, also if the mark is not among the selected keys', async () => {
+    const cluster = new Nodes({
+      urls: ['http://a:1'],
+      fetch: async (url, { method }) => {
+        if (url.includes('gokeydb:restore')) return new Response('a backup')
+        if (method === 'POST') return Response.json(HELD)
+        return new Response('', { headers: { 'x-cursor': 'end', 'x-checksum': '0' } })
+      }
+    })
+    const observer = { progress: () => {}, note: () => {} }
+    const reading = readKeys(cluster, { prefix: Buffer.from('user:') }, async () => {}, observer)
+    expect.match(await reading.then(() => 'complete', String), 'a restore is running or was interrupted')
+  })
+})
