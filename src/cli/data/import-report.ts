@@ -75,12 +75,13 @@ export class ImportReport {
     const { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts } = result
     const reasons = Object.entries(refusedCounts).map(([reason, count]) => `${count} ${REASONS[reason as Reason]}`)
     const kept = replace ? 'that came twice' : 'that existed already; --replace overwrites such keys'
+    const removed = replace ? '; existing keys with their names are deleted' : ''
     return [
       dryRun
         ? `read ${countText(readCount, 'key')} that can be taken from ${source} ${this.#run.took}; nothing was written`
         : `imported ${countText(writtenCount, 'key')} from ${source} ${this.#run.took}`,
       keptCount > 0 && `kept ${countText(keptCount, 'key')} ${kept}`,
-      expiredCount > 0 && `left out ${countText(expiredCount, 'key')} that had expired`,
+      expiredCount > 0 && `left out ${countText(expiredCount, 'key')} that had expired${removed}`,
       vanishedCount > 0 && `${countText(vanishedCount, 'key')} expired or got deleted in the source meanwhile`,
       refusedCount > 0 && `${refusedCount} cannot be taken: ${listText(reasons)}`
     ].filter((line) => line !== false)
