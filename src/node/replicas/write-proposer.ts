@@ -92,11 +92,14 @@ export class WriteProposer {
     let bytes = 0
     let keyCount = 0
     let last: PendingWrite | undefined
-    while (this.#blocks.length > 0 && keyCount < freeCount && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
+    while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
+      const { block } = (this.#blocks[0] as PendingWrite).operation as PendingWrite['operation'] & { op: 'block' }
+      const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
+      // Only a block that cannot fit into any step may exceed the limit.
+      if (keyCount + count > freeCount && (keyCount > 0 || freeCount < spareTime.keyCountMax)) break
       last = this.#blocks.shift() as PendingWrite
-      const { block } = last.operation as PendingWrite['operation'] & { op: 'block' }
       bytes += block.keys.length
-      keyCount += blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
+      keyCount += count
       this.#writes.push(last)
     }
     if (last === undefined) return false
