@@ -17,7 +17,8 @@ const SET_KEY_COUNT = 100
 /** A bound for a load that runs until other work has finished. */
 const SET_SECONDS_MAX = 3600
 const WARM_UP_SECONDS = 6
-const USUAL_SECONDS = 5
+/** Long enough to meet the stores and checkpoints that the sets beside the import meet too. */
+const USUAL_SECONDS = 20
 
 const EXPIRING_KEY_COUNT_MAX = 100_000
 const REMOVAL_MS_MAX = 8000
