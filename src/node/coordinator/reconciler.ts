@@ -192,7 +192,7 @@ export class Reconciler {
       }
       const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
       if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
-      this.#removals.follow(replica, desired, self)
+      this.#removals.follow(replica, desired)
       if (tellsSlaves && !replica.isMaster && replica.failure === undefined) replica.prefer(desired[0])
       const isDesired = desired.includes(self) || replica.isMaster
       if (!isDesired || replica.isDamaged) {
@@ -532,12 +532,7 @@ export class Reconciler {
       spares,
       // A member that stays in the cluster may only be restarting.
       mayDelete: (member) =>
-        this.#removals.allows(
-          replica,
-          member,
-          self,
-          Math.max(silenceMs, spares.mayKeep(member) ? this.#replaceAfterMs : 0)
-        ),
+        this.#removals.allows(replica, member, Math.max(silenceMs, spares.mayKeep(member) ? this.#replaceAfterMs : 0)),
       zoneOf: zonesIn(map)
     })
     if (step === undefined) return

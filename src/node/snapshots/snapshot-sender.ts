@@ -181,6 +181,7 @@ interface Transfer {
   readonly replica: Replica
   readonly to: MemberId
   readonly peer: PeerId
+  readonly onDelivered: () => void
 }
 
 /** Sends snapshots to slaves that need entries which are no longer in the master's log. */
@@ -231,7 +232,7 @@ export class SnapshotSender {
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))
     const transfer = ++this.#lastTransfer
-    this.#transfers.set(transfer, { replica, to, peer })
+    this.#transfers.set(transfer, { replica, to, peer, onDelivered: this.#verified.beginSnapshot(replica, to) })
     const isDiskFilling = watchFilling(commit)
     const problem = (): string | undefined => {
       if (replica.failure !== undefined || !isMember(replica.group.configuration, to))
@@ -268,7 +269,8 @@ export class SnapshotSender {
       to,
       peer
     } = ended
-    if (error !== undefined) this.#node.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
+    if (error === undefined) ended.onDelivered()
+    else this.#node.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
     const receivers = this.#receivers.get(partition)
     receivers?.delete(to)
     if (receivers?.size === 0) this.#receivers.delete(partition)

@@ -1,3 +1,4 @@
+import type { MemberId, Term } from '../../base/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import type { Scrubber } from '../scrub/scrubber.js'
@@ -28,16 +29,32 @@ export class VerifiedCopies {
   readonly #node: ClusterContext
   readonly #scrubber: Pick<Scrubber, 'verify'>
   readonly #last = new WeakMap<Replica, Verification>()
+  /** The members that have got a whole snapshot which began after the last `outdate`, and its term. */
+  readonly #sent = new WeakMap<Replica, Map<MemberId, Term>>()
 
   constructor(node: ClusterContext, scrubber: Pick<Scrubber, 'verify'>) {
     this.#node = node
     this.#scrubber = scrubber
   }
 
-  /** Called when another deletion becomes due. A verification that began earlier does not allow it. */
+  /** Called when another deletion becomes due. A verification or snapshot that began earlier does not allow it. */
   outdate(replica: Replica): void {
+    this.#sent.delete(replica)
     const last = this.#last.get(replica)
     if (last !== undefined) last.isOutdated = true
+  }
+
+  /** Called when a snapshot begins. @returns the function to call once the member has all of it */
+  beginSnapshot(replica: Replica, to: MemberId): () => void {
+    const { term } = replica.group
+    const sent = this.#sent.get(replica) ?? new Map<MemberId, Term>()
+    this.#sent.set(replica, sent)
+    return () => void sent.set(to, term)
+  }
+
+  /** Whether this master has sent the member a whole snapshot in this term, and since the last deletion became due. */
+  hasSent(replica: Replica, to: MemberId): boolean {
+    return this.#sent.get(replica)?.get(to) === replica.group.term
   }
 
   /** Whether the replica's copy has just been verified. */
