@@ -25,8 +25,11 @@ const MAP = foundMap({
 })
 const RIGHT = MAP.partitions[1] as MapPartition
 
-/** Applies a split on a member that has had a replica of the right half. @returns the replicas that it starts */
-function splitOn(self: MemberId): KeysBoot[] {
+/**
+ * Applies a split on a member that has had a replica of the right half.
+ * @returns the replicas that it starts, or undefined if it refuses the split
+ */
+function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
   const buckets = new BucketOwners()
   const retired = new RetiredReplicas(
@@ -35,7 +38,7 @@ function splitOn(self: MemberId): KeysBoot[] {
     () => false
   )
   retired.retire(RIGHT.id, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
-  retired.clearRanges(RIGHT.id, [])
+  if (isDeleted) retired.clearRanges(RIGHT.id, [])
   const started: KeysBoot[] = []
   const replicas = fake<ReplicaRegistry>({
     map: MAP,
@@ -46,7 +49,9 @@ function splitOn(self: MemberId): KeysBoot[] {
   const slice = emptySlice(RIGHT.range)
   const keyCounts = slice.keyCounts.map((_, at) => (at === 0 ? 1 : 0))
   const state = { revision: 1, keyCount: 1, slice: { ...slice, keyCounts }, sessions: () => [] } as unknown as KvState
-  new SplitAndMerge({ replicas, buckets, retired, events: fake({}), commit, log: silentLogger }).splitOff(
+  const neighbours = new SplitAndMerge({ replicas, buckets, retired, events: fake({}), commit, log: silentLogger })
+  if (!neighbours.maySplitOff(RIGHT.id)) return undefined
+  neighbours.splitOff(
     toPartitionId(0),
     { index: toLogIndex(5), term: toTerm(2) },
     { right: RIGHT.id } as SplitCommand,
@@ -59,9 +64,13 @@ suite('a split whose right half has had a replica on this node', ({ test }) => {
   test('keeps the keys as a stale copy, with the earlier term and vote floor, if the map places them here', () => {
     const started = splitOn(RIGHT.replicas[0] as MemberId)
     expect.equal(
-      started.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),
+      started?.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),
       [[1, true, 4, 17]]
     )
+  })
+
+  test('is not applied while that replica is being deleted', () => {
+    expect.is(splitOn(RIGHT.replicas[0] as MemberId, false), undefined)
   })
 
   test('starts no replica if the map places them elsewhere', () => {

@@ -36,8 +36,24 @@ export const lastCopyMutants: readonly Mutant[] = [
     'last-copy-and-a-returning-member',
     'A master takes the old copy of a member that returns to the group for a new one.',
     'coordinator/removals',
-    '!seen.members.has(member)',
-    '!isMember(configuration, member)'
+    'this.#verified.hasSent(replica, each.member)',
+    'each.member !== member'
+  ),
+  mutant(
+    'removal-after-an-old-snapshot',
+    'last-copy-and-an-old-snapshot',
+    'A master removes a member because it sent a snapshot before that removal became due.',
+    'snapshots/verified-copies',
+    'this.#sent.delete(replica)',
+    'this.#sent.has(replica)'
+  ),
+  mutant(
+    'late-split-deletes-its-half',
+    'last-copy-in-a-late-split',
+    'A replica applies a split whose right half has been merged back, and deletes that half.',
+    'replicas/split-and-merge',
+    'return !isMergedBack && ',
+    'return (isMergedBack || !isMergedBack) && '
   ),
   mutant(
     'damaged-log-removed-at-once',

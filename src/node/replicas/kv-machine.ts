@@ -120,8 +120,8 @@ export interface Neighbours {
    */
   dropBuckets(range: BucketRange): void
   /**
-   * Whether a split may create this partition here. False if it already has a replica here. A correct leader never
-   * proposes such a split.
+   * Whether a split may create this partition here. False if it already has a replica here, if an earlier one is
+   * still being deleted, or if it has been merged back since. The replica then keeps its keys until it has a snapshot.
    */
   maySplitOff(right: PartitionId): boolean
   /**
@@ -468,7 +468,7 @@ export class KvMachine implements Machine {
    * Carries out a split, seal, unseal or merge. A command that does not match the partition's current buckets changes
    * nothing, because two successive leaders might have proposed the same change.
    * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split
-   * would create a partition that exists already
+   * would create a partition that cannot have a replica here
    */
   #reslice(command: SliceCommand, { index, term }: AppliedPosition): boolean {
     const state = this.#state

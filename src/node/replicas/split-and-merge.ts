@@ -99,6 +99,13 @@ export class SplitAndMerge implements Neighbours {
   }
 
   maySplitOff(right: PartitionId): boolean {
+    const { replicas, retired } = this.#parts
+    // No replica could keep the right half, which may have the last good copy of a value.
+    const isMergedBack = replicas.map !== undefined && isMergedAway(replicas.map, right)
+    return !isMergedBack && retired.isClear(right) && this.#isUnused(right)
+  }
+
+  #isUnused(right: PartitionId): boolean {
     const { replicas, retired, buckets } = this.#parts
     return (
       replicas.get(right) === undefined &&
@@ -130,7 +137,7 @@ export class SplitAndMerge implements Neighbours {
     const { commit, log, buckets, replicas } = this.#parts
     const { range } = state.slice
     const isObsolete = this.#isObsolete(right)
-    assert(this.maySplitOff(right), 'the split was checked before')
+    assert(this.#isUnused(right), 'the split was checked before')
     log.info('a partition splits', { partition: left, right, at: range.first, isPast: isObsolete })
     const placed = replicas.map?.partitions.find((each) => each.range.first === range.first)
     if (isObsolete && placed !== undefined && this.#mayKeep(placed, state, replicas.self)) {
