@@ -1,6 +1,6 @@
 about: |-
   Given a value whose last good copy is on node2, and node3, which was removed while it was down and still has its copy,
-  when the other nodes have restarted since, and node3 is to replace node2,
+  when the master has restarted since, and node3 is to replace node2,
   then its copy does not count as a new one, and the value is repaired first.
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 16s
@@ -9,8 +9,8 @@ steps:
   - {at: 2s, disk: {node: node3, fault: bit-rot-data}}
   - {at: 2s, crash: node3}
   - {at: 2s, edit: {node: node2, groups: [[node1, node2]]}}
-  - {at: 5s, crash: {node: node1, loses: nothing, restart: 100ms}}
-  - {at: 9s, disk: {node: node1, fault: bit-rot-data}}
-  - {at: 9s, edit: {node: node2, groups: [[node1, node3]]}}
-  - {at: 11s, start: node3}
+  - {at: 4s, crash: {node: node1, loses: nothing, restart: 10ms}}
+  - {at: 6s, disk: {node: node1, fault: bit-rot-data}}
+  - {at: 6s, edit: {node: node2, groups: [[node1, node3]]}}
+  - {at: 8s, start: node3}
   - {at: 15s, get: {key: k1, through: node1, answer: "value:the only value"}}
