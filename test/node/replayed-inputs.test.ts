@@ -184,7 +184,12 @@ suite('the recorded inputs of a node', ({ test }) => {
         steps.flatMap((step) => (typeof step !== 'number' && step.kind === 'work-done' ? [step.completion.kind] : []))
       )
     )
-    expect.equal([...completions].sort(), ['old-range-cleared', 'retired-range-cleared', 'snapshot-sent'])
+    expect.equal([...completions].sort(), [
+      'old-range-cleared',
+      'ranges-read',
+      'retired-range-cleared',
+      'snapshot-sent'
+    ])
   })
 
   test('cause other effects if one of them is left out', async () => {
