@@ -70,7 +70,8 @@ function pair(
   placed: Placed
 ): AppliedTransaction[] {
   const left = new Set(commands)
-  for (const call of calls.filter(hasResult)) {
+  // The call that was answered first chooses first, because a longer one can also take a later command.
+  for (const call of calls.filter(hasResult).toSorted((one, other) => one.returnedUs - other.returnedUs)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
     const command = meanwhile.find((each) => isTold(call, each))
     const first = command === undefined ? firstWithKey(call, model.transactions) : undefined
