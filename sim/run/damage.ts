@@ -106,6 +106,8 @@ export class Damage {
   readonly #isUsed: boolean
   /** When the last snapshot so far is judged. */
   #judgedUntilUs = 0
+  /** When each copy last began to install a snapshot. */
+  readonly #installedAtUs = new Map<string, number>()
 
   constructor(context: DamageContext) {
     this.#context = context
@@ -278,6 +280,11 @@ export class Damage {
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
     if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
+    // A master repeats a snapshot whose answer was lost in a crash (seed 10050).
+    const copy = `${name} ${partition}`
+    const isRepeated = world.events.nowUs < (this.#installedAtUs.get(copy) ?? -Infinity) + LOG_DROP_US
+    this.#installedAtUs.set(copy, world.events.nowUs)
+    if (isRepeated) return
     const { commitIndex } = observer.logOf(name, partition)
     this.#judgedUntilUs = world.events.nowUs + LOG_DROP_US
     world.events.after(LOG_DROP_US, () => {
