@@ -61,7 +61,7 @@ function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
 }
 
 suite('a split whose right half has had a replica on this node', ({ test }) => {
-  test('keeps the keys as a stale copy, with the earlier term and vote floor, if the map places them here', () => {
+  test('keeps the keys as a stale copy, with the earlier term and vote floor', () => {
     const started = splitOn(RIGHT.replicas[0] as MemberId)
     expect.equal(
       started?.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),
@@ -73,7 +73,7 @@ suite('a split whose right half has had a replica on this node', ({ test }) => {
     expect.is(splitOn(RIGHT.replicas[0] as MemberId, false), undefined)
   })
 
-  test('starts no replica if the map places them elsewhere', () => {
-    expect.equal(splitOn(toMemberId(9)), [])
+  test('keeps them also if the map places them elsewhere, because the group may not have removed this node yet', () => {
+    expect.is(splitOn(toMemberId(9))?.length, 1)
   })
 })

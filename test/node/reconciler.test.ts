@@ -58,12 +58,14 @@ const REPLACE_AFTER_MS = 300_000
 
 function reconcilerWith(
   retire: (index: number) => void,
-  send: (reports: readonly GroupPlacement[]) => void
+  send: (reports: readonly GroupPlacement[]) => void,
+  cluster = { isBehind: false }
 ): Reconciler {
   return new Reconciler(
     fakeContext({
+      cluster,
       replicas: {
-        retireKeepingPlaced: (_, index) => {
+        retireKeepingOthers: (_, index) => {
           retire(index)
           return true
         },
@@ -88,6 +90,22 @@ suite('a replica that the map does not place here', ({ test }) => {
         throw new Error('it masters nothing')
       }
     )
+
+  test('is not deleted while a newer map is on its way, which may have a split that it has missed', () => {
+    const cluster = { isBehind: true }
+    const indexes: number[] = []
+    const reconciler = reconcilerWith(
+      (index) => void indexes.push(index),
+      () => {},
+      cluster
+    )
+    const replica = undesired({ retiredIndex: 7, isInstalling: true, lastLeaderContactMs: 0 })
+    reconciler.tick([replica], 0, map, toMemberId(2), 1000)
+    expect.equal(indexes, [])
+    cluster.isBehind = false
+    reconciler.tick([replica], 0, map, toMemberId(2), 1100)
+    expect.equal(indexes, [7])
+  })
 
   test('is not deleted while it receives a snapshot, but is deleted when the transfer ends, even if the snapshot failed', () => {
     const reconciler = createReconciler()

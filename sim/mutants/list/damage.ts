@@ -133,8 +133,8 @@ export const damageMutants: readonly Mutant[] = [
     about: 'A node that has missed a merge and a split deletes the right half before its new copy has arrived.',
     breaks: NOT_LOST,
     file: 'src/node/replicas/split-and-merge.ts',
-    find: "if (machine === undefined || !replica.isReadable) return 'rest'",
-    replace: "if (machine === undefined || replica.isReadable) return 'rest'",
+    find: 'const isKept = absorbing.id !== partition && !wasRemoved',
+    replace: 'const isKept = absorbing.id !== partition && wasRemoved',
     scenario: 'last-copy-misses-merges',
     seedsMax: 40
   },
@@ -144,8 +144,9 @@ export const damageMutants: readonly Mutant[] = [
     about: 'A half that was merged away is deleted if its buckets now belong to several partitions.',
     breaks: NOT_LOST,
     file: 'src/node/replicas/split-and-merge.ts',
-    find: 'if (placed === undefined) return',
-    replace: 'if (placed === undefined || placed.range.first > range.first) return',
+    find: '    this.keepSplitOff(partition, range.first, keys)',
+    replace:
+      "    if (absorbing.id !== partition && absorbing.range.last < range.last) return 'rest'\n    this.keepSplitOff(partition, range.first, keys)",
     scenario: 'last-copy-misses-splits',
     seedsMax: 40
   },
@@ -155,7 +156,7 @@ export const damageMutants: readonly Mutant[] = [
     about: 'A removed copy that has missed a split is deleted with the keys of a partition that stays on the node.',
     breaks: NOT_LOST,
     file: 'src/node/coordinator/reconciler.ts',
-    find: 'replicas.retireKeepingPlaced(',
+    find: 'replicas.retireKeepingOthers(',
     replace: 'replicas.retire(',
     scenario: 'last-copy-in-a-removed-half',
     seedsMax: 40

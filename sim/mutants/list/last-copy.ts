@@ -70,5 +70,37 @@ export const lastCopyMutants: readonly Mutant[] = [
     'snapshots/snapshot-receiver',
     'header.isVerified !== true &&',
     'header.isVerified === false &&'
+  ),
+  mutant(
+    'half-placed-elsewhere-deleted',
+    'last-copy-in-a-half-placed-elsewhere',
+    'A copy that has missed a split keeps only the halves that the map places on its node.',
+    'replicas/split-and-merge',
+    '      .toReversed()',
+    '      .filter(({ replicas }) => replicas.some((member) => member === this.#parts.replicas.self))\n      .toReversed()'
+  ),
+  mutant(
+    'half-deleted-for-space',
+    'last-copy-of-a-half-on-a-full-disk',
+    'A copy that has missed a split is deleted whole, to make space for a snapshot of its left half.',
+    'snapshots/snapshot-receiver',
+    'keepSplitOff(replica, slice.range.last, storedKeys)',
+    "keepSplitOff(replica, slice.range.last, 'none')"
+  ),
+  mutant(
+    'remains-count-as-nothing',
+    'last-copy-of-a-half-has-a-damaged-log',
+    'A copy with a damaged log is deleted with the keys of a split that it has missed.',
+    'replicas/replica',
+    "return this.#isBlank && !this.isDamaged ? 'none'",
+    "return this.#isBlank || this.isDamaged ? 'none'"
+  ),
+  mutant(
+    'damaged-half-deleted-at-once',
+    'last-copy-of-a-merged-half-has-a-damaged-log',
+    'A half with a damaged log is deleted as soon as its node learns of the merge.',
+    'replicas/replica-set',
+    'if (!absorbing.serves || replica.isDamaged) this.#oldHalves.add(partition)',
+    'if (replica.isDamaged) this.retire(replica, replica.group.lastIndex)\n        else if (!absorbing.serves) this.#oldHalves.add(partition)'
   )
 ]

@@ -32,8 +32,8 @@ export const leaseMutants: readonly Mutant[] = [
     about: 'A restarted node votes at once, although it may have promised before the restart not to vote.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/replica-set.ts',
-    find: 'initialLeader, promisedMs }',
-    replace: 'initialLeader, promisedMs: Math.min(0, promisedMs) }',
+    find: '        promisedMs,\n        hasRemains',
+    replace: '        promisedMs: Math.min(0, promisedMs),\n        hasRemains',
     scenario: 'lease-and-restarts',
     scenarioKind: 'leases',
     seedsMax: 2000

@@ -106,23 +106,27 @@ export interface InstallingRecord extends LogPosition {
    * any. No other replica on this node may use these buckets until the snapshot is installed.
    */
   readonly range: BucketRange | undefined
+  /** Whether the buckets still have records of an unreadable copy, from which other members may repair theirs. */
+  readonly hasRemains?: true
 }
 
 export function encodeInstalling(partition: PartitionId, record: InstallingRecord): Buffer {
   return encodeWithChecksum(installingKey(partition), (writer) => {
     writer.uint(1, record.index).uint(2, record.term)
     writeRange(writer, record.range)
+    if (record.hasRemains) writer.uint(5, 1)
   })
 }
 
 /** @throws {DecodeError} */
 export function decodeInstalling(partition: PartitionId, record: Uint8Array): InstallingRecord {
   return decodeWithChecksum(installingKey(partition), record, (reader) => {
-    const [index, term, first, last] = readNumbers(reader)
+    const [index, term, first, last, hasRemains] = readNumbers(reader)
     return {
       index: toLogIndex(required(index, 'index')),
       term: toTerm(required(term, 'term')),
-      range: rangeFrom(first, last)
+      range: rangeFrom(first, last),
+      ...(hasRemains === 1 && { hasRemains: true })
     }
   })
 }
@@ -160,9 +164,9 @@ function writeRange(writer: Writer, range: BucketRange | undefined): void {
   if (range !== undefined) writer.uint(3, range.first).uint(4, range.last)
 }
 
-/** Reads fields 1 to 4. The values of absent fields are undefined. */
+/** Reads fields 1 to 5. The values of absent fields are undefined. */
 function readNumbers(reader: Reader): ReadonlyArray<number | undefined> {
-  const numbers: Array<number | undefined> = [undefined, undefined, undefined, undefined]
+  const numbers: Array<number | undefined> = [undefined, undefined, undefined, undefined, undefined]
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field <= numbers.length) numbers[field - 1] = reader.uint()
     else reader.skip()

@@ -61,6 +61,8 @@ import { describeCopy, describeStaleDisk } from '../persistence/stale-disk.js'
  * learn of changes by gossip.
  */
 const MAP_PUSH_PEERS_MAX = 32
+/** For this many ms, a newer map that a peer has announced is expected to arrive. */
+const ANNOUNCED_MS = 5000
 
 /** The messages of `Cluster.step` that ask for much with a few bytes (`RequestLimits`). */
 export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
@@ -103,6 +105,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   #clusterId: ClusterId | undefined
   readonly #admission: OwnAdmission
   #nowMs: number
+  #announced = { epoch: 0, atMs: 0 }
   readonly #trust: MapTrust
 
   constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: Admissions) {
@@ -416,18 +419,25 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    */
   heard(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.heard(peer, durableBatch)
-    if (epoch > this.epoch && this.#believes(peer)) this.#exchange.ask(peer, this.map?.epoch)
+    if (epoch > this.epoch && this.#believes(peer, epoch)) this.#exchange.ask(peer, this.map?.epoch)
   }
 
   /**
    * Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other
    * member is connected.
    */
-  #believes(peer: PeerId): boolean {
+  #believes(peer: PeerId, epoch?: Epoch): boolean {
     if (this.#handshakes.helloOf(peer)?.hasNoCopies === true) return false
-    if (this.#trust.believes(peer, this.#nowMs)) return true
+    if (this.#trust.believes(peer, this.#nowMs)) {
+      if (epoch !== undefined) this.#announced = { epoch, atMs: this.#node.turn.nowMs }
+      return true
+    }
     if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
+  }
+
+  get isBehind(): boolean {
+    return this.#announced.epoch > this.epoch && this.#node.turn.nowMs < this.#announced.atMs + ANNOUNCED_MS
   }
 
   /**
@@ -455,7 +465,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one.
    */
   compare(peer: PeerId, epoch: Epoch): void {
-    if (epoch > this.epoch && this.#believes(peer))
+    if (epoch > this.epoch && this.#believes(peer, epoch))
       this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#node.turn.nowMs)
     else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
   }
@@ -597,7 +607,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       },
       this.#nowMs
     )
-    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from))
+    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from, hello.epoch))
       this.#exchange.ask(from, this.map?.epoch)
   }
 

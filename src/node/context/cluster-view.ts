@@ -23,6 +23,8 @@ export interface ClusterView {
   peerOf(member: MemberId): PeerId | undefined
   /** Whether a peer that is not in this node's map has recently claimed to have a newer map of this cluster. */
   readonly mayLackNewerMap: boolean
+  /** Whether this node is fetching a newer map that a peer has announced. */
+  readonly isBehind: boolean
   /** Whether a peer is connected and belongs to this cluster. */
   isAccepted(peer: PeerId): boolean
 }

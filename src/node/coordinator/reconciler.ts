@@ -422,8 +422,9 @@ export class Reconciler {
       // An unapplied entry may be a split, and the new partition needs its replica here.
       if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#node.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
+      if (this.#node.cluster.isBehind) return // the newer map may have a split that this replica has missed
       this.#askAgainAtMs.delete(replica.partition)
-      this.#node.replicas.retireKeepingPlaced(replica, retiredIndex)
+      this.#node.replicas.retireKeepingOthers(replica, retiredIndex)
       return
     }
     if (

@@ -285,7 +285,8 @@ class PartitionLoader {
       droppedLog === undefined ? this.logRecords.findLast(({ damage }) => damage !== undefined) : undefined
     const failure = this.failure ?? damaged?.damage?.reason ?? findBootProblem(group)
     const { revision, sessions } = this
-    const found = { group, records, revision, slice, sessions, map, isRetired, failure: undefined }
+    const remains = this.installing?.hasRemains && { hasRemains: true as const }
+    const found = { group, records, revision, slice, sessions, map, isRetired, failure: undefined, ...remains }
     if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
     // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is

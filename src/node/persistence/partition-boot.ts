@@ -33,6 +33,8 @@ export interface PartitionBoot {
    * may run.
    */
   readonly failure: string | undefined
+  /** See `InstallingRecord.hasRemains`. */
+  readonly hasRemains?: true
   /** Present if the log's beginning was left out because it is damaged: why. The new start is not on the disk yet. */
   readonly droppedLog?: string
   /** Present with a `failure`. */

@@ -27,7 +27,7 @@ import { BucketOwners } from './bucket-owners.js'
 import type { MapListener } from './map-machine.js'
 import type { QueueServices } from './pending-request.js'
 import { RecoveredGroups } from './recovered-groups.js'
-import type { ReplicaOwner, ReplicaParts } from './replica.js'
+import type { ReplicaOwner, ReplicaParts, StoredKeys } from './replica.js'
 import { RetiredReplicas } from './retired-replicas.js'
 import { KvMachine } from './kv-machine.js'
 import type { KvMachineParts, ResultListener } from './kv-machine.js'
@@ -291,8 +291,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
-    return { ...boot, group: { ...boot.group, installing: true } }
+    // A damaged replica may have had more buckets than it knows.
+    const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
+    this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
+    return { ...boot, ...remains, group: { ...boot.group, installing: true } }
   }
 
   #openKeys(
@@ -352,8 +354,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       // snapshot will replace this state too.
       const placed = partitionAt(map, machine.slice.range.first)
       const absorbing = this.#byPartition.get(placed.id)
-      if (absorbing !== undefined && absorbing.failure === undefined && !replica.isDamaged) {
-        if (!absorbing.serves) this.#oldHalves.add(partition)
+      if (absorbing !== undefined && absorbing.failure === undefined) {
+        if (!absorbing.serves || replica.isDamaged) this.#oldHalves.add(partition)
         continue
       }
       // The map may show that these buckets were split off again after the merge. Even then, the local replica of the
@@ -380,7 +382,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         continue
       }
       if (replica.isReceiving) this.#isStartDue = true
-      else if (!this.retireKeepingPlaced(replica, replica.group.lastIndex)) this.#oldHalves.add(partition)
+      else if (!this.retireKeepingOthers(replica, replica.group.lastIndex)) this.#oldHalves.add(partition)
     }
     for (const partition of this.retired.settled)
       if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)
@@ -400,11 +402,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Like `retire`, but keeps the keys that the map still places here (`SplitAndMerge.keepPlaced`).
+   * Like `retire`, but keeps the keys that belong to other groups now (`SplitAndMerge.keepForOthers`).
    * @returns false if the replica has to stay for now
    */
-  retireKeepingPlaced(replica: Replica, retiredIndex: LogIndex): boolean {
-    const outcome = this.#self === undefined ? 'rest' : this.#splitAndMerge.keepPlaced(replica, this.#self)
+  retireKeepingOthers(replica: Replica, retiredIndex: LogIndex): boolean {
+    const outcome = this.#splitAndMerge.keepForOthers(replica)
     if (outcome === 'rest') this.retire(replica, retiredIndex)
     return outcome !== 'wait'
   }
@@ -435,10 +437,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Otherwise returns undefined.
    */
   bucketConflict(replica: Replica, range: BucketRange): string | undefined {
-    return (
-      this.recoveredGroups.bucketConflict(replica, range) ??
-      this.#splitAndMerge.bucketConflict(replica.partition, range)
-    )
+    return this.recoveredGroups.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica, range)
   }
 
   /**
@@ -449,8 +448,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** See `SplitAndMerge.keepSplitOff`. */
-  keepSplitOff(replica: Replica, last: Bucket): readonly BucketRange[] {
-    return this.#self === undefined ? [] : this.#splitAndMerge.keepSplitOff(replica.partition, last, this.#self)
+  keepSplitOff(replica: Replica, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
+    return this.#splitAndMerge.keepSplitOff(replica.partition, last, keys)
   }
 
   /**
@@ -541,7 +540,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       records,
       tuning.lazyFlushMs,
       options,
-      { ...boot.group, configuration, reader: records.reader(this.#node), initialLeader, promisedMs },
+      {
+        ...boot.group,
+        configuration,
+        reader: records.reader(this.#node),
+        initialLeader,
+        promisedMs,
+        hasRemains: boot.hasRemains
+      },
       nowMs
     )
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure, boot.damaged)

@@ -50,6 +50,12 @@ export interface ReplicaOwner {
   readonly masterships: { won: number; lost: number }
 }
 
+/**
+ * What a replica has in its buckets. 'remains' are records without a usable state: other members can still repair
+ * theirs from them.
+ */
+export type StoredKeys = 'state' | 'remains' | 'none'
+
 /** The parts of the node that its replicas share. */
 export interface ReplicaParts {
   readonly replicas: ReplicaOwner
@@ -111,6 +117,8 @@ export class Replica {
    * Normally undefined.
    */
   #heldIndex: LogIndex | undefined
+  /** Whether the buckets have nothing, or only a part of a snapshot. */
+  #isBlank: boolean
   readonly #warnings: ReplicaWarnings
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
   #unapplied: GroupEffects | undefined
@@ -127,7 +135,7 @@ export class Replica {
     records: LogRecords,
     storeDelayMs: number,
     options: GroupOptions,
-    boot: GroupBoot,
+    boot: GroupBoot & { readonly hasRemains?: boolean | undefined },
     nowMs: number
   ) {
     this.partition = options.partition
@@ -146,6 +154,7 @@ export class Replica {
     // Keys but no log: they came from a local replica that missed a split (`SplitAndMerge.keepSplitOff`). Setting
     // `#heldIndex` keeps them readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
+    this.#isBlank = boot.installing && boot.hasRemains !== true && machine.keyCount === 0
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
   }
@@ -209,6 +218,12 @@ export class Replica {
    */
   get isReadable(): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
+  }
+
+  get storedKeys(): StoredKeys {
+    if (this.machine.slice === undefined) return 'none'
+    if (this.isReadable) return this.machine.keyCount > 0 ? 'state' : 'none'
+    return this.#isBlank && !this.isDamaged ? 'none' : 'remains'
   }
 
   /** Whether the disk has the replica's state, so that a record of it may be replaced by a good copy. */
@@ -391,10 +406,12 @@ export class Replica {
     this.#rereadAtMs = Infinity
     this.#repair = undefined
     this.#heldIndex = undefined
+    this.#isBlank = true
   }
 
   snapshotInstalled(header: Parameters<ReplicationGroup['snapshotInstalled']>[0], nowMs: number): void {
     this.#touch().snapshotInstalled(header, nowMs)
+    this.#isBlank = false
     this.#storeState({ index: header.lastIndex, term: header.lastTerm })
   }
 

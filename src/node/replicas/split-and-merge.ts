@@ -1,6 +1,6 @@
-import { assert, toLogIndex, toTerm } from '../../base/index.js'
+import { assert, emptySlice, toLogIndex, toTerm } from '../../base/index.js'
 import type { Bucket, BucketRange, LogIndex, Logger, MemberId, PartitionId } from '../../base/index.js'
-import { isMergedAway, partitionById } from '../../core/cluster-map/index.js'
+import { isMergedAway, partitionAt, partitionById } from '../../core/cluster-map/index.js'
 import type { KvState } from '../../core/kv/index.js'
 import {
   ALL_BUCKETS,
@@ -25,7 +25,7 @@ import type { RetiredReplicas } from './retired-replicas.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './kv-machine.js'
 import type { AppliedPosition } from './machine.js'
-import type { Replica } from './replica.js'
+import type { Replica, StoredKeys } from './replica.js'
 import type { RequestQueue } from './request-queue.js'
 
 /**
@@ -108,21 +108,8 @@ export class SplitAndMerge implements Neighbours {
   #isUnused(right: PartitionId): boolean {
     const { replicas, retired, buckets } = this.#parts
     return (
-      replicas.get(right) === undefined &&
-      (this.#isObsolete(right) || (retired.isClear(right) && !buckets.others(ALL_BUCKETS).has(right)))
+      replicas.get(right) === undefined && (retired.get(right) !== undefined || !buckets.others(ALL_BUCKETS).has(right))
     )
-  }
-
-  /**
-   * Whether it is too late to start a replica of the split-off partition `right`. True if this node has already had a
-   * replica of `right`, or if `right` has since been merged into another partition.
-   */
-  #isObsolete(right: PartitionId): boolean {
-    const {
-      retired,
-      replicas: { map }
-    } = this.#parts
-    return retired.get(right) !== undefined || (map !== undefined && isMergedAway(map, right))
   }
 
   /**
@@ -130,25 +117,19 @@ export class SplitAndMerge implements Neighbours {
    * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
    *
    * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
-   * that the state from the split does not reflect. In that case the new replica needs a snapshot. If the map places
-   * the keys here, they stay as a stale copy until then, because they may have the last good copy of a value.
+   * that the state from the split does not reflect. In that case the keys become an old copy (`keepSplitOff`).
    */
   splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
-    const { commit, log, buckets, replicas } = this.#parts
+    const { commit, log, buckets, replicas, retired } = this.#parts
     const { range } = state.slice
-    const isObsolete = this.#isObsolete(right)
+    const isPast = retired.get(right) !== undefined
     assert(this.#isUnused(right), 'the split was checked before')
-    log.info('a partition splits', { partition: left, right, at: range.first, isPast: isObsolete })
-    const placed = replicas.map?.partitions.find((each) => each.range.first === range.first)
-    if (isObsolete && placed !== undefined && this.#mayKeep(placed, state, replicas.self)) {
-      this.#keep(placed.id, state)
+    log.info('a partition splits', { partition: left, right, at: range.first, isPast })
+    if (isPast) {
+      this.#keep(right, state, 'state')
       return
     }
     buckets.claim(right, range)
-    if (isObsolete) {
-      this.#drop(right, range)
-      return
-    }
     const parent = replicas.get(left)
     assert(parent !== undefined, 'a partition that splits has a replica on this node')
     const configuration = { ...parent.group.configurationAt(index), index: toLogIndex(0) }
@@ -169,7 +150,8 @@ export class SplitAndMerge implements Neighbours {
   }
 
   dropBuckets({ first, last }: BucketRange): void {
-    const { map } = this.#parts.replicas
+    const { replicas, retired } = this.#parts
+    const { map } = replicas
     assert(map !== undefined, 'buckets are dropped because the map says so')
     for (const { id, range } of map.partitions) {
       if (range.first < first || range.last > last) continue
@@ -178,15 +160,10 @@ export class SplitAndMerge implements Neighbours {
         { right: id }
       )
       this.#parts.buckets.claim(id, range)
-      this.#drop(id, range)
+      // The term and vote of an earlier replica are kept.
+      const { hardState, voteFloor } = retired.get(id)?.group ?? emptyPartition.group
+      retired.retire(id, voteFloor, hardState, range)
     }
-  }
-
-  /** Deletes the keys of a partition that has no replica here. The term and vote of an earlier replica are kept. */
-  #drop(partition: PartitionId, range: BucketRange): void {
-    const { retired } = this.#parts
-    const { hardState, voteFloor } = retired.get(partition)?.group ?? emptyPartition.group
-    retired.retire(partition, voteFloor, hardState, range)
   }
 
   takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined {
@@ -219,12 +196,19 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can.
+   * Returns why a snapshot with these buckets cannot be installed for the replica `old`, or undefined if it can.
    * It cannot be installed if, on this node, some of the buckets belong to another partition, and the cluster may still
-   * be using that partition.
+   * be using that partition. Nor can it while the receiver has keys beyond them that cannot be kept yet.
    */
-  bucketConflict(receiver: PartitionId, range: BucketRange): string | undefined {
+  bucketConflict(old: Replica, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
+    const { partition: receiver } = old
+    const own = old.machine.slice?.range ?? range
+    if (own.last > range.last && old.storedKeys !== 'none') {
+      const heirs = this.#splitOffAfter(range.last, own)
+      if (heirs[0]?.range.first !== range.last + 1 || !heirs.every(this.#isVacant))
+        return `the copy of partition ${receiver} here has missed a split, and cannot hand over its other keys yet`
+    }
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const hasEnded =
         map !== undefined &&
@@ -254,78 +238,71 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Called when a snapshot replaces the state of `left`, and the local replica has missed a split. The snapshot ends at
-   * the bucket `last`; the old state's keys in later buckets belong to partitions that were split off. If the map
-   * places such a partition on this node, its keys are kept as a stale copy until it gets a snapshot of its own. If
-   * that partition loses its quorum in the meantime, a recovery can fall back on the copy.
+   * Hands a replica's buckets after `last` to the partitions that begin there, as if it had applied the splits that it
+   * has missed. Each part becomes an old copy, which stays until a snapshot replaces it, or until its group says that
+   * this node is no member. It may have the last good copy of a value, and a recovery can fall back on it.
+   * @param keys `Replica.storedKeys` before its state was given up
    * @returns the buckets of these copies
    */
-  keepSplitOff(left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {
-    const { replicas } = this.#parts
-    const machine = replicas.queue(left)?.machine
-    const kept: BucketRange[] = []
-    for (const placed of [...(replicas.map?.partitions ?? [])].reverse()) {
-      const { range } = placed
-      if (machine === undefined || range.first <= last || range.last !== machine.slice.range.last) continue
-      const state = machine.splitFrom(range.first)
-      if (!this.#mayKeep(placed, state, self)) continue
-      kept.push(range)
-      this.#keep(placed.id, state)
-    }
-    return kept
+  keepSplitOff(left: PartitionId, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
+    const machine = this.#parts.replicas.queue(left)?.machine
+    if (machine === undefined || keys === 'none') return []
+    return this.#splitOffAfter(last, machine.slice.range)
+      .toReversed()
+      .map(({ id, range }) => this.#keep(id, machine.splitFrom(range.first), keys))
   }
+
+  #splitOffAfter(last: Bucket, within: BucketRange): readonly MapPartition[] {
+    const partitions = this.#parts.replicas.map?.partitions ?? []
+    return partitions.filter(({ range: { first } }) => first > last && first <= within.last)
+  }
+
+  /** Whether a replica of this partition can be started now. */
+  readonly #isVacant = ({ id }: MapPartition): boolean =>
+    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id)
 
   /**
    * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
-   * missed splits or merges, the map may still place some of its buckets here, in other partitions. Their keys may have
-   * the last good copy of a value, so they become a stale copy of the first such partition, as in `keepSplitOff`. That
-   * copy may have too few or too many buckets, like any that is older than a merge or split.
+   * missed splits or merges, its keys belong to other groups now, and become old copies of theirs (`keepSplitOff`).
+   * Such a copy may have too few buckets, like any that is older than a merge.
    * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
-   * retired, and 'wait' if it has to stay until another replica's buckets are free
+   * retired, and 'wait' if it has to stay until another replica is deleted
    */
-  keepPlaced(replica: Replica, self: MemberId): 'rest' | 'done' | 'wait' {
+  keepForOthers(replica: Replica): 'rest' | 'done' | 'wait' {
     const { replicas, buckets, retired } = this.#parts
-    const machine = replicas.queue(replica.partition)?.machine
-    if (machine === undefined || !replica.isReadable) return 'rest'
-    const { range, keyCounts } = machine.slice
-    const hasKeysIn = ({ first, last }: BucketRange): boolean =>
-      keyCounts.some((count, at) => count > 0 && range.first + at >= first && range.first + at <= last)
-    const placed = replicas.map?.partitions.find(
-      (each) => each.replicas.includes(self) && replicas.get(each.id) === undefined && hasKeysIn(each.range)
-    )
-    if (placed === undefined) return 'rest'
-    const { first } = placed.range
-    const kept = { first, last: range.last }
-    if (!retired.isClear(placed.id) || buckets.others(kept, replica.partition).size > 0) return 'wait'
-    replica.store()
-    if (first > range.first) {
-      this.#keep(placed.id, machine.splitFrom(first))
-      return 'rest'
-    }
+    const { map, self } = replicas
+    const { partition, storedKeys: keys } = replica
+    const machine = replicas.queue(partition)?.machine
+    if (machine === undefined || map === undefined || self === undefined || keys === 'none') return 'rest'
+    const { range } = machine.slice
+    if (buckets.others(range, partition).size > 0) return 'rest' // a damaged replica's buckets were guessed wrongly
+    const absorbing = partitionAt(map, range.first)
+    const { first } = absorbing.range
+    const wasRemoved = retired.get(absorbing.id) !== undefined && !absorbing.replicas.includes(self)
+    const isKept = absorbing.id !== partition && !wasRemoved
+    if (!this.#splitOffAfter(range.first, range).every(this.#isVacant)) return 'wait'
+    if (isKept && (!this.#isVacant(absorbing) || buckets.others({ ...range, first }, partition).size > 0)) return 'wait'
+    if (keys === 'state') replica.store()
+    this.keepSplitOff(partition, range.first, keys)
+    if (!isKept) return 'rest'
     const { state } = machine
     replicas.retireWithoutBuckets(replica)
-    this.#keep(placed.id, joined(kept, [state]))
+    this.#keep(absorbing.id, joined({ first, last: state.slice.range.last }, [state]), keys)
     return 'done'
   }
 
-  #mayKeep({ id, replicas: desired }: MapPartition, state: KvState, self: MemberId | undefined): boolean {
-    const { replicas, retired } = this.#parts
-    const isPlacedHere = self !== undefined && desired.includes(self)
-    return state.keyCount > 0 && isPlacedHere && replicas.get(id) === undefined && retired.isClear(id)
-  }
-
-  /** Starts a replica that has this state and no log, and waits for a snapshot. */
-  #keep(id: PartitionId, state: KvState): void {
+  /** Starts a replica that has these keys and no log, and waits for a snapshot. @returns its buckets */
+  #keep(id: PartitionId, state: KvState, keys: StoredKeys): BucketRange {
     const { range } = state.slice
     const { replicas, retired, commit } = this.#parts
-    const boot = { ...(retired.get(id) ?? emptyPartition), isRetired: false }
-    const { logStart } = boot.group
-    commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
-    replicas.openSplitOff(
-      id,
-      { ...boot, ...storedKeys(commit, id, state, logStart), group: { ...boot.group, installing: true } },
-      undefined
-    )
+    const before = retired.get(id) ?? emptyPartition
+    const { logStart } = before.group
+    const remains = keys === 'remains' && { hasRemains: true as const }
+    commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
+    const stored = remains ? { ...remains, slice: emptySlice(range) } : storedKeys(commit, id, state, logStart)
+    const group = { ...before.group, installing: true }
+    replicas.openSplitOff(id, { ...before, ...stored, group, isRetired: false }, undefined)
+    return range
   }
 }
 

@@ -250,7 +250,9 @@ export class SnapshotReceiver {
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
     // The old copy may have the last good copy of a value that the sender has not tried to read yet.
-    const mustStay = header.isVerified !== true && (hasOldState || this.#replacesOthers(replica, slice?.range))
+    const mustStay = header.isVerified !== true && (hasOldState || this.#hasKeysIn(slice?.range))
+    const { storedKeys } = replica
+    if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
     if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
       throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
     if (mustStay && !keepsState) throw new DecodeError(SNAPSHOT_NOT_VERIFIED)
@@ -274,7 +276,10 @@ export class SnapshotReceiver {
         'the disk has no free space for the old and the new state of a partition: the old one is deleted first',
         { partition: header.partition, sizeBytes: slice.sizeBytes }
       )
-    if (slice !== undefined) this.#node.replicas.freeBuckets(replica, slice.range)
+    if (slice !== undefined) {
+      this.#node.replicas.freeBuckets(replica, slice.range)
+      this.#node.replicas.keepSplitOff(replica, slice.range.last, storedKeys)
+    }
     replica.forgetState()
     replica.machine.beginInstall(header, false)
     commit.put(
@@ -290,12 +295,12 @@ export class SnapshotReceiver {
     })
   }
 
-  /** Whether another replica has keys in these buckets, because this node has missed a merge. */
-  #replacesOthers(replica: Replica, range: BucketRange | undefined): boolean {
+  /** Whether a replica has keys in these buckets. It may be another partition's, if this node has missed a merge. */
+  #hasKeysIn(range: BucketRange | undefined): boolean {
     return this.#node.replicas.all.some((other) => {
       const first = other.machine.slice?.range.first
       const isInside = range !== undefined && first !== undefined && first >= range.first && first <= range.last
-      return isInside && other !== replica && other.machine.keyCount > 0
+      return isInside && other.storedKeys !== 'none'
     })
   }
 
@@ -527,15 +532,15 @@ export class SnapshotReceiver {
         ? `partition ${replica.partition} has got other buckets meanwhile`
         : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
-    const { isReadable } = replica
+    const { storedKeys } = replica
     // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk.
-    if (isReadable) replica.store()
+    if (storedKeys === 'state') replica.store()
     if (!replica.giveUpState(header, nowMs))
       throw new DecodeError(
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
       )
     replicas.freeBuckets(replica, range)
-    sides.replace(replica.partition, both, isReadable ? replicas.keepSplitOff(replica, range.last) : [])
+    sides.replace(replica.partition, both, replicas.keepSplitOff(replica, range.last, storedKeys))
     install.draft = undefined
   }
 
