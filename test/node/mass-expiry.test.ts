@@ -5,7 +5,7 @@ import { grown } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 import { oneKey, prefix, setOf, WatchClient } from './watch-client.js'
 
-const CACHE_KEY_COUNT = 6400
+const CACHE_KEY_COUNT = 19_200
 
 const toRemove = (world: World, name: string): number =>
   world

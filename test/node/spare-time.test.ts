@@ -20,11 +20,11 @@ function worked(requestsPerSecond: number, keysPerMs: number): { share: number; 
 }
 
 suite('the time that clients leave', ({ test }) => {
-  test('is nearly all beside a few requests, and a tenth in small steps under load, on fast and slow machines', () => {
+  test('is nearly all beside a few requests, and a third in small steps under load, on fast and slow machines', () => {
     for (const keysPerMs of [10, 100]) {
       expect.equal(worked(0, keysPerMs), { share: 1, largest: 2000 })
       expect.equal(worked(10, keysPerMs), { share: 1, largest: 2000 })
-      expect.equal(worked(500, keysPerMs), { share: 0.1, largest: 128 })
+      expect.equal(worked(500, keysPerMs), { share: 0.3, largest: 256 })
     }
   })
 

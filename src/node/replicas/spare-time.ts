@@ -3,12 +3,12 @@ const AVERAGE_MS = 500
 /** At this many requests a second, clients count as using all the time. A write that comes alone takes about 4 ms. */
 const FULL_PER_SECOND = 250
 /** Bulk work always gets this share of the time, so that it ends. */
-const SHARE_MIN = 1 / 10
+const SHARE_MIN = 1 / 3
 /**
  * A request may have to wait for all steps under way. So these have this many keys together at `FULL_PER_SECOND`, which
- * a replica applies in some 2 ms, and more in proportion as requests get rarer.
+ * a replica applies in some 4 ms, and more in proportion as requests get rarer.
  */
-const BUSY_KEY_COUNT = 128
+const BUSY_KEY_COUNT = 256
 const QUIET_KEY_COUNT = 65_536
 /** The longest rest after a step, in ms. */
 const REST_MS_MAX = 400
