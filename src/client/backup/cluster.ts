@@ -38,6 +38,8 @@ export interface HeldExport extends SectionBegin {
   readonly keys: number
   /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
   readonly aheadMs: number
+  /** See `Request.lane`. The asked node holds the export itself if it has a replica. */
+  readonly lane: number
 }
 
 /** Some of a cluster's keys. A replica reads no others from its disk. */
@@ -58,10 +60,11 @@ export async function hold(
   cluster: Cluster,
   first: number,
   clusterId: string | undefined,
-  signal?: AbortSignal
+  signal?: AbortSignal,
+  lane = 0
 ): Promise<HeldExport> {
   const { body } = await cluster
-    .ask({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read' }, { signal })
+    .ask({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read', lane }, { signal })
     .catch((cause: unknown) => {
       if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
         throw cause
@@ -80,7 +83,7 @@ export async function hold(
       `the addresses lead to two clusters, ${clusterId} and ${exported.clusterId}; name the nodes of one`
     )
   const aheadMs = exported.aheadMs < AHEAD_MS_MIN ? 0 : exported.aheadMs
-  return { ...exported, timeMs: exported.timeMs - aheadMs, aheadMs }
+  return { ...exported, timeMs: exported.timeMs - aheadMs, aheadMs, lane }
 }
 
 /**
@@ -119,7 +122,7 @@ export async function readPage(
   const query = Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
   const path = `/v1/exports?${query.join('&')}`
   const { body, header } = await cluster.ask(
-    { method: 'GET', path, effect: 'read' },
+    { method: 'GET', path, effect: 'read', lane: exported.lane },
     { timeoutMs: PAGE_TIMEOUT_MS, signal }
   )
   const next = header('x-cursor')

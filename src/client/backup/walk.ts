@@ -83,8 +83,8 @@ class OpenExports {
   }
 
   async *from(first: number, last: number): AsyncGenerator<{ readonly exported: HeldExport; readonly live: Pages }> {
-    while (first <= last) {
-      const exported = await hold(this.#cluster, first, this.#plan.clusterId, this.#closed.signal)
+    for (let lane = 0; first <= last; lane++) {
+      const exported = await hold(this.#cluster, first, this.#plan.clusterId, this.#closed.signal, lane)
       this.#held.add(exported)
       await this.#plan.held?.()
       const stretches = this.#stretches(exported, Math.min(last, exported.last))

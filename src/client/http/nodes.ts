@@ -55,6 +55,11 @@ export interface Request extends Outgoing {
   readonly waitMs?: number
   /** The deadline that the node is given, in ms. Default: a third of the time. `none` is for a route without one. */
   readonly deadlineMs?: number | 'none'
+  /**
+   * Spreads heavy reads: requests with the same number are first tried at the same node, and those with the next number
+   * at the next one. A node that has ever failed is left out.
+   */
+  readonly lane?: number
 }
 
 export interface Node {
@@ -65,6 +70,7 @@ export interface Node {
   /** When it last listed the members, which for a learned address also shows that it leads to this cluster. */
   learnedAtMs: number
   learning: Promise<void> | undefined
+  hasFailed: boolean
 }
 
 const nodeAt = (url: string): Node => ({
@@ -72,7 +78,8 @@ const nodeAt = (url: string): Node => ({
   avoidance: new Backoff(avoidances),
   streams: new Set(),
   learnedAtMs: -Infinity,
-  learning: undefined
+  learning: undefined,
+  hasFailed: false
 })
 
 /** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not avoided. */
@@ -203,6 +210,7 @@ export class Nodes {
   /** @param error a temporary one */
   failed(node: Node, error: GoKeyDbError): void {
     const now = nowMs()
+    node.hasFailed = true
     const isMute = error.code === 'unreachable' || error.code === 'tls_failed'
     // Requests that fail together count once.
     if (isMute && now >= node.avoidance.untilMs) node.avoidance.failed(now)
@@ -239,7 +247,7 @@ export class Nodes {
   }
 
   async #failOver<Result>(
-    { effect, waitMs = 0 }: Request,
+    { effect, waitMs = 0, lane }: Request,
     { signal, timeoutMs = this.timeoutMs }: RequestOptions,
     attempt: (node: Node, attempts: Attempts) => Promise<Result>
   ): Promise<Result> {
@@ -247,7 +255,8 @@ export class Nodes {
     attempts.endMs += waitMs
     for (;;) {
       signal?.throwIfAborted()
-      const node = this.#current
+      const spread = lane === undefined ? undefined : this.#nodes[lane % this.#nodes.length]
+      const node = spread?.hasFailed === false ? spread : this.#current
       const sentMs = nowMs()
       try {
         const result = await attempt(node, attempts)

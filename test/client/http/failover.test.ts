@@ -1,6 +1,6 @@
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { Operation } from '../../../src/client/database/index.js'
-import { HttpBackend } from '../../../src/client/http/index.js'
+import { HttpBackend, Nodes } from '../../../src/client/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { block } from '../../waiting.js'
 import { answer, hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
@@ -106,6 +106,21 @@ suite('a write of the client', ({ test }) => {
   test('is not taken for done because some other server says 200', async () => {
     await withFakeNodes(1, [reply(200, '<html>')], async (urls) => {
       expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown')
+    })
+  })
+})
+
+suite('reads with a lane', ({ test }) => {
+  test('go to the nodes in turn, and no more to one that has failed', async () => {
+    const found = reply(200, {})
+    await withFakeNodes(3, [found, found, refuse(503, 'no_quorum'), found], async (urls, received) => {
+      const nodes = new Nodes({ urls })
+      for (let lane = 0; lane < 6; lane++) await nodes.ask({ method: 'GET', path: '/', effect: 'read', lane })
+      nodes.close()
+      expect.equal(
+        received.map(({ node }) => node),
+        [0, 1, 2, 0, 0, 1, 0]
+      )
     })
   })
 })
