@@ -429,7 +429,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   #believes(peer: PeerId, epoch?: Epoch): boolean {
     if (this.#handshakes.helloOf(peer)?.hasNoCopies === true) return false
     if (this.#trust.believes(peer, this.#nowMs)) {
-      if (epoch !== undefined) this.#announced = { epoch, atMs: this.#node.turn.nowMs }
+      if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
+        this.#announced = { epoch, atMs: this.#node.turn.nowMs }
       return true
     }
     if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)

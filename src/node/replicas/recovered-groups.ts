@@ -144,13 +144,13 @@ export class RecoveredGroups {
    * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a
    * split, and the split-off partitions are either unreachable or about to continue from this replica after a recovery.
    */
-  mayHaveLastKeys({ partition, hasState, machine: { slice } }: Replica): boolean {
+  mayHaveLastKeys({ partition, hasState, damagedBoot, machine: { slice } }: Replica): boolean {
     const {
       replicas: { map },
       replicas,
       events
     } = this.#parts
-    if (!hasState || slice === undefined || map === undefined) return false
+    if ((!hasState && damagedBoot?.salvage === undefined) || slice === undefined || map === undefined) return false
     const others = map.partitions.filter(
       ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
     )

@@ -53,6 +53,8 @@ const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
 /** At most this many holes of a snapshot are reported to `Repairs`. The next scrub finds the others. */
 const HOLES_MAX = 10_000
 
+type SnapshotSlice = NonNullable<SnapshotHeader['slice']>
+
 interface Install {
   readonly stream: number
   readonly peer: PeerId
@@ -245,12 +247,12 @@ export class SnapshotReceiver {
       hasOldState &&
       (slice.sizeBytes <= this.#alwaysFitsBytes ||
         install.freeBytes >= Math.max(slice.sizeBytes, MORE_FREE_SPACE * (this.#tooFewBytes.get(replica) ?? 0)))
-    if (slice !== undefined && !keepsState && this.#lacksFreeSpace(replica, slice.sizeBytes))
+    if (slice !== undefined && !keepsState && this.#lacksFreeSpace(replica, slice))
       throw new DecodeError(
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
     // The old copy may have the last good copy of a value that the sender has not tried to read yet.
-    const mustStay = header.isVerified !== true && (hasOldState || this.#hasKeysIn(slice?.range))
+    const mustStay = header.isVerified !== true && (hasOldState || this.#copiesIn(slice?.range).length > 0)
     const { storedKeys } = replica
     if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
     if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
@@ -295,9 +297,9 @@ export class SnapshotReceiver {
     })
   }
 
-  /** Whether a replica has keys in these buckets. It may be another partition's, if this node has missed a merge. */
-  #hasKeysIn(range: BucketRange | undefined): boolean {
-    return this.#node.replicas.all.some((other) => {
+  /** The replicas with keys in these buckets. Some may be other partitions', if this node has missed a merge. */
+  #copiesIn(range: BucketRange | undefined): Replica[] {
+    return this.#node.replicas.all.filter((other) => {
       const first = other.machine.slice?.range.first
       const isInside = range !== undefined && first !== undefined && first >= range.first && first <= range.last
       return isInside && other.storedKeys !== 'none'
@@ -317,7 +319,9 @@ export class SnapshotReceiver {
    * free, although it is only freed a little later. If the replica can still serve requests from the old state, only
    * `REPLACED_SHARE` of that space counts as free.
    */
-  #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
+  #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, { range, sizeBytes }: SnapshotSlice): boolean {
+    // The size of remains is not known, and they may be what fills the disk. The next attempt is judged without them.
+    if (this.#copiesIn(range).some(({ storedKeys, hasState }) => storedKeys === 'remains' && !hasState)) return false
     return (
       sizeBytes >
       Math.max(this.#alwaysFitsBytes, this.#freeBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
