@@ -524,16 +524,13 @@ export class Reconciler {
       })
     )
     const spares = spareCopiesOf(map, replica.partition)
-    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
     const step = nextStep({
       self,
       configuration,
       followers,
       desired: rolesOf(desired),
       spares,
-      // A member that stays in the cluster may only be restarting.
-      mayDelete: (member) =>
-        this.#removals.allows(replica, member, Math.max(silenceMs, spares.mayKeep(member) ? this.#replaceAfterMs : 0)),
+      mayDelete: (member) => this.#removals.allows(replica, member),
       zoneOf: zonesIn(map)
     })
     if (step === undefined) return

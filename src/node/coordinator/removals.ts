@@ -25,11 +25,11 @@ export class Removals {
   }
 
   /**
-   * Whether the master may remove this follower now. If not, it has its own copy verified, and has to ask again.
-   * @param silenceMsMax a follower that has been silent for this long is given up, with whatever it has
+   * Whether the master may remove this follower now. If not, it has its own copy verified, and has to ask again. A
+   * follower that has been silent for `replaceAfterMs` is given up, with whatever it has.
    */
-  allows(replica: Replica, member: MemberId, silenceMsMax: number): boolean {
-    const { health, repairs, turn } = this.#node
+  allows(replica: Replica, member: MemberId): boolean {
+    const { health, options, repairs, turn } = this.#node
     const {
       machine: { slice, storedBytes },
       group: { followers, configuration }
@@ -39,7 +39,7 @@ export class Removals {
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
     // Only the link to it may be down, and a repair may be waiting for its answer.
     const isAsked = health.isPresent(member) && repairs.openIn(slice.range).length > 0
-    if (turn.nowMs - leaver.silentSinceMs >= silenceMsMax && !isAsked) return true
+    if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isAsked) return true
     const desired = this.#desired.get(replica) ?? []
     const hasNewCopy =
       !desired.includes(member) &&

@@ -309,12 +309,12 @@ export class Repairs implements RecordRepairs {
     const { cluster, health, options } = this.#node
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
     const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
-    // A dead member is waited for until the map gives it up. One whose copy is only moving away may be restarting.
-    // If this process has never heard of it, its absence counts from the start of the process.
+    // A dead member is waited for until the map gives it up. One that is leaving, or whose copy moves away, may be
+    // restarting. If this process has never heard of it, its absence counts from the start of the process.
     const isAwaited = (member: MemberId): boolean =>
       health.isPresent(member) ||
       (cluster.map !== undefined &&
-        memberById(cluster.map, member)?.leaving === false &&
+        memberById(cluster.map, member) !== undefined &&
         nowMs - Math.max(health.goneSinceMs(member) ?? nowMs, this.#startedMs) < options.tuning.replaceAfterMs)
     const members = [...new Set([...placed, ...[...voters, ...learners].filter(isAwaited)])].filter(
       (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
