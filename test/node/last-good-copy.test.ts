@@ -121,6 +121,26 @@ suite('the last good copy of a value', ({ test }) => {
       expect.is(nodes.logged.includes(VERIFIES), role === 'master')
     })
 
+  test('is awaited if its node is down while it leaves', async () => {
+    const nodes = await new Nodes('leaver').found()
+    const { world } = nodes
+    world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
+    world.start('n4')
+    await isReady(world, 'n4')
+    world.crash('n3', 'nothing')
+    nodes.damage(2, 'n1', 'n2')
+    await takesWrites(world, ['n1', 'n2'])
+    expect.is(await leave(world, 'n4', 'n3'), undefined)
+    await world.run(10_000)
+    expect.equal(
+      world.running().map(({ driver }) => driver?.status().integrity.lostValues),
+      [0, 0, 0]
+    )
+    world.start('n3')
+    await nodes.until(() => nodes.record('n4', 2) !== undefined)
+    await complete(world, 'n4', KEY_COUNT)
+  })
+
   test('outlives a lower replication factor', async () => {
     const nodes = await new Nodes('lower').found()
     nodes.damageAllButOne()
