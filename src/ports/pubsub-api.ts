@@ -1,0 +1,55 @@
+/** Publish/subscribe across the cluster, as every door of a node uses it (`../node/pubsub/DESIGN.md`). */
+import type { CallOptions, Requester } from './requester.js'
+import type { Failed } from './store-api.js'
+
+/** Shard channels are a second space of names, which patterns do not match. Here they too reach all nodes. */
+export type TopicKind = 'channel' | 'pattern' | 'shard'
+
+/** What a subscription names. A pattern is a glob, as in Redis. */
+export interface Topic {
+  readonly kind: TopicKind
+  readonly name: Uint8Array
+}
+
+/** Its bytes must never change. */
+export interface Publication {
+  readonly kind: 'channel' | 'shard'
+  readonly channel: Uint8Array
+  readonly payload: Uint8Array
+}
+
+/** One client. The node tells subscribers apart by their identity. */
+export interface Subscriber {
+  readonly requester?: Requester | undefined
+  /**
+   * Called once for each of its topics that a publication matches, with the same `publication` object for all
+   * subscribers. It must not wait or throw: a door cuts off a subscriber that is too slow.
+   */
+  deliver(publication: Publication, topic: Topic): void
+}
+
+export type PublishAnswer = { readonly kind: 'published'; readonly receiverCount: number } | Failed
+
+export interface TopicCount {
+  readonly name: Uint8Array
+  readonly subscriberCount: number
+}
+
+export interface PubSubApi {
+  /**
+   * Deliveries may begin before `done`. That is called once every reachable member has confirmed, or after 2 s. A
+   * failure means that a limit was reached, and that none of the topics was added.
+   */
+  subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
+  /** Deliveries end at once. `done` waits as for `subscribe`, so that all nodes' counts are right by then. */
+  unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void
+  /**
+   * Calls of one node arrive everywhere in their order. The answer counts the subscriptions of all connected nodes. It
+   * is late while a link is full, which is how a fast publisher is held back.
+   */
+  publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void
+  /** The subscribers of exactly this topic, on this node and all connected ones. */
+  subscriberCount(topic: Topic): number
+  /** The topics that have subscribers on this node or a connected one. */
+  topics(kind: TopicKind): readonly TopicCount[]
+}
