@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { addDecimals, parseDecimal } from '../../../src/server/redis/commands/decimal.js'
-import { Glob } from '../../../src/server/redis/commands/glob.js'
+import { globOf } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
@@ -231,7 +231,7 @@ suite('patterns', ({ test }) => {
       ['', '', [], ['a']]
     ]
     for (const [pattern, prefix, matching, others] of table) {
-      const glob = new Glob(bytes(pattern))
+      const glob = globOf(bytes(pattern))
       expect.equal(
         [glob.prefix.toString(), [...matching, ...others].filter((key) => glob.matches(bytes(key)))],
         [prefix, matching],
@@ -243,7 +243,7 @@ suite('patterns', ({ test }) => {
   test('match what the regular expression of the same meaning does', () => {
     fc.assert(
       fc.property(textOf(['a', 'b', '*', '*', '?', '[ab]', '[^a]'], 6), textOf(['a', 'b', 'c'], 7), (pattern, key) => {
-        const glob = new Glob(bytes(pattern))
+        const glob = globOf(bytes(pattern))
         const matches = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`).test(key)
         expect.is(glob.matches(bytes(key)), matches)
         expect.ok(!matches || key.startsWith(glob.prefix.toString()))
@@ -253,8 +253,8 @@ suite('patterns', ({ test }) => {
   })
 
   test('with many stars do not take exponential time, and long ones are refused', () => {
-    expect.is(new Glob(bytes(`${'*a'.repeat(100)}b`)).matches(bytes('a'.repeat(1024))), false)
-    expect.throws(() => new Glob(bytes('a'.repeat(4097))), /at most 4096/)
+    expect.is(globOf(bytes(`${'*a'.repeat(100)}b`)).matches(bytes('a'.repeat(1024))), false)
+    expect.throws(() => globOf(bytes('a'.repeat(4097))), /at most 4096/)
   })
 })
 

@@ -1,4 +1,5 @@
 /** The commands on whole databases: they list, count and clear keys. */
+import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
 import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
@@ -7,7 +8,7 @@ import { EncodedList } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
-import { Glob } from './glob.js'
+import { globOf } from './glob.js'
 import { anyToken, wholeDatabase } from './needs.js'
 
 /** The most keys in one page. */
@@ -111,7 +112,7 @@ function scan(args: Args, command: Exclusive): void {
     else throw new CommandError(SYNTAX)
   }
   if (!isString) return command.done(['0', []])
-  const glob = new Glob(pattern)
+  const glob = globOf(pattern)
   const ask = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
       if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
@@ -125,7 +126,7 @@ function scan(args: Args, command: Exclusive): void {
 }
 
 function allKeys(args: Args, command: Exclusive): void {
-  const glob = new Glob(required(args[0]))
+  const glob = globOf(required(args[0]))
   const found = new EncodedList()
   const ask = (cursor: string | undefined): void => {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {

@@ -9,7 +9,7 @@ import type { ServerState } from '../server-state.js'
 import { integer, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command } from './command.js'
-import { Glob } from './glob.js'
+import { globOf } from './glob.js'
 import { info } from './info.js'
 import { admin, anyToken } from './needs.js'
 
@@ -33,7 +33,7 @@ function configGet(patterns: Args, { options }: ServerState): Reply {
   }
   const found: Record<string, string> = {}
   for (const pattern of patterns) {
-    const glob = new Glob(Buffer.from(word(pattern), 'latin1'))
+    const glob = globOf(Buffer.from(word(pattern), 'latin1'))
     for (const [name, value] of Object.entries(settings))
       if (glob.matches(Buffer.from(name))) found[name] = String(value)
   }

@@ -1,0 +1,64 @@
+/** Redis' patterns: `*`, `?`, `[a-c]`, `[^a]`, and `\` before a character that is meant literally. They match bytes. */
+
+const [STAR, DASH, QUESTION_MARK, OPEN, BACKSLASH, CLOSE, CARET] = [0x2a, 0x2d, 0x3f, 0x5b, 0x5c, 0x5d, 0x5e]
+const ANY_BYTES = -1
+const ANY_BYTE = new Uint8Array(256).fill(1)
+
+/** A byte, `ANY_BYTES`, or a table of the bytes that match. */
+type Token = number | Uint8Array
+
+export class Glob {
+  /** What all matching keys begin with. */
+  readonly prefix: Buffer
+  readonly #tokens: Token[] = []
+
+  /** The caller limits the pattern's length. */
+  constructor(pattern: Uint8Array, prefixBytesMax = Infinity) {
+    const tokens = this.#tokens
+    for (let at = 0; at < pattern.length; at++) {
+      const byte = pattern[at] as number
+      if (byte === OPEN) at = this.#addClass(pattern, at + 1)
+      else if (byte === QUESTION_MARK) tokens.push(ANY_BYTE)
+      else if (byte !== STAR) tokens.push(byte === BACKSLASH ? (pattern[++at] ?? BACKSLASH) : byte)
+      else if (tokens.at(-1) !== ANY_BYTES) tokens.push(ANY_BYTES)
+    }
+    const end = tokens.findIndex((token) => typeof token !== 'number' || token === ANY_BYTES)
+    this.prefix = Buffer.from(tokens.slice(0, Math.min(prefixBytesMax, end < 0 ? Infinity : end)) as number[])
+  }
+
+  /** @returns where the class ends */
+  #addClass(pattern: Uint8Array, start: number): number {
+    const isNegated = pattern[start] === CARET
+    const table = new Uint8Array(256).fill(Number(isNegated))
+    let at = isNegated ? start + 1 : start
+    for (; at < pattern.length && pattern[at] !== CLOSE; at++) {
+      const isEscaped = pattern[at] === BACKSLASH && at + 1 < pattern.length
+      const first = pattern[isEscaped ? ++at : at] as number
+      const isRange = !isEscaped && pattern[at + 1] === DASH && at + 2 < pattern.length
+      const last = pattern[isRange ? (at += 2) : at] as number
+      table.fill(Number(!isNegated), Math.min(first, last), Math.max(first, last) + 1)
+    }
+    this.#tokens.push(table)
+    return at
+  }
+
+  /** Only the last `*` is ever tried again, so this takes at most the square of the key's length. */
+  matches(key: Uint8Array): boolean {
+    const tokens = this.#tokens
+    let [next, afterStar, starEnd] = [0, -1, 0]
+    for (let at = 0; at < key.length;) {
+      const token = tokens[next++]
+      if (token === ANY_BYTES) {
+        if (next === tokens.length) return true
+        afterStar = next
+        starEnd = at
+      } else if (typeof token === 'number' ? token === key[at] : token?.[key[at] as number] === 1) at++
+      else if (afterStar < 0) return false
+      else {
+        next = afterStar
+        at = ++starEnd
+      }
+    }
+    return next === tokens.length || (next === tokens.length - 1 && tokens[next] === ANY_BYTES)
+  }
+}
