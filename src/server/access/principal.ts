@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { KvErrorDetail } from '../../base/index.js'
 import { readableKey } from '../../ports/index.js'
+import type { Topic } from '../../ports/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 
 /** `write` includes `read`: conditions, sums and `GETSET` would tell a writer the values anyway. */
@@ -14,6 +15,10 @@ interface Pattern {
 }
 
 const NO_BYTES = new Uint8Array(0)
+
+/** The channels of keyspace notifications, which show the names of keys. The second has them as its messages. */
+const NOTIFICATION_STARTS = ['__keyspace@', '__keyevent@']
+const NOTIFICATION = /^__key(space|event)@(\d{1,10})__:/
 
 const patternOf = (text: string): Pattern =>
   text.endsWith('*')
@@ -63,11 +68,7 @@ export class Principal {
 
   may(right: Right, database: number, key: Uint8Array): boolean {
     if (this.isAdmin) return true
-    if (!this.#holdsIn(database)) return false
-    for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
-      if ((isPrefix || key.length === bytes.length) && beginsWith(key, bytes)) return true
-    }
-    return false
+    return this.#holdsIn(database) && this.#hasName(right, key)
   }
 
   keyProblem(right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
@@ -82,6 +83,32 @@ export class Principal {
     return this.forbidden(
       `${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`
     )
+  }
+
+  /**
+   * Subscribing needs `read`, and publishing `write`. A token's keys and prefixes also name its channels, which belong
+   * to no database. A pattern needs the whole prefix before its first special character. Keyspace notifications need
+   * the right for the keys that they may name.
+   */
+  topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
+    if (this.isAdmin) return undefined
+    const text = Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
+    const end = kind === 'pattern' ? text.search(/[*?[\\]/) : -1
+    const isExact = end < 0
+    const [fixed, start] = isExact ? [name, text] : [name.subarray(0, end), text.slice(0, end)]
+    const notification = NOTIFICATION.exec(start)
+    if (notification !== null) {
+      const [database, key] = [Number(notification[2]), fixed.subarray(notification[0].length)]
+      if (notification[1] === 'event') return this.prefixProblem(right, database)
+      return isExact ? this.keyProblem(right, database, key) : this.prefixProblem(right, database, key)
+    }
+    if (!(isExact ? this.#hasName(right, fixed) : this.#hasPrefix(right, fixed))) {
+      const what = kind === 'pattern' ? 'all channels that match' : 'the channel'
+      return this.forbidden(`${right === 'read' ? 'subscribe' : 'publish'} to ${what} ${readableKey(name)}`)
+    }
+    const reachesNotifications =
+      !isExact && NOTIFICATION_STARTS.some((each) => each.startsWith(start) || start.startsWith(each))
+    return reachesNotifications ? this.prefixProblem(right, 'all') : undefined
   }
 
   /**
@@ -104,11 +131,19 @@ export class Principal {
   }
 
   #coversPrefix(right: Right, database: number | 'all', prefix: Uint8Array): boolean {
+    return this.isAdmin || (this.#holdsIn(database) && this.#hasPrefix(right, prefix))
+  }
+
+  #hasName(right: Right, name: Uint8Array): boolean {
+    for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
+      if ((isPrefix || name.length === bytes.length) && beginsWith(name, bytes)) return true
+    }
+    return false
+  }
+
+  #hasPrefix(right: Right, prefix: Uint8Array): boolean {
     const patterns = right === 'read' ? this.#readable : this.#writable
-    return (
-      this.isAdmin ||
-      (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes)))
-    )
+    return patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes))
   }
 
   #holdsIn(database: number | 'all'): boolean {

@@ -1,0 +1,42 @@
+import { Principal } from '../../../src/server/access/index.js'
+import type { Right } from '../../../src/server/access/index.js'
+import type { TopicKind } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+
+const token = (read: string[], write: string[] = [], databases: number[] = []): Principal =>
+  new Principal('app', { isAdmin: false, read, write, databases })
+
+/** Those of the names that are allowed. */
+const allowed = (principal: Principal, right: Right, kind: TopicKind, names: string): string =>
+  names
+    .split(' ')
+    .filter((name) => principal.topicProblem(right, { kind, name: Buffer.from(name) }) === undefined)
+    .join(' ')
+
+suite('rights for channels', ({ test }) => {
+  test('a token subscribes to the names that it may read, and publishes to those that it may write', () => {
+    const app = token(['news:*', 'one'], ['chat:*'], [3])
+    for (const kind of ['channel', 'shard'] as const) {
+      expect.equal(allowed(app, 'read', kind, 'news:a chat:a one one2 news other'), 'news:a chat:a one')
+      expect.equal(allowed(app, 'write', kind, 'news:a chat:a one other'), 'chat:a')
+    }
+  })
+
+  test('a pattern is allowed only if all that it can match is', () => {
+    const patterns = 'news:* news:[ab]? one * news* news?* new[s]:* one* \\news:*'
+    expect.equal(allowed(token(['news:*', 'one']), 'read', 'pattern', patterns), 'news:* news:[ab]? one')
+  })
+
+  test('keyspace notifications need the right for the keys that they may name', () => {
+    const patterns =
+      '__keyspace@3__:app:* __keyspace@3__:* __keyevent@3__:* __keyspace@0__:app:* __keyspace@3* __key* *'
+    expect.equal(allowed(token(['app:*', '__*'], [], [3]), 'read', 'pattern', patterns), '__keyspace@3__:app:*')
+    expect.equal(
+      allowed(token(['*'], [], [3]), 'read', 'pattern', patterns),
+      '__keyspace@3__:app:* __keyspace@3__:* __keyevent@3__:*'
+    )
+    expect.equal(allowed(token(['*']), 'read', 'pattern', patterns), patterns)
+    const channels = '__keyspace@0__:app:1 __keyspace@0__:other __keyevent@0__:app:1'
+    expect.equal(allowed(token(['app:*']), 'read', 'channel', channels), '__keyspace@0__:app:1')
+  })
+})
