@@ -233,6 +233,8 @@ export const REDIS_SAMPLES: readonly string[] = [
   'GETDEL k',
   'GETEX k EXAT 4000000000; GETEX k PERSIST',
   'DELIFEQ k 1',
+  'DELEX k IFNE 1',
+  'MSETEX 2 {t}x 1 {t}y 2 XX EX 100',
   'STRLEN k',
   'GETRANGE k 0 -1',
   'SUBSTR k 0 1',

@@ -230,9 +230,19 @@ export class RandomCommands {
           : ['COPY', key, this.#key(), ...this.#some(0, 1, () => 'REPLACE')],
       () => this.#expire(key),
       () => this.#expire(key),
-      ...(this.#mix.isForRedis ? [] : [() => ['DELIFEQ', key, this.#value()], () => this.#script(keys())])
+      ...(this.#mix.isForRedis ? [] : [() => this.#newerCommand(key, keys()), () => this.#script(keys())])
     ]
     return this.#spoiled(this.#pick(makers)())
+  }
+
+  /** One that Redis 7.0 does not have. */
+  #newerCommand(key: string, keys: readonly string[]): Command {
+    return this.#pick<Command>([
+      ['DELIFEQ', key, this.#value()],
+      ['DELEX', key, ...this.#some(0, 1, () => [this.#pick(['IFEQ', 'IFNE']), this.#value()]).flat()],
+      ['SET', key, this.#value(), 'IFNE', this.#value(), ...this.#some(0, 1, () => 'GET')],
+      ['MSETEX', keys.length, ...keys.flatMap((each) => [each, this.#value()]), ...this.#setOptions()]
+    ])
   }
 
   #expire(key: string): Command {

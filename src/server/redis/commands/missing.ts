@@ -16,7 +16,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'bitmaps or HyperLogLogs': 'setbit getbit bitcount bitop bitpos bitfield pfadd pfcount pfmerge',
   'geospatial indexes': 'geoadd geodist geohash geopos geosearch geosearchstore georadius georadiusbymember',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
-  'DELEX; DELIFEQ key value deletes a key if it has that value': 'delex',
+  'digests of values; SET and DELEX compare the value itself with IFEQ or IFNE': 'digest',
   'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
   'users or passwords': 'acl',
   'cluster mode or Sentinel, and needs none: connect to any node as to a single Redis':

@@ -1,17 +1,19 @@
 /** The commands that read values, or change parts of them. */
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import type { Operation } from '../../../../protocols/kv/index.js'
-import { attempt, CommandError, SYNTAX } from '../errors.js'
+import { attempt, CommandError, SYNTAX, wrongArity } from '../errors.js'
 import { only } from '../execution/action.js'
 import type { Action, Step } from '../execution/action.js'
 import { ErrorReply } from '../resp/reply.js'
 import { integer, isTimeUnit, positiveExpiry, required, word } from './arguments.js'
 import { keyed, reading, writing } from './command.js'
 import type { Args, Command } from './command.js'
+import { refuseDigest } from './set.js'
 import { entryOf, firstValue, forEachKey, inspect, replace } from './steps.js'
 
 const EMPTY = Buffer.alloc(0)
 const TOO_LONG = new ErrorReply(`ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`)
+const INVALID_CONDITION = new ErrorReply('ERR Invalid condition. Use IFEQ or IFNE')
 
 /** As in Redis, the option may be repeated, and a wrong time is only an error if the key exists. */
 function getAndExpire(key: Buffer, args: Args): Step {
@@ -67,6 +69,28 @@ function append(key: Buffer, args: Args): Action['plan'] {
   }
 }
 
+const deleteUnder = (check: NonNullable<Step['condition']>['checks'][number]): Step => ({
+  operations: [{ op: 'delete', key: check.key }],
+  reply: 1,
+  condition: { checks: [check], otherwise: 0 }
+})
+
+/** As in Redis, an unknown condition is only an error if the key exists. */
+function deleteIf(key: Buffer, args: Args): Action['plan'] {
+  if (args.length === 1) return deleteUnder({ kind: 'present', key })
+  if (args.length !== 3) throw new CommandError(wrongArity('delex'))
+  const [condition, value] = [word(args[1]), required(args[2])]
+  if (condition === 'ifeq') return deleteUnder({ kind: 'value', key, value })
+  refuseDigest(condition)
+  if (condition !== 'ifne') return inspect(key, (entry) => (entry === undefined ? 0 : INVALID_CONDITION))
+  return (keys) => {
+    const entry = keys.get(key)
+    return entry === undefined || value.equals(entry.value)
+      ? only(0)
+      : { operations: [{ op: 'delete', key }], reply: 1 }
+  }
+}
+
 export const STRING_COMMANDS: readonly Command[] = [
   reading('GET key', 2, 'Returns the value of a key', (key) => ({
     operations: [{ op: 'get', key }],
@@ -95,11 +119,10 @@ export const STRING_COMMANDS: readonly Command[] = [
     'Returns the value of a key and changes its expiry',
     getAndExpire
   ),
-  writing('DELIFEQ key value', 3, 'Deletes a key if it has this value', (key, [, value]) => ({
-    operations: [{ op: 'delete', key }],
-    reply: 1,
-    condition: { checks: [{ kind: 'value', key, value: required(value) }], otherwise: 0 }
-  })),
+  writing('DELIFEQ key value', 3, 'Deletes a key if it has this value', (key, [, value]) =>
+    deleteUnder({ kind: 'value', key, value: required(value) })
+  ),
+  writing('DELEX key [IFEQ value|IFNE value]', -2, 'Deletes a key if it has this value, or another one', deleteIf),
   reading('STRLEN key', 2, 'Returns the length of a value', (key) => inspect(key, (entry) => entry?.value.length ?? 0)),
   reading('GETRANGE key start end', 4, 'Returns a part of a value', getRange),
   reading('SUBSTR key start end', 4, 'The old name of GETRANGE', getRange),
