@@ -10,7 +10,11 @@ type Token = number | Uint8Array
 export class Glob {
   /** What all matching keys begin with. */
   readonly prefix: Buffer
+  /** The longest run between two stars. Matching takes at most about this many steps for each byte of a key. */
+  readonly searchedLength: number = 0
   readonly #tokens: Token[] = []
+  /** The position behind the last star, or 0. */
+  readonly #tailAt: number = 0
 
   /** The caller limits the pattern's length. */
   constructor(pattern: Uint8Array, prefixBytesMax = Infinity) {
@@ -20,7 +24,10 @@ export class Glob {
       if (byte === OPEN) at = this.#addClass(pattern, at + 1)
       else if (byte === QUESTION_MARK) tokens.push(ANY_BYTE)
       else if (byte !== STAR) tokens.push(byte === BACKSLASH ? (pattern[++at] ?? BACKSLASH) : byte)
-      else if (tokens.at(-1) !== ANY_BYTES) tokens.push(ANY_BYTES)
+      else if (tokens.at(-1) !== ANY_BYTES) {
+        if (this.#tailAt > 0) this.searchedLength = Math.max(this.searchedLength, tokens.length - this.#tailAt)
+        this.#tailAt = tokens.push(ANY_BYTES)
+      }
     }
     const end = tokens.findIndex((token) => typeof token !== 'number' || token === ANY_BYTES)
     this.prefix = Buffer.from(tokens.slice(0, Math.min(prefixBytesMax, end < 0 ? Infinity : end)) as number[])
@@ -42,7 +49,7 @@ export class Glob {
     return at
   }
 
-  /** Only the last `*` is ever tried again, so this takes at most the square of the key's length. */
+  /** Only the latest `*` is ever tried again, and what follows the last one is compared only with the key's end. */
   matches(key: Uint8Array): boolean {
     const tokens = this.#tokens
     let [next, afterStar, starEnd] = [0, -1, 0]
@@ -50,7 +57,8 @@ export class Glob {
       const token = tokens[next++]
       if (token === ANY_BYTES) {
         if (next === tokens.length) return true
-        afterStar = next
+        if (next === this.#tailAt) at = Math.max(at, key.length - (tokens.length - next))
+        afterStar = next === this.#tailAt ? -1 : next
         starEnd = at
       } else if (typeof token === 'number' ? token === key[at] : token?.[key[at] as number] === 1) at++
       else if (afterStar < 0) return false
