@@ -39,6 +39,7 @@ import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
 import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
+import { PubSub } from './pubsub/pubsub.js'
 import { LogRepairs } from './repair/log-repairs.js'
 import { Repairs } from './repair/repairs.js'
 import type { ResultListener } from './replicas/kv-machine.js'
@@ -101,6 +102,7 @@ export class NodeParts implements StoreContext {
   readonly activity: ActivitySurvey
   readonly gateway: Gateway
   readonly watches: WatchService
+  readonly pubsub: PubSub
   readonly places: NumberedPlaces
   readonly exportCalls: ExportCalls
   readonly queries: Queries
@@ -188,6 +190,7 @@ export class NodeParts implements StoreContext {
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)
     this.watches = new WatchService(this, locations, this.gateway)
+    this.pubsub = new PubSub()
     this.places = new NumberedPlaces(this, this.calls, this.gateway)
     const held = new HeldExports(this)
     this.exportCalls = new ExportCalls(this, this.calls, this.gateway, held)

@@ -20,6 +20,7 @@ import type {
   NodeCounts,
   NodeInput,
   PartitionReport,
+  PubSubApi,
   ReadinessReport,
   RequestOf,
   ResultOf,
@@ -138,6 +139,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   /** The current state of the node, from which reports are made. */
   protected abstract view(): NodeView
+
+  get pubsub(): PubSubApi {
+    return this.parts.pubsub
+  }
 
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void {
     this.input({

@@ -60,10 +60,26 @@ export interface Measurements {
   readonly isScaling: boolean
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
+  readonly pubsub: PubSubMeasurement
   /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]
   gossip(): GossipMeasurement
+}
+
+export interface PubSubMeasurement {
+  /** Publications of this node's clients. */
+  readonly published: number
+  /** Publications given to this node's subscribers, once for each matching subscription. */
+  readonly delivered: number
+  /** Publications sent to other nodes, once for each node, and received from them. */
+  readonly sent: number
+  readonly received: number
+  /** How often a connected node was treated as disconnected, because it confirmed nothing. */
+  readonly linksGivenUp: number
+  /** What this node's clients subscribe to now: different topics, and pairs of subscriber and topic. */
+  readonly topics: number
+  readonly subscriptions: number
 }
 
 export interface GossipMeasurement {

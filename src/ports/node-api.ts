@@ -16,6 +16,7 @@ import type { ClusterState, MasterNews, RelayedPeer } from './cluster-state.js'
 import type { ActivityReport, PlacedKey } from './activity.js'
 import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
+import type { PubSubApi } from './pubsub-api.js'
 import type { CallOptions } from './requester.js'
 import type { ScrubAnswer } from './scrub.js'
 import type { Failed, StoreApi } from './store-api.js'
@@ -677,6 +678,7 @@ export interface NodeApi extends CallMethods, ReportMethods {
    * database 0.
    */
   readonly store: StoreApi
+  readonly pubsub: PubSubApi
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas

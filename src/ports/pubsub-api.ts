@@ -1,4 +1,5 @@
 /** Publish/subscribe across the cluster, as every door of a node uses it (`../node/pubsub/DESIGN.md`). */
+import type { KvErrorDetail } from '../base/index.js'
 import type { CallOptions, Requester } from './requester.js'
 import type { Failed } from './store-api.js'
 
@@ -26,6 +27,11 @@ export interface Subscriber {
    * subscribers. It must not wait or throw: a door cuts off a subscriber that is too slow.
    */
   deliver(publication: Publication, topic: Topic): void
+  /**
+   * Called in place of `deliver` once `requester` has lapsed. All its topics are removed by then. To learn of it also
+   * while nothing is published, a door uses `Gate.whenLapsed`.
+   */
+  ended?(detail: KvErrorDetail): void
 }
 
 export type PublishAnswer = { readonly kind: 'published'; readonly receiverCount: number } | Failed
@@ -35,6 +41,7 @@ export interface TopicCount {
   readonly subscriberCount: number
 }
 
+/** The calls take effect at once. Callbacks are called exactly once, often before the call returns. */
 export interface PubSubApi {
   /**
    * Deliveries may begin before `done`. That is called once every reachable member has confirmed, or after 2 s. A

@@ -22,6 +22,25 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
       if (found === undefined) refuseCall(call, STARTING)
       else found.input({ kind: 'store', call })
     }),
+    pubsub: {
+      subscribe: (subscriber, topics, done) => {
+        const found = driver()
+        if (found === undefined) done(refusal)
+        else found.pubsub.subscribe(subscriber, topics, done)
+      },
+      unsubscribe: (subscriber, topics, done) => {
+        const found = driver()
+        if (found === undefined) done?.()
+        else found.pubsub.unsubscribe(subscriber, topics, done)
+      },
+      publish: (publication, options, answer) => {
+        const found = driver()
+        if (found === undefined) answer(refusal)
+        else found.pubsub.publish(publication, options, answer)
+      },
+      subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
+      topics: (kind) => driver()?.pubsub.topics(kind) ?? []
+    },
     get: (key, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal)

@@ -269,6 +269,7 @@ export const NODE_MODULES: readonly string[] = [
   'requests',
   'operations',
   'watches',
+  'pubsub',
   'snapshots',
   'coordinator',
   'status'

@@ -1,6 +1,7 @@
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
 import { ratesOf } from './activity-report.js'
 import type { Queries } from '../operations/queries.js'
+import type { PubSub } from '../pubsub/pubsub.js'
 import { OVERDRAFT_SHARE } from '../replicas/log-budget.js'
 import type { ReceivedRequests } from '../requests/received-requests.js'
 import type { RequestMeter } from '../requests/request-meter.js'
@@ -11,13 +12,14 @@ interface MeasuredParts {
   readonly meter: RequestMeter
   readonly receivedRequests: ReceivedRequests
   readonly queries: Queries
+  readonly pubsub: PubSub
   readonly fitnessMonitor: { readonly fitness: string }
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
 export function measurementsOf(
   view: NodeView,
-  { meter, receivedRequests, queries, fitnessMonitor }: MeasuredParts
+  { meter, receivedRequests, queries, pubsub, fitnessMonitor }: MeasuredParts
 ): Measurements {
   const {
     cluster: { map },
@@ -34,6 +36,7 @@ export function measurementsOf(
     flushingMs: Math.max(0, nowMs - commit.flushingSinceMs),
     isScaling: map?.plan?.state === 'running' || map?.plan?.state === 'cancelling',
     scanReadBytes: queries.scans.totals.readBytes,
+    pubsub: pubsub.measurement,
     rates: () => ratesOf([meter.rates(nowMs)]),
     replicas: () => replicasOf(view),
     gossip: () => gossipOf(view)

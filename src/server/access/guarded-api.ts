@@ -18,6 +18,7 @@ import type {
 import { isTokenName } from '../../../protocols/cluster/index.js'
 import { definitionOf, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { Block, Transaction } from '../../../protocols/kv/index.js'
+import { guardedPubSub } from './guarded-pubsub.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
 
@@ -70,6 +71,7 @@ export function guardedApi(
   const requester: Requester = { client, lapse, hasToken: isTokenName(principal.name) }
   return {
     store: guardedStore(api.store, principal, requester, slice),
+    pubsub: guardedPubSub(api.pubsub, principal, requester),
     get: (key, { timeoutMs, consistency }, answer) => {
       const problem = lapse?.() ?? principal.keyProblem('read', 0, key)
       if (problem === undefined) api.get(key, { timeoutMs, consistency, requester }, answer)

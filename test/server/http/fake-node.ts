@@ -24,6 +24,7 @@ import type {
   SurveyedPartition
 } from '../../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../../protocols/kv/index.js'
+import { lonePubSub } from '../../node/pubsub/lone-pubsub.js'
 import { ScriptedStore } from './scripted-store.js'
 
 /**
@@ -53,6 +54,7 @@ export type FakeCall =
 export class FakeNode implements NodeApi {
   readonly scripted = new ScriptedStore()
   readonly store = this.scripted.api
+  readonly pubsub = lonePubSub()
   mode: FakeMode = { kind: 'at-once' }
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that answer each call. */

@@ -1,0 +1,96 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import type { Publication, Subscriber, Topic } from '../../ports/index.js'
+import { TableSize } from './table-size.js'
+import type { Entry, Topics } from './topics.js'
+
+export const TOPICS_PER_SUBSCRIBER_MAX = 50_000
+/** Each takes some 100 bytes. */
+const SUBSCRIPTIONS_MAX = 500_000
+
+const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })
+const TOO_MANY_TOPICS: KvErrorDetail = {
+  code: 'bad_request',
+  field: 'channels',
+  reason: `one subscriber may have at most ${TOPICS_PER_SUBSCRIBER_MAX} channels and patterns; use a pattern, or several connections`
+}
+
+/** The subscribers of this node. */
+export class Subscriptions {
+  readonly size = new TableSize()
+  count = 0
+  deliveredCount = 0
+  readonly #topics: Topics
+  readonly #changed: (entry: Entry, by: 1 | -1) => void
+  readonly #entriesOf = new Map<Subscriber, Set<Entry>>()
+
+  /** @param changed called after a topic has got or lost one subscriber */
+  constructor(topics: Topics, changed: (entry: Entry, by: 1 | -1) => void) {
+    this.#topics = topics
+    this.#changed = changed
+  }
+
+  /** Adds all topics, or none. @returns the limit that was reached */
+  add(subscriber: Subscriber, topics: readonly Topic[]): KvErrorDetail | undefined {
+    const own = this.#entriesOf.get(subscriber) ?? new Set()
+    const added: Entry[] = []
+    for (const topic of topics) {
+      const entry = this.#topics.open(topic)
+      if (own.has(entry)) continue
+      own.add(entry)
+      added.push(entry)
+      this.count++
+      if (entry.subscribers.add(subscriber).size === 1) this.size.add(entry, 1)
+      const problem = own.size > TOPICS_PER_SUBSCRIBER_MAX ? TOO_MANY_TOPICS : this.#excess
+      if (problem === undefined) continue
+      for (const each of added) this.#delete(subscriber, own, each)
+      return problem
+    }
+    if (own.size > 0) this.#entriesOf.set(subscriber, own)
+    for (const entry of added) this.#changed(entry, 1)
+    return undefined
+  }
+
+  get #excess(): KvErrorDetail | undefined {
+    const reason =
+      this.count > SUBSCRIPTIONS_MAX ? `it may have at most ${SUBSCRIPTIONS_MAX} subscriptions` : this.size.excess
+    return reason === undefined ? undefined : overloaded(reason)
+  }
+
+  remove(subscriber: Subscriber, topics: readonly Topic[] | 'all'): void {
+    const own = this.#entriesOf.get(subscriber)
+    if (own === undefined) return
+    for (const entry of topics === 'all' ? own : topics.map((topic) => this.#topics.get(topic))) {
+      if (entry === undefined || !own.has(entry)) continue
+      this.#delete(subscriber, own, entry)
+      this.#changed(entry, -1)
+    }
+    if (own.size === 0) this.#entriesOf.delete(subscriber)
+  }
+
+  #delete(subscriber: Subscriber, own: Set<Entry>, entry: Entry): void {
+    own.delete(entry)
+    entry.subscribers.delete(subscriber)
+    this.count--
+    if (entry.subscribers.size === 0) this.size.add(entry, -1)
+    this.#topics.release(entry)
+  }
+
+  /** @returns the number of deliveries */
+  deliver(publication: Publication, entries: readonly Entry[]): number {
+    let count = 0
+    for (const { subscribers, topic } of entries) {
+      for (const subscriber of subscribers) {
+        const lapse = subscriber.requester?.lapse?.()
+        if (lapse === undefined) {
+          count++
+          subscriber.deliver(publication, topic)
+        } else {
+          this.remove(subscriber, 'all')
+          subscriber.ended?.(lapse)
+        }
+      }
+    }
+    this.deliveredCount += count
+    return count
+  }
+}

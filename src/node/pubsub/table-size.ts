@@ -1,0 +1,34 @@
+import type { Entry } from './topics.js'
+
+/** With these two limits, a node's table takes at most some 70 MB on each node. */
+export const TOPICS_MAX = 100_000
+const NAME_BYTES_MAX = 8 * 1024 * 1024
+/**
+ * Each publication is compared with all patterns. A pattern weighs its length, and `SEARCH_WEIGHT` for each byte that
+ * must be searched for in the channel's name. So the worst patterns of one node take 4 million steps on the worst name.
+ */
+const PATTERN_WEIGHT_MAX = 256 * 1024
+const SEARCH_WEIGHT = 64
+
+/** How large the table of one node is. The same limits hold for this node's table and for the copies of others. */
+export class TableSize {
+  topicCount = 0
+  #nameBytes = 0
+  #patternWeight = 0
+
+  add({ key, glob }: Entry, sign: 1 | -1): void {
+    this.topicCount += sign
+    this.#nameBytes += sign * key.length
+    if (glob !== undefined) this.#patternWeight += sign * (key.length + SEARCH_WEIGHT * glob.searchedLength)
+  }
+
+  /** Which limit is exceeded, if any. */
+  get excess(): string | undefined {
+    if (this.topicCount > TOPICS_MAX) return `its clients may subscribe to at most ${TOPICS_MAX} channels and patterns`
+    if (this.#nameBytes > NAME_BYTES_MAX)
+      return `the names that its clients subscribe to may have at most ${NAME_BYTES_MAX} bytes in all`
+    return this.#patternWeight > PATTERN_WEIGHT_MAX
+      ? 'its patterns would take too long to match; use fewer or shorter ones, with less text between two *'
+      : undefined
+  }
+}

@@ -1,0 +1,63 @@
+import { Glob } from '../../base/index.js'
+import type { Publication, Subscriber, Topic, TopicKind } from '../../ports/index.js'
+
+const asBuffer = (bytes: Uint8Array): Buffer =>
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+const keyOf = (name: Uint8Array): string => asBuffer(name).toString('latin1')
+
+/** A topic, and its subscribers on all nodes. */
+export class Entry {
+  readonly topic: Topic
+  readonly key: string
+  readonly glob: Glob | undefined
+  /** Those of this node. */
+  readonly subscribers = new Set<Subscriber>()
+
+  constructor({ kind, name }: Topic) {
+    // A view would keep the whole request or frame in memory.
+    this.topic = { kind, name: asBuffer(new Uint8Array(name)) }
+    this.key = keyOf(name)
+    this.glob = kind === 'pattern' ? new Glob(name) : undefined
+  }
+
+  get subscriberCount(): number {
+    return this.subscribers.size
+  }
+}
+
+/** The topics that have a subscriber on this node or on a linked one. */
+export class Topics {
+  readonly #byKind: Record<TopicKind, Map<string, Entry>> = { channel: new Map(), pattern: new Map(), shard: new Map() }
+
+  get(topic: Topic): Entry | undefined {
+    return this.#byKind[topic.kind].get(keyOf(topic.name))
+  }
+
+  all(kind: TopicKind): Entry[] {
+    return [...this.#byKind[kind].values()]
+  }
+
+  /** The caller adds a subscriber to the entry, or else releases it. */
+  open(topic: Topic): Entry {
+    let entry = this.get(topic)
+    if (entry === undefined) {
+      entry = new Entry(topic)
+      this.#byKind[topic.kind].set(entry.key, entry)
+    }
+    return entry
+  }
+
+  /** Forgets the entry if it has no subscriber. */
+  release(entry: Entry): void {
+    if (entry.subscriberCount === 0) this.#byKind[entry.topic.kind].delete(entry.key)
+  }
+
+  /** The channel itself comes before the patterns, as in Redis. */
+  matching({ kind, channel }: Publication): Entry[] {
+    const exact = this.#byKind[kind].get(keyOf(channel))
+    const found = exact === undefined ? [] : [exact]
+    if (kind === 'channel')
+      for (const entry of this.#byKind.pattern.values()) if (entry.glob?.matches(channel) === true) found.push(entry)
+    return found
+  }
+}

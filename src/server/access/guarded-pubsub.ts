@@ -1,0 +1,36 @@
+import type { PubSubApi, Requester, Subscriber, Topic } from '../../ports/index.js'
+import type { Principal } from './principal.js'
+
+/** What the node knows in place of each subscriber. A client may unsubscribe through another guard. */
+const guardedSubscribers = new WeakMap<Subscriber, Subscriber>()
+
+/** Publish/subscribe as one principal may use it. Topics that it may not read seem to have no subscribers. */
+export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester: Requester): PubSubApi {
+  const isReadable = (topic: Topic): boolean =>
+    (principal.lapse?.() ?? principal.topicProblem('read', topic)) === undefined
+  return {
+    subscribe: (subscriber, topics, done) => {
+      let detail = principal.lapse?.()
+      for (const topic of topics) detail ??= principal.topicProblem('read', topic)
+      if (detail !== undefined) return done({ kind: 'failed', detail })
+      const guarded = guardedSubscribers.get(subscriber) ?? {
+        requester,
+        deliver: (publication, topic) => subscriber.deliver(publication, topic),
+        ended: (lapse) => subscriber.ended?.(lapse)
+      }
+      guardedSubscribers.set(subscriber, guarded)
+      pubsub.subscribe(guarded, topics, done)
+    },
+    unsubscribe: (subscriber, topics, done) => {
+      pubsub.unsubscribe(guardedSubscribers.get(subscriber) ?? subscriber, topics, done)
+    },
+    publish: (publication, { timeoutMs }, answer) => {
+      const detail =
+        principal.lapse?.() ?? principal.topicProblem('write', { kind: publication.kind, name: publication.channel })
+      if (detail === undefined) pubsub.publish(publication, { timeoutMs, requester }, answer)
+      else answer({ kind: 'failed', detail })
+    },
+    subscriberCount: (topic) => (isReadable(topic) ? pubsub.subscriberCount(topic) : 0),
+    topics: (kind) => pubsub.topics(kind).filter(({ name }) => isReadable({ kind, name }))
+  }
+}
