@@ -5,6 +5,7 @@ import { Dispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
 import { SET_BURST_COUNT_MAX } from './execution/set-burst.js'
+import { Outbox } from './pubsub/outbox.js'
 import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
@@ -114,6 +115,7 @@ export class Connection implements ReplyListener {
       `${socket.remoteAddress}:${socket.remotePort}`,
       caller,
       slot,
+      new Outbox(socket, server.outboxes),
       server
     )
     this.#replies = new ReplyQueue(server, this.#session, this)
@@ -139,8 +141,11 @@ export class Connection implements ReplyListener {
   flush(nowMs: number): void {
     const socket = this.#socket
     this.#isChanged = false
+    const { subscriptions } = this.#session
+    subscriptions.outbox.send() // no message may follow the reply to the `UNSUBSCRIBE` of its channel
     this.#replies.take(socket.writable ? writer : undefined, nowMs)
     for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
+    subscriptions.repliesWritten()
     this.#countUnsent()
     this.#replies.budget.wake()
     this.#read(nowMs)
@@ -212,6 +217,7 @@ export class Connection implements ReplyListener {
     this.#isClosed = true
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
+    this.#session.subscriptions.ended()
     this.#end()
   }
 
@@ -246,6 +252,8 @@ export class Connection implements ReplyListener {
     if (session.isEnding) this.#ahead.clear()
     this.#countArriving(nowMs)
     if (session.isEnding && this.#replies.length === 0 && socket.writable) {
+      session.subscriptions.close()
+      session.subscriptions.outbox.send()
       socket.end(() => {
         setTimeout(() => {
           socket.destroy()
@@ -397,7 +405,8 @@ export class Connection implements ReplyListener {
   }
 
   #countUnsent(): void {
-    const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
+    const messageBytes = this.#session.subscriptions.outbox.bufferedBytes // they have a limit of their own
+    const bytes = this.#socket.destroyed ? 0 : Math.max(0, this.#socket.writableLength - messageBytes)
     this.#replies.budget.hold(bytes - this.#unsentBytes)
     this.#unsentBytes = bytes
   }

@@ -7,13 +7,15 @@ import type { Args, Command, Context } from './commands/command.js'
 import { isSignIn } from './commands/connection.js'
 import { unknownCommand } from './commands/missing.js'
 import { actionProblem, rightsProblem } from './commands/needs.js'
+import { subscriberProblem } from './commands/pubsub.js'
 import { COMMANDS } from './commands/table.js'
-import { attempt, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
+import { ANSWER_LOST, attempt, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
+import { Publisher } from './pubsub/publisher.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
@@ -53,6 +55,7 @@ export class Dispatcher implements Context {
   readonly server: ServerState
   readonly #replies: ReplyQueue
   readonly #lanes: Lanes
+  readonly #publisher: Publisher
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
   /** The burst of `GET`s that is under way. */
@@ -64,6 +67,7 @@ export class Dispatcher implements Context {
     this.session = session
     this.#replies = replies
     this.#lanes = new Lanes(server.hotKeys, replies.budget, server.writes)
+    this.#publisher = new Publisher(server, session, replies)
     this.#burstHost = {
       budget: replies.budget,
       divide: (whole, count) => replies.divide(whole, count),
@@ -81,7 +85,11 @@ export class Dispatcher implements Context {
 
   /** Whether the next command has to wait for one that runs alone, or for a burst. */
   get isBlocked(): boolean {
-    return this.#burst !== undefined || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
+    return (
+      this.#burst !== undefined ||
+      this.session.subscriptions.isConfirming ||
+      (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
+    )
   }
 
   /**
@@ -89,6 +97,7 @@ export class Dispatcher implements Context {
    * command has got its reply.
    */
   proceed(): void {
+    this.#publisher.proceed()
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
     else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
@@ -108,6 +117,7 @@ export class Dispatcher implements Context {
     return (
       this.session.queued === undefined &&
       !isCounted &&
+      !this.session.isInSubscribedMode &&
       this.#lanes.isIdle &&
       this.#replies.budget.admits(Infinity, BURST_BYTES_MAX)
     )
@@ -171,6 +181,8 @@ export class Dispatcher implements Context {
     if (excess !== undefined) return this.#deny(pending, excess)
     if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity)
       return this.#refuse(pending, wrongArity(command.name))
+    const misplaced = session.isInSubscribedMode ? subscriberProblem(command.name) : undefined
+    if (misplaced !== undefined) return this.#refuse(pending, misplaced)
     try {
       if (queued !== undefined && command.kind !== 'control' && command.kind !== 'exec')
         this.#queue(queued, command, words.slice(1), pending)
@@ -197,7 +209,7 @@ export class Dispatcher implements Context {
    * do something else.
    */
   #rateProblem({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
-    if (kind !== 'keyed' && kind !== 'exclusive') return undefined
+    if (kind !== 'keyed' && kind !== 'exclusive' && kind !== 'publish') return undefined
     const { client } = this.session.slot
     const problem = client.countRequest(pending.sinceMs)
     pending.isCounted = true
@@ -238,6 +250,8 @@ export class Dispatcher implements Context {
       }
       case 'exec':
         return this.#exec(pending)
+      case 'publish':
+        return this.#publisher.add(pending, command.publication(args))
       case 'exclusive':
         return this.#runAlone(command, args, pending)
       default: {
@@ -276,21 +290,24 @@ export class Dispatcher implements Context {
     if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
     if (
       command.kind !== 'keyed' &&
+      command.kind !== 'publish' &&
       (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)
     ) {
       return this.#refuse(pending, NOT_IN_TRANSACTION)
     }
     if (queued.isAborted) return pending.done(QUEUED)
-    if (command.kind === 'local' && ++queued.localCount > LOCAL_COUNT_MAX)
+    if (command.kind !== 'keyed' && ++queued.localCount > LOCAL_COUNT_MAX)
       return this.#refuse(pending, `ERR a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX)
       return this.#refuse(pending, `ERR a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
+    if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
     const entry =
       command.kind === 'keyed'
         ? attempt(() => command.action(args, session.database))
-        : () => attempt(() => command.reply(args, { session, server, isQueued: true }))
+        : () =>
+            command.kind === 'publish' ? null : attempt(() => command.reply(args, { session, server, isQueued: true }))
     const problem =
       entry instanceof ErrorReply || typeof entry === 'function'
         ? undefined
@@ -313,7 +330,7 @@ export class Dispatcher implements Context {
     this.session.endTransaction()
     if (queued.isAborted || watched?.hasFailed === true)
       throw new CommandError('EXECABORT Transaction discarded because of previous errors.')
-    const { entries } = queued
+    const { entries, publications } = queued
     const actions = entries.filter((entry) => typeof entry !== 'function')
     const problem = actions.length === 0 ? undefined : this.#databaseProblem(watched?.database)
     if (problem !== undefined) throw new CommandError(problem)
@@ -322,14 +339,24 @@ export class Dispatcher implements Context {
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
     pending.finish = (replies) => {
       let at = 0
-      return isList(replies)
+      const all = isList(replies)
         ? entries.map((entry) => (typeof entry === 'function' ? entry() : (replies[at++] as Reply)))
-        : replies
+        : undefined
+      const isCommitted = all !== undefined || replies === ANSWER_LOST
+      if (!isCommitted || publications.size === 0) return all ?? replies
+      this.#publisher.publishAll(pending, publications, all ?? [], () => {
+        pending.done(all ?? replies)
+      })
+      return undefined
+    }
+    const begin = (): void => {
+      if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
+      else this.#lanes.add(watched?.database ?? database, pending)
     }
     // Commands without keys are carried out when the others are done, and no later command may come before them.
-    if (queued.localCount > 0) this.#exclusive = { pending, begin: undefined }
-    if (actions.length + pending.watched.length === 0) pending.done([])
-    else this.#lanes.add(watched?.database ?? database, pending)
+    // Messages also follow the connection's earlier commands.
+    if (queued.localCount > 0) this.#exclusive = { pending, begin: publications.size > 0 ? begin : undefined }
+    if (publications.size === 0) begin()
   }
 
   /**
@@ -343,6 +370,7 @@ export class Dispatcher implements Context {
     if (queued !== undefined) {
       queued.isAborted = true
       queued.entries.length = queued.sizeBytes = 0
+      queued.publications.clear()
     }
     if (pending.name === 'exec') this.session.endTransaction()
     this.#fail(

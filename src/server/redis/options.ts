@@ -5,7 +5,7 @@ import type { NodeApi } from '../../ports/index.js'
 /** What the Redis port needs from its node. */
 export interface RedisNode extends Pick<
   NodeApi,
-  'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList'
+  'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList' | 'pubsub'
 > {
   /** The node's estimate of the cluster's time, in ms since 1970. */
   timeMs(): number
@@ -32,7 +32,10 @@ export interface RedisOptions {
    * `timeoutMs`.
    */
   readonly commandsBytesMax: number
-  /** Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. */
+  /**
+   * Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. Unread messages
+   * may take half as much again.
+   */
   readonly repliesBytesMax: number
   /** How long a command waits for a master or for capacity, in ms. */
   readonly timeoutMs: number

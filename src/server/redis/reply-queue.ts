@@ -34,8 +34,8 @@ export class PendingCommand implements WholeJob {
   protocol: Protocol = 2
   actions = NO_ACTIONS
   watched: readonly Check[] | undefined
-  /** Turns the job's reply into the command's. */
-  finish: ((reply: Reply) => Reply) | undefined
+  /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
+  finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined until it has one. */
   reply: Reply | undefined
   /** The bytes of the reply, or of its parts so far. */
@@ -73,10 +73,14 @@ export class PendingCommand implements WholeJob {
 
   done(given: Reply): void {
     if (this.reply !== undefined) return // the node is stopping, and has not waited for this
-    this.answer(this.finish === undefined ? given : this.finish(given))
+    const { finish } = this
+    this.finish = undefined
+    const reply = finish === undefined ? given : finish(given)
+    if (reply === undefined) return
+    this.answer(reply)
     // The command may wait behind a slow one, and its arguments are no longer counted.
     this.actions = NO_ACTIONS
-    this.watched = this.finish = undefined
+    this.watched = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */
@@ -119,6 +123,11 @@ export class ReplyQueue implements ReplyOrder {
   /** The place that the next command gets. */
   get nextOrder(): number {
     return this.#nextOrder
+  }
+
+  /** The oldest of the chosen commands that has no reply. */
+  firstUnanswered(isChosen: (command: PendingCommand) => boolean): PendingCommand | undefined {
+    return this.#commands.find((command) => command.reply === undefined && isChosen(command))
   }
 
   isNext(order: number): boolean {

@@ -6,6 +6,7 @@ import type { Budget } from '../../ports/index.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
+import { Outboxes } from './pubsub/outbox.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
 import type { Session } from './session.js'
@@ -25,6 +26,8 @@ const COMPOSED_SHARE = 1 / 8
  * down.
  */
 const READ_AHEAD_SHARE = 3 / 8
+/** Unread messages may take this share of `repliesBytesMax`, in addition, so that they never hold up a reply. */
+const MESSAGES_SHARE = 1 / 2
 
 /** What all connections of a node share. */
 export class ServerState {
@@ -42,6 +45,7 @@ export class ServerState {
   /** The bytes of replies that are neither sent nor dropped. */
   readonly replies: Budget
   readonly readAhead: ReadAheadBudget
+  readonly outboxes: Outboxes
   readonly sessions = new Set<Session>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
@@ -59,6 +63,7 @@ export class ServerState {
     this.hotKeys = new HotKeys(new Semaphore((heldBytes) => heldBytes < COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
+    this.outboxes = new Outboxes(MESSAGES_SHARE * options.repliesBytesMax, gate)
     this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)
     this.commandBytes = gate.limits.newBudget(RESOURCES.commandBytes, options.commandsBytesMax)
     this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)

@@ -53,8 +53,12 @@ export class RedisServer implements OtherProtocol {
    * answered.
    */
   get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
-    const { gate, commandBytes, replies } = this.#state
-    return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
+    const { gate, commandBytes, replies, outboxes } = this.#state
+    return {
+      commandCount: gate.limits.requests.held,
+      commandBytes: commandBytes.held,
+      replyBytes: replies.held + outboxes.heldBytes
+    }
   }
 
   /** Since the start. */
@@ -154,6 +158,8 @@ export class RedisServer implements OtherProtocol {
 
   #closeStalled(): void {
     const nowMs = performance.now()
+    const { outboxes, options } = this.#state
+    for (const outbox of outboxes.behind) outbox.checkPace(nowMs, options.stalledMsMax)
     const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
     if (stalled.length > 0)
       this.#log.warn(

@@ -1,16 +1,21 @@
 import { ANONYMOUS, Principal } from '../access/index.js'
 import type { Caller, Gate, Slot } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
+import type { Publication } from '../../ports/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
 import { PatientStore } from './execution/patient-store.js'
 import type { RedisNode, RedisOptions } from './options.js'
+import type { Outbox } from './pubsub/outbox.js'
+import { Subscriptions } from './pubsub/subscriptions.js'
 import type { Protocol, Reply } from './resp/reply.js'
 
 /** The commands since `MULTI`. */
 export interface Queued {
   /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
   readonly entries: Array<Action | (() => Reply)>
+  /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
+  readonly publications: Map<number, Publication>
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number
@@ -45,6 +50,7 @@ export class Session {
   readonly library = { name: '', version: '' }
   readonly caller: Caller
   readonly slot: Slot
+  readonly subscriptions: Subscriptions
   readonly #server: SessionHost
   /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
   store: PatientStore
@@ -64,7 +70,8 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor(id: number, address: string, caller: Caller, slot: Slot, server: SessionHost) {
+  constructor(id: number, address: string, caller: Caller, slot: Slot, outbox: Outbox, server: SessionHost) {
+    this.subscriptions = new Subscriptions(this, outbox, server.node.pubsub, server.gate)
     this.slot = slot
     this.caller = caller
     this.#server = server
@@ -87,6 +94,7 @@ export class Session {
     this.principal = problem === undefined ? principal : ANONYMOUS
     this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester)
     if (problem !== undefined) this.#refusal = problem
+    this.subscriptions.rightsChanged()
     return problem
   }
 
@@ -102,6 +110,7 @@ export class Session {
   refuseToken(reason: string): void {
     this.principal = ANONYMOUS
     this.#refusal = { code: 'unauthorized', reason }
+    this.subscriptions.rightsChanged()
   }
 
   /** An `AUTH` has failed, for whichever reason. */
@@ -133,6 +142,11 @@ export class Session {
     return this.queued !== undefined || this.watched !== undefined
   }
 
+  /** Whether only the commands about subscriptions are allowed. RESP3 has no such mode. */
+  get isInSubscribedMode(): boolean {
+    return this.protocol === 2 && !this.subscriptions.isEmpty
+  }
+
   beginWatching(): Watched {
     return (this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false })
   }
@@ -143,6 +157,7 @@ export class Session {
   }
 
   reset(): void {
+    this.subscriptions.clear()
     this.endTransaction()
     this.principal = ANONYMOUS
     this.#refusal = undefined

@@ -325,7 +325,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['CLIENT ID 1', /'client\|id'/],
     ['MULTI', OK],
     ['RESET', '+RESET'],
-    ['CLIENT INFO', /^"id=.* name= .*db=0 multi=-1 .*resp=2/],
+    ['CLIENT INFO', /^"id=.* name= .*db=0 sub=0 psub=0 ssub=0 multi=-1 .*resp=2/],
     ['QUIT', OK],
     ['PING', 'closed']
   ],

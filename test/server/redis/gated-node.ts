@@ -165,6 +165,10 @@ export class GatedNode implements RedisNode {
     watch: (request, reader) => this.#driver.store.watch(request, reader)
   }
 
+  get pubsub(): NodeApi['pubsub'] {
+    return this.#driver.pubsub
+  }
+
   /** The whole node, for the HTTP server. Only its calls of the store make the world run. */
   get api(): NodeApi {
     return new Proxy(this.#driver, {

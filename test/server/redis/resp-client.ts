@@ -25,7 +25,7 @@ export function encoded(...commands: readonly Words[]): Buffer {
 
 /**
  * `shown` is one of `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's null array), `[1, "a"]`, `{"key", 1}`
- * (a map), `="txt:text"`.
+ * (a map), `>[1]` (a push), `="txt:text"`.
  */
 interface Parsed {
   readonly shown: string
@@ -42,7 +42,7 @@ function parse(text: string, at: number): Parsed | number {
   if (type === ':') return { shown: line, end }
   if (type === '_' || (type === '$' && line === '-1')) return { shown: 'nil', end }
   if (type === '*' && line === '-1') return { shown: 'nil[]', end }
-  if (!'$=*%~'.includes(type) || !/^\d+$/.test(line))
+  if (!'$=*%~>'.includes(type) || !/^\d+$/.test(line))
     throw new Error(`this is no reply: ${JSON.stringify(text.slice(at, at + 100))}`)
   if (type === '$' || type === '=') {
     const last = end + Number(line)
@@ -57,7 +57,10 @@ function parse(text: string, at: number): Parsed | number {
     elements.push(element.shown)
     end = element.end
   }
-  return { shown: type === '%' ? `{${elements.join(', ')}}` : `[${elements.join(', ')}]`, end }
+  return {
+    shown: type === '%' ? `{${elements.join(', ')}}` : `${type === '>' ? '>' : ''}[${elements.join(', ')}]`,
+    end
+  }
 }
 
 /** What `reply` returns once the connection is closed and all replies are read. */

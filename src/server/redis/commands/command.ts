@@ -1,4 +1,5 @@
 /** How a command is declared. `table.ts` has them all. */
+import type { Publication } from '../../../ports/index.js'
 import type { Action } from '../execution/action.js'
 import type { PatientStore } from '../execution/patient-store.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
@@ -67,6 +68,8 @@ export type Command = Description &
         readonly isWrite: boolean
         run(args: Args, exclusive: Exclusive): void
       }
+    /** Is carried out after the earlier commands of its connection, and holds up no later one. */
+    | { readonly kind: 'publish'; readonly need: Need; publication(args: Args): Publication }
     /** Is carried out at once, also between `MULTI` and `EXEC`. */
     | { readonly kind: 'control'; readonly need: Need; reply(args: Args, context: Context): Reply }
     | { readonly kind: 'exec'; readonly need: Need }
@@ -120,6 +123,13 @@ export const control = (
   need: Need,
   reply: (args: Args, context: Context) => Reply
 ): Command => ({ ...described(usage, arity, summary), kind: 'control', need, reply })
+
+export const publishing = (
+  usage: string,
+  summary: string,
+  need: Need,
+  publication: (args: Args) => Publication
+): Command => ({ ...described(usage, 3, summary), kind: 'publish', need, publication })
 
 export const exclusive = (
   usage: string,

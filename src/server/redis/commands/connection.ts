@@ -97,10 +97,14 @@ function auth(args: Args, context: Context): Reply {
   return OK
 }
 
-function describe({ id, address, name, sinceMs, database, queued, protocol, library, principal }: Session): string {
+function describe(session: Session): string {
+  const { id, address, name, sinceMs, database, queued, protocol, library, principal, subscriptions } = session
+  const { channel, pattern, shard } = subscriptions.names
+  const flags = (subscriptions.isEmpty ? '' : 'P') + (queued === undefined ? '' : 'x')
   const age = Math.floor((performance.now() - sinceMs) / 1000)
   return (
-    `id=${id} addr=${address} name=${name} age=${age} flags=${queued === undefined ? 'N' : 'x'} db=${database} multi=${queued?.entries.length ?? -1} ` +
+    `id=${id} addr=${address} name=${name} age=${age} flags=${flags === '' ? 'N' : flags} db=${database} ` +
+    `sub=${channel.size} psub=${pattern.size} ssub=${shard.size} multi=${queued?.entries.length ?? -1} omem=${subscriptions.outbox.unsentBytes} ` +
     `user=${/^\w/.test(principal.name) ? principal.name : 'default'} resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
   )
 }
@@ -143,8 +147,9 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     changesConnection: true
   },
   { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
-  local('PING [message]', -1, 'Answers PONG, or the message', anyToken, (args) => {
+  local('PING [message]', -1, 'Answers PONG, or the message', anyToken, (args, { session }) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
+    if (session.isInSubscribedMode) return ['pong', copies(args)[0] ?? '']
     return args.length === 0 ? PONG : required(copies(args)[0])
   }),
   // As for PING, a copy keeps no other input alive while it waits.

@@ -1,6 +1,7 @@
 /** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the figures of `/metrics`. */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
+import type { TopicKind } from '../../../ports/index.js'
 import { TextReply } from '../resp/reply.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
@@ -22,6 +23,7 @@ function defaultSections(
   const rss = process.memoryUsage.rss()
   const { user, system } = process.cpuUsage()
   const { readsPerSecond = 0, writesPerSecond = 0 } = node?.rates() ?? {}
+  const topicCount = (kind: TopicKind): number => server.node.pubsub.topics(kind).length
   return {
     Server: {
       redis_version: REDIS_VERSION,
@@ -33,7 +35,12 @@ function defaultSections(
       uptime_in_seconds: seconds,
       uptime_in_days: Math.floor(seconds / 86_400)
     },
-    Clients: { connected_clients: server.sessions.size, maxclients: server.options.connectionsMax, blocked_clients: 0 },
+    Clients: {
+      connected_clients: server.sessions.size,
+      maxclients: server.options.connectionsMax,
+      blocked_clients: 0,
+      pubsub_clients: [...server.sessions].filter(({ subscriptions }) => !subscriptions.isEmpty).length
+    },
     Memory: {
       used_memory: rss,
       used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`,
@@ -55,6 +62,10 @@ function defaultSections(
       total_net_repl_output_bytes: peers?.bytesSent ?? 0,
       rejected_connections: server.rejectedCount,
       evicted_keys: 0,
+      pubsub_channels: topicCount('channel'),
+      pubsub_patterns: topicCount('pattern'),
+      pubsubshard_channels: topicCount('shard'),
+      client_output_buffer_limit_disconnections: server.outboxes.cutCount,
       sync_full: peers?.snapshotsSent ?? 0
     },
     Replication: { role: 'master' },

@@ -11,8 +11,6 @@ const NAMES: Readonly<Record<string, string>> = {
   'sorted sets':
     'zadd zrem zcard zcount zscore zincrby zrank zrevrank zrange zrevrange zrangebyscore zrevrangebyscore zremrangebyscore zremrangebyrank zpopmin zpopmax bzpopmin bzpopmax zscan',
   streams: 'xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xgroup xack xinfo xpending xclaim xautoclaim',
-  'pub/sub; GET /v1/watch reports changes of keys':
-    'publish subscribe unsubscribe psubscribe punsubscribe spublish ssubscribe pubsub',
   'bitmaps or HyperLogLogs': 'setbit getbit bitcount bitop bitpos bitfield pfadd pfcount pfmerge',
   'geospatial indexes': 'geoadd geodist geohash geopos geosearch geosearchstore georadius georadiusbymember',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',

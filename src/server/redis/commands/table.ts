@@ -10,6 +10,7 @@ import { DATABASE_COMMANDS } from './databases.js'
 import { EXPIRY_COMMANDS } from './expiry.js'
 import { KEY_COMMANDS } from './keys.js'
 import { anyToken } from './needs.js'
+import { PUBSUB_COMMANDS } from './pubsub.js'
 import { SCRIPT_COMMANDS } from './scripts.js'
 import { SERVER_COMMANDS } from './server.js'
 import { SET_COMMANDS } from './set.js'
@@ -55,6 +56,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   string: [...SET_COMMANDS, ...STRING_COMMANDS, ...COUNTER_COMMANDS],
   generic: [...KEY_COMMANDS, ...EXPIRY_COMMANDS, ...DATABASE_COMMANDS],
   transactions: TRANSACTION_COMMANDS,
+  pubsub: PUBSUB_COMMANDS,
   scripting: SCRIPT_COMMANDS,
   connection: CONNECTION_COMMANDS,
   server: [...SERVER_COMMANDS, COMMAND]
@@ -72,7 +74,8 @@ const named = (names: Args): Array<Command | undefined> =>
 
 /** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
 function infoOf(command: Command): Reply {
-  const flags = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
+  const access = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
+  const flags = PUBSUB_COMMANDS.includes(command) ? [new Status('pubsub')] : access
   return [
     command.name,
     command.arity,

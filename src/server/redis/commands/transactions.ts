@@ -58,7 +58,7 @@ function watch(args: Args, command: Exclusive): void {
 export const TRANSACTION_COMMANDS: readonly Command[] = [
   control('MULTI', 1, 'Begins a transaction', anyToken, (_args, { session }) => {
     if (session.queued !== undefined) throw new CommandError('ERR MULTI calls can not be nested')
-    session.queued = { entries: [], localCount: 0, sizeBytes: 0, isAborted: false }
+    session.queued = { entries: [], publications: new Map(), localCount: 0, sizeBytes: 0, isAborted: false }
     return OK
   }),
   {

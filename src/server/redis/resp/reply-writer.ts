@@ -2,7 +2,7 @@ import { EncodedReply, ErrorReply, isList, MapReply, NO_ARRAY, Status } from './
 import type { Protocol, Reply, TextReply } from './reply.js'
 
 /** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
-const COPIED_BYTES_MAX = 16 * 1024
+export const COPIED_BYTES_MAX = 16 * 1024
 
 /**
  * Encodes replies (https://redis.io/docs/latest/develop/reference/protocol-spec/). All strings that it returns are

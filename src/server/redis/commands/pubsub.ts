@@ -1,0 +1,129 @@
+/** Publish/subscribe. The node spreads messages and counts over the cluster; `../pubsub` has a connection's side. */
+import type { Right } from '../../access/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { Publication, TopicKind } from '../../../ports/index.js'
+import { LETTERS } from '../pubsub/encoding.js'
+import { copies } from '../resp/copies.js'
+import { Status } from '../resp/reply.js'
+import { EncodedList } from '../resp/reply-writer.js'
+import { required, subcommands, word } from './arguments.js'
+import type { Subcommands } from './arguments.js'
+import { exclusive, local, publishing } from './command.js'
+import type { Command } from './command.js'
+import { globOf } from './glob.js'
+import { anyToken } from './needs.js'
+import type { Need } from './needs.js'
+
+const ANY_NAME = Buffer.from('*')
+const NOUNS: Readonly<Record<TopicKind, string>> = { channel: 'channel', pattern: 'pattern', shard: 'shardchannel' }
+const PLURALS: Readonly<Record<TopicKind, string>> = {
+  channel: 'channels',
+  pattern: 'patterns',
+  shard: 'shard channels'
+}
+
+/** The right for the first `count` arguments. */
+const topics =
+  (right: Right, kind: TopicKind, count = Infinity): Exclude<Need, 'nothing'> =>
+  (principal, names) => {
+    let problem: KvErrorDetail | undefined
+    if (!principal.isAdmin)
+      for (const name of names.slice(0, count)) problem ??= principal.topicProblem(right, { kind, name })
+    return problem
+  }
+
+function subscribing(kind: TopicKind): Command[] {
+  const [letter, noun, plural] = [LETTERS[kind].toUpperCase(), NOUNS[kind], PLURALS[kind]]
+  return [
+    exclusive(
+      `${letter}SUBSCRIBE ${noun} [${noun} ...]`,
+      -2,
+      `Subscribes to ${plural}, for the messages of all nodes`,
+      topics('read', kind),
+      false,
+      (names, command) => {
+        command.session.subscriptions.subscribe(kind, names, command)
+      }
+    ),
+    exclusive(
+      `${letter}UNSUBSCRIBE [${noun} ...]`,
+      -1,
+      `Unsubscribes from these ${plural}, or from all`,
+      anyToken,
+      false,
+      (names, command) => {
+        command.session.subscriptions.unsubscribe(kind, names, command)
+      }
+    )
+  ]
+}
+
+const publish = (kind: Publication['kind']): Command =>
+  publishing(
+    `${LETTERS[kind].toUpperCase()}PUBLISH ${NOUNS[kind]} message`,
+    'Sends a message to the subscribers on all nodes, and counts them',
+    topics('write', kind, 1),
+    ([channel, payload]) => ({ kind, channel: required(channel), payload: required(payload) })
+  )
+
+const listing = (kind: Publication['kind']): Subcommands[string] => [
+  0,
+  1,
+  ([pattern = ANY_NAME], { server }) => {
+    const glob = globOf(pattern)
+    const list = new EncodedList()
+    list.add(server.node.pubsub.topics(kind).flatMap(({ name }) => (glob.matches(name) ? [name] : [])))
+    return list.reply()
+  }
+]
+
+const counting = (kind: Publication['kind']): Subcommands[string] => [
+  0,
+  Infinity,
+  (names, { server }) => copies(names).flatMap((name) => [name, server.node.pubsub.subscriberCount({ kind, name })])
+]
+
+const HELP = [
+  'PUBSUB describes the subscriptions of all connected nodes.',
+  'CHANNELS [pattern], SHARDCHANNELS [pattern]: the channels that have subscribers.',
+  'NUMSUB [channel ...], SHARDNUMSUB [channel ...]: how many subscribers each has, without those of patterns.',
+  'NUMPAT: how many different patterns have subscribers.'
+].map((line) => new Status(line))
+
+const pubsubNeed: Need = (principal, [subcommand, ...args], database) => {
+  const name = word(subcommand)
+  if (name.endsWith('channels')) return topics('read', 'pattern', 1)(principal, [...args, ANY_NAME], database)
+  return name.endsWith('numsub') ? topics('read', 'channel')(principal, args, database) : undefined
+}
+
+const SUBSCRIBING = (['channel', 'pattern', 'shard'] as const).flatMap(subscribing)
+const WHILE_SUBSCRIBED = new Set([...SUBSCRIBING.map(({ name }) => name), 'ping', 'quit', 'reset'])
+
+/** In RESP2, a subscriber could not tell the replies of other commands from messages. */
+export const subscriberProblem = (name: string): string | undefined =>
+  WHILE_SUBSCRIBED.has(name)
+    ? undefined
+    : `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`
+
+export const PUBSUB_COMMANDS: readonly Command[] = [
+  ...SUBSCRIBING,
+  publish('channel'),
+  publish('shard'),
+  {
+    ...local(
+      'PUBSUB CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT|SHARDCHANNELS [pattern]|SHARDNUMSUB [shardchannel ...]|HELP',
+      -2,
+      'Lists and counts the subscriptions of all nodes',
+      pubsubNeed,
+      subcommands('pubsub', {
+        channels: listing('channel'),
+        numsub: counting('channel'),
+        numpat: [0, 0, (_args, { server }) => server.node.pubsub.topics('pattern').length],
+        shardchannels: listing('shard'),
+        shardnumsub: counting('shard'),
+        help: [0, 0, () => HELP]
+      })
+    ),
+    isCostly: ([subcommand]) => /channels$|numpat/.test(word(subcommand))
+  }
+]

@@ -1,0 +1,192 @@
+/** Writes messages to the sockets of subscribers, and bounds those that they have not read (`../DESIGN.md`). */
+import type { Socket } from 'node:net'
+import type { Gate } from '../../access/index.js'
+import type { Part } from './encoding.js'
+
+/** An outbox with this many bytes is written without waiting for the end of the event loop's pass. */
+const BATCH_BYTES_MAX = 128 * 1024
+/** What a write that waits takes in memory besides its bytes. */
+const WRITE_BYTES = 300
+/** A subscriber may be behind by more than this share of the limit only for a while: 8 MiB, as in Redis. */
+const SOFT_SHARE = 1 / 4
+
+/** A write that the kernel has not taken. */
+interface Unsent {
+  readonly chunk: Uint8Array
+}
+
+/** What the outboxes of a node share. */
+export class Outboxes {
+  readonly bytesMax: number
+  /** The memory of unread messages, in bytes. A chunk counts once, however many subscribers wait for it. */
+  heldBytes = 0
+  /** How many subscribers were too slow, since the start. */
+  cutCount = 0
+  /** Those with unsent chunks. */
+  readonly behind = new Set<Outbox>()
+  readonly #gate: Gate
+  readonly #holderCounts = new Map<Uint8Array, number>()
+  #due: Outbox[] = []
+  #lastParts: readonly Part[] = []
+  #lastChunks: readonly Uint8Array[] = []
+
+  constructor(bytesMax: number, gate: Gate) {
+    this.bytesMax = bytesMax
+    this.#gate = gate
+  }
+
+  sendSoon(outbox: Outbox): void {
+    if (this.#due.push(outbox) === 1) setImmediate(this.#sendDue)
+  }
+
+  readonly #sendDue = (): void => {
+    const due = this.#due
+    this.#due = []
+    this.#gate.limits.slice.run(() => {
+      for (const outbox of due) outbox.sendDue()
+    })
+    this.#lastParts = this.#lastChunks = []
+  }
+
+  /** Joins the small parts. Subscribers of one topic follow each other with the same parts, and get the same chunks. */
+  chunksOf(parts: readonly Part[]): readonly Uint8Array[] {
+    const last = this.#lastParts
+    if (parts.length === last.length && parts.every((part, at) => part === last[at])) return this.#lastChunks
+    const joined: Part[] = []
+    for (const part of parts) {
+      const previous = joined.at(-1)
+      if (typeof part === 'string' && typeof previous === 'string') joined[joined.length - 1] = previous + part
+      else joined.push(part)
+    }
+    this.#lastParts = parts
+    // `Buffer.from` would keep a whole pool alive.
+    this.#lastChunks = joined.map((part) =>
+      typeof part === 'string' ? Buffer.alloc(part.length, part, 'latin1') : part
+    )
+    return this.#lastChunks
+  }
+
+  /** Counts one holder of a chunk more or less, and the bytes that it needs for itself. */
+  count(chunk: Uint8Array, ownBytes: number, sign: 1 | -1): void {
+    const before = this.#holderCounts.get(chunk) ?? 0
+    const after = before + sign
+    if (after === 0) this.#holderCounts.delete(chunk)
+    else this.#holderCounts.set(chunk, after)
+    this.heldBytes += sign * (ownBytes + (before === 0 || after === 0 ? chunk.length : 0))
+  }
+
+  /** Disconnects the subscribers that are furthest behind, until the others fit. */
+  keepLimit(): void {
+    if (this.heldBytes <= this.bytesMax) return
+    for (const outbox of [...this.behind].sort((a, b) => b.unsentBytes - a.unsentBytes)) {
+      if (this.heldBytes <= this.bytesMax) return
+      this.cut(outbox)
+    }
+  }
+
+  cut(outbox: Outbox): void {
+    this.cutCount++
+    this.#gate.log.write('warn', 'a redis subscriber that reads too slowly is disconnected', {
+      unreadBytes: outbox.unsentBytes
+    })
+    outbox.destroy()
+  }
+}
+
+/** The messages on their way to one client. Each is written whole, so none gets inside a reply. */
+export class Outbox {
+  /** The bytes of messages that are held back, or in the socket's buffer. */
+  unsentBytes = 0
+  readonly #socket: Socket
+  readonly #all: Outboxes
+  readonly #unsent = new Set<Unsent>()
+  #parts: Part[] = []
+  #partBytes = 0
+  #isDue = false
+  /** Defined between `hold` and `release`. */
+  #held: Unsent[] | undefined
+  /** Since when `checkPace` has seen it above the soft limit. */
+  #behindSinceMs = Infinity
+
+  constructor(socket: Socket, all: Outboxes) {
+    this.#socket = socket
+    this.#all = all
+  }
+
+  /** The part of the socket's buffer that is messages, in bytes. */
+  get bufferedBytes(): number {
+    return this.unsentBytes - (this.#held?.reduce((sum, { chunk }) => sum + chunk.length, 0) ?? 0)
+  }
+
+  add(head: string, body: Part): void {
+    this.#parts.push(head, body)
+    this.#partBytes += head.length + body.length
+    if (this.#partBytes >= BATCH_BYTES_MAX) this.send()
+    if (this.#isDue) return
+    this.#isDue = true
+    this.#all.sendSoon(this)
+  }
+
+  sendDue(): void {
+    this.#isDue = false
+    this.send()
+  }
+
+  /** Writes the messages that were added. */
+  send(): void {
+    const parts = this.#parts
+    if (parts.length === 0) return
+    this.#parts = []
+    this.#partBytes = 0
+    if (!this.#socket.writable) return
+    for (const chunk of this.#all.chunksOf(parts)) {
+      const unsent = { chunk }
+      if (this.#held === undefined) this.#write(unsent)
+      else this.#held.push(unsent)
+      if (this.#held !== undefined || this.#socket.writableLength > 0) this.#count(unsent, 1)
+    }
+    this.#all.keepLimit()
+  }
+
+  /** Keeps messages back until `release`. */
+  hold(): void {
+    this.#held ??= []
+  }
+
+  release(): void {
+    const held = this.#held ?? []
+    this.#held = undefined
+    for (const unsent of held) if (this.#socket.writable) this.#write(unsent)
+  }
+
+  /** Cuts the client off if it has been far behind for `msMax`. */
+  checkPace(nowMs: number, msMax: number): void {
+    if (this.unsentBytes > SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Math.min(this.#behindSinceMs, nowMs)
+    if (nowMs - this.#behindSinceMs >= msMax) this.#all.cut(this)
+  }
+
+  /** Closes the socket, and drops what is unsent. */
+  destroy(): void {
+    this.#socket.destroy()
+    this.#held = undefined
+    for (const unsent of this.#unsent) this.#count(unsent, -1)
+  }
+
+  #write(unsent: Unsent): void {
+    this.#socket.write(unsent.chunk, () => {
+      if (this.#unsent.has(unsent)) this.#count(unsent, -1)
+    })
+  }
+
+  #count(unsent: Unsent, sign: 1 | -1): void {
+    const { chunk } = unsent
+    if (sign > 0) this.#unsent.add(unsent)
+    else this.#unsent.delete(unsent)
+    this.unsentBytes += sign * chunk.length
+    // With TLS, each socket makes an encrypted copy.
+    this.#all.count(chunk, WRITE_BYTES + ('encrypted' in this.#socket ? chunk.length : 0), sign)
+    if (this.unsentBytes <= SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Infinity
+    if (this.#unsent.size > 0) this.#all.behind.add(this)
+    else this.#all.behind.delete(this)
+  }
+}

@@ -1,0 +1,160 @@
+import type { Gate, Principal, Slot } from '../../access/index.js'
+import type { Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
+import { failureReply } from '../errors.js'
+import { EncodedReply } from '../resp/reply.js'
+import type { ErrorReply, Protocol, Reply } from '../resp/reply.js'
+import { latin1 } from '../resp/reply-writer.js'
+import { confirmation, LETTERS, messageBody, messageHead } from './encoding.js'
+import type { Outbox } from './outbox.js'
+
+/** What subscriptions need of their connection. `Session` implements it. */
+interface Owner {
+  readonly slot: Slot
+  readonly principal: Principal
+  readonly protocol: Protocol
+}
+
+/** A command that runs alone. */
+interface Answering {
+  reserve(bytes: number): ErrorReply | undefined
+  done(reply: Reply): void
+}
+
+const topicOf = (kind: TopicKind, name: string): Topic => ({ kind, name: Buffer.from(name, 'latin1') })
+
+/** The channels and patterns of one connection. */
+export class Subscriptions implements Subscriber {
+  readonly outbox: Outbox
+  /** In Latin-1. */
+  readonly names: Readonly<Record<TopicKind, Set<string>>> = {
+    channel: new Set(),
+    pattern: new Set(),
+    shard: new Set()
+  }
+  readonly #owner: Owner
+  readonly #pubsub: PubSubApi
+  readonly #gate: Gate
+  /** The topics of a `SUBSCRIBE` whose reply is not written yet. */
+  #unconfirmed: { readonly kind: TopicKind; readonly names: ReadonlySet<string>; isAnswered: boolean } | undefined
+  #cancelLapseCheck: (() => void) | undefined
+  #isClosed = false
+
+  constructor(owner: Owner, outbox: Outbox, pubsub: PubSubApi, gate: Gate) {
+    this.#owner = owner
+    this.outbox = outbox
+    this.#pubsub = pubsub
+    this.#gate = gate
+  }
+
+  get requester(): Requester {
+    return this.#owner.slot.requester
+  }
+
+  get isEmpty(): boolean {
+    return this.names.channel.size + this.names.pattern.size + this.names.shard.size === 0
+  }
+
+  /** Whether the reply to a `SUBSCRIBE` has to be written before the next command is taken. */
+  get isConfirming(): boolean {
+    return this.#unconfirmed !== undefined
+  }
+
+  deliver(publication: Publication, topic: Topic): void {
+    // The node has counted this client as a receiver, so the message is kept. Later ones wait behind it.
+    if (this.#unconfirmed?.kind === topic.kind && this.#unconfirmed.names.has(latin1(topic.name))) this.outbox.hold()
+    this.outbox.add(messageHead(topic, this.#owner.protocol), messageBody(publication))
+  }
+
+  /** The client is gone, or its rights have ended. Then it is disconnected, as in Redis. */
+  readonly ended = (): void => {
+    this.outbox.destroy()
+    this.close()
+  }
+
+  subscribe(kind: TopicKind, args: readonly Buffer[], command: Answering): void {
+    if (this.#isClosed) return command.done([])
+    const { reply, changed } = this.#plan(kind, args.map(latin1), 'subscribe')
+    const refusal = command.reserve(reply.bytes.length)
+    if (refusal !== undefined || changed.size === 0) return command.done(refusal ?? reply)
+    const unconfirmed = (this.#unconfirmed = { kind, names: changed, isAnswered: false as boolean })
+    for (const name of changed) this.names[kind].add(name)
+    this.#checkLapse()
+    const topics = [...changed].map((name) => topicOf(kind, name))
+    this.#pubsub.subscribe(this, topics, (failure) => {
+      if (failure !== undefined) this.#forget(kind, changed)
+      unconfirmed.isAnswered = true
+      command.done(failure === undefined ? reply : failureReply(failure.detail))
+    })
+  }
+
+  /** @param args none means all of this kind */
+  unsubscribe(kind: TopicKind, args: readonly Buffer[], command: Answering): void {
+    const names = args.length > 0 ? args.map(latin1) : [...this.names[kind]]
+    const { reply, changed } = this.#plan(kind, names, 'unsubscribe')
+    const refusal = command.reserve(reply.bytes.length)
+    if (refusal !== undefined || changed.size === 0) return command.done(refusal ?? reply)
+    this.#forget(kind, changed)
+    const topics = [...changed].map((name) => topicOf(kind, name))
+    this.#pubsub.unsubscribe(this, topics, () => {
+      command.done(reply)
+    })
+  }
+
+  /** To be called when the replies that were ready have been written. */
+  repliesWritten(): void {
+    if (this.#unconfirmed?.isAnswered !== true) return
+    this.#unconfirmed = undefined
+    this.outbox.release()
+  }
+
+  /** To be called after an `AUTH`. The connection stays only if its new rights cover all its topics. */
+  rightsChanged(): void {
+    if (this.isEmpty) return
+    for (const kind of Object.keys(this.names) as TopicKind[])
+      for (const name of this.names[kind])
+        if (this.#owner.principal.topicProblem('read', topicOf(kind, name)) !== undefined) return this.ended()
+    this.#checkLapse()
+  }
+
+  /** Ends all subscriptions without a reply. */
+  clear(): void {
+    if (this.isEmpty) return
+    for (const names of Object.values(this.names)) names.clear()
+    this.#checkLapse()
+    this.#pubsub.unsubscribe(this, 'all')
+  }
+
+  /** The same for good: a `SUBSCRIBE` that still waits for its turn does nothing. */
+  close(): void {
+    this.#isClosed = true
+    this.clear()
+  }
+
+  #forget(kind: TopicKind, names: ReadonlySet<string>): void {
+    for (const name of names) this.names[kind].delete(name)
+    this.#checkLapse()
+  }
+
+  #checkLapse(): void {
+    this.#cancelLapseCheck?.()
+    this.#cancelLapseCheck = this.isEmpty ? undefined : this.#gate.whenLapsed(this.#owner.principal, this.ended)
+  }
+
+  /** The reply, with one confirmation for each name, and the names that the command adds or removes. */
+  #plan(
+    kind: TopicKind,
+    names: readonly string[],
+    verb: 'subscribe' | 'unsubscribe'
+  ): { readonly reply: EncodedReply; readonly changed: ReadonlySet<string> } {
+    const { channel, pattern, shard } = this.names
+    const countBefore = kind === 'shard' ? shard.size : channel.size + pattern.size
+    const sign = verb === 'subscribe' ? 1 : -1
+    const changed = new Set<string>()
+    let text = ''
+    for (const name of names.length > 0 ? names : [undefined]) {
+      if (name !== undefined && this.names[kind].has(name) === sign < 0) changed.add(name)
+      text += confirmation(this.#owner.protocol, LETTERS[kind] + verb, name, countBefore + sign * changed.size)
+    }
+    return { reply: new EncodedReply(Buffer.from(text, 'latin1')), changed }
+  }
+}
