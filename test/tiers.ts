@@ -22,6 +22,7 @@ const SLOW: readonly string[] = [
   'core/membership/overlay-world.',
   'node/apply-pace.',
   'node/coordinator-limits.',
+  'node/keyspace-notifications.',
   'node/many-large-values.',
   'node/map-watch.',
   'node/mass-expiry.',

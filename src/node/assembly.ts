@@ -190,7 +190,7 @@ export class NodeParts implements StoreContext {
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)
     this.watches = new WatchService(this, locations, this.gateway)
-    this.pubsub = new PubSub()
+    this.pubsub = new PubSub(this, this.watches)
     this.places = new NumberedPlaces(this, this.calls, this.gateway)
     const held = new HeldExports(this)
     this.exportCalls = new ExportCalls(this, this.calls, this.gateway, held)

@@ -93,6 +93,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.outbox.flush()
     this.parts.overlay.releaseMore()
     this.parts.watches.endTurn(nowMs)
+    this.parts.pubsub.notifications.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(
@@ -124,7 +125,8 @@ export class NodeDriver extends LocalApi implements Turn {
       this.parts.housekeeping.nextDeadlineMs,
       this.parts.gateway.nextDeadlineMs,
       this.parts.commit.nextDeadlineMs,
-      this.parts.watches.nextDeadlineMs
+      this.parts.watches.nextDeadlineMs,
+      this.parts.pubsub.notifications.nextDeadlineMs
     )
   }
 

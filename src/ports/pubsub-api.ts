@@ -36,6 +36,9 @@ export interface Subscriber {
 
 export type PublishAnswer = { readonly kind: 'published'; readonly receiverCount: number } | Failed
 
+/** All keyspace notifications, in both kinds of channel. */
+export const NOTIFICATION_FLAGS_DEFAULT = 'AKE'
+
 export interface TopicCount {
   readonly name: Uint8Array
   readonly subscriberCount: number
@@ -44,7 +47,8 @@ export interface TopicCount {
 /** The calls take effect at once. Callbacks are called exactly once, often before the call returns. */
 export interface PubSubApi {
   /**
-   * Deliveries may begin before `done`. That is called once every reachable member has confirmed, or after 2 s. A
+   * Deliveries may begin before `done`. That is called once every reachable member has confirmed, and the watches for
+   * keyspace notifications have begun, or after 2 s. A
    * failure means that a limit was reached, and that none of the topics was added.
    */
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
@@ -59,4 +63,12 @@ export interface PubSubApi {
   subscriberCount(topic: Topic): number
   /** The topics that have subscribers on this node or a connected one. */
   topics(kind: TopicKind): readonly TopicCount[]
+  /** Which keyspace notifications this node's subscribers get, in the letters of Redis' `notify-keyspace-events`. */
+  notificationFlags(): string
+  /**
+   * Holds until the node stops. Before the first call, only topics that begin with `__key` get notifications, and from
+   * then on all that match them, such as `*`.
+   * @returns why nothing was changed: the node is starting, or the client is no administrator
+   */
+  setNotificationFlags(flags: string): KvErrorDetail | undefined
 }

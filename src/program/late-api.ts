@@ -1,6 +1,7 @@
 import type { NodeDriver } from '../node/index.js'
 import {
   callMethods,
+  NOTIFICATION_FLAGS_DEFAULT,
   passCall,
   refuseApiCall,
   refuseCall,
@@ -39,7 +40,12 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
         else found.pubsub.publish(publication, options, answer)
       },
       subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
-      topics: (kind) => driver()?.pubsub.topics(kind) ?? []
+      topics: (kind) => driver()?.pubsub.topics(kind) ?? [],
+      notificationFlags: () => driver()?.pubsub.notificationFlags() ?? NOTIFICATION_FLAGS_DEFAULT,
+      setNotificationFlags: (flags) => {
+        const found = driver()
+        return found === undefined ? STARTING : found.pubsub.setNotificationFlags(flags)
+      }
     },
     get: (key, options, answer) => {
       const found = driver()

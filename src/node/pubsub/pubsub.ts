@@ -12,11 +12,11 @@ import type {
   TopicCount,
   TopicKind
 } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { WatchService } from '../watches/watch-service.js'
+import { Notifications } from './notifications.js'
 import { Subscriptions } from './subscriptions.js'
 import { Topics } from './topics.js'
-
-/** Is told when a topic gets its first subscriber on this node, and when it loses its last. Also between turns. */
-export type LocalTopicListener = (topic: Topic, hasSubscribers: boolean) => void
 
 function nameProblem({ length }: Uint8Array): KvErrorDetail | undefined {
   if (length <= TOPIC_NAME_BYTES_MAX) return undefined
@@ -34,20 +34,22 @@ function payloadProblem({ length }: Uint8Array): KvErrorDetail | undefined {
 export class PubSub implements PubSubApi {
   readonly #topics = new Topics()
   readonly #subscriptions: Subscriptions
-  readonly #listeners: LocalTopicListener[] = []
+  readonly notifications: Notifications
   #publishedCount = 0
 
-  constructor() {
+  constructor(node: NodeContext, watches: WatchService) {
     this.#subscriptions = new Subscriptions(this.#topics, (entry, by) => {
-      if (entry.subscribers.size === Math.max(0, by)) for (const tell of this.#listeners) tell(entry.topic, by > 0)
+      if (entry.subscribers.size === Math.max(0, by)) this.notifications.changed(entry, by > 0)
     })
+    this.notifications = new Notifications(node, watches, this.#topics, this.#subscriptions)
   }
 
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void {
     let detail = subscriber.requester?.lapse?.()
     for (const { name } of topics) detail ??= nameProblem(name)
-    detail ??= this.#subscriptions.add(subscriber, topics)
-    done(detail && { kind: 'failed', detail })
+    detail ??= this.notifications.excess(topics) ?? this.#subscriptions.add(subscriber, topics)
+    if (detail !== undefined) return done({ kind: 'failed', detail })
+    this.notifications.whenBegun(topics, () => done(undefined))
   }
 
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void {
@@ -60,7 +62,10 @@ export class PubSub implements PubSubApi {
       options.requester?.lapse?.() ?? nameProblem(publication.channel) ?? payloadProblem(publication.payload)
     if (detail !== undefined) return answer({ kind: 'failed', detail })
     this.#publishedCount++
-    answer({ kind: 'published', receiverCount: this.deliverLocally(publication) })
+    answer({
+      kind: 'published',
+      receiverCount: this.#subscriptions.deliver(publication, this.#topics.matching(publication))
+    })
   }
 
   subscriberCount(topic: Topic): number {
@@ -71,13 +76,12 @@ export class PubSub implements PubSubApi {
     return this.#topics.all(kind).map(({ topic, subscriberCount }) => ({ name: topic.name, subscriberCount }))
   }
 
-  /** Gives a publication to the subscribers of this node only, whatever its size. @returns the number of deliveries */
-  deliverLocally(publication: Publication): number {
-    return this.#subscriptions.deliver(publication, this.#topics.matching(publication))
+  notificationFlags(): string {
+    return this.notifications.flags
   }
 
-  onLocalTopics(listener: LocalTopicListener): void {
-    this.#listeners.push(listener)
+  setNotificationFlags(flags: string): undefined {
+    this.notifications.setFlags(flags)
   }
 
   get measurement(): PubSubMeasurement {

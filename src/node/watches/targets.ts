@@ -6,6 +6,9 @@ import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js
 import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'
 
+/** Every key of every database, without the clears. Only for the node's own watches, as their only target. */
+export const ALL_KEYS: WatchTarget = { database: -1, kind: 'prefix', key: new Uint8Array(0) }
+
 export interface Target {
   readonly database: number
   readonly kind: 'key' | 'prefix'
@@ -24,7 +27,7 @@ export function targetsProblem(targets: readonly WatchTarget[]): KvErrorDetail |
       reason: `a watch needs 1 to ${WATCH_TARGET_COUNT_MAX} keys and prefixes, and this one has ${targets.length}`
     }
   }
-  for (const { database, kind, key } of targets) {
+  for (const { database, kind, key } of targets.filter((target) => target !== ALL_KEYS)) {
     if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX)
       return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
     if (kind === 'key' && key.length === 0) return { code: 'bad_request', field: 'key', reason: 'it must not be empty' }
@@ -55,7 +58,7 @@ export function distinctTargets(given: readonly WatchTarget[]): Target[] {
       database,
       kind,
       text,
-      bucket: kind === 'key' || database !== 0 ? bucketOf(key, database) : tagBucket(key)
+      bucket: kind === 'key' || database > 0 ? bucketOf(key, database) : tagBucket(key)
     })
   }
   return targets
@@ -103,11 +106,11 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
     }
   }
 
-  /** Each key and prefix once. */
+  /** Each key and prefix once, without `ALL_KEYS`. */
   *targets(): Generator<Omit<Target, 'bucket'>> {
     for (const kind of ['prefix', 'key'] as const)
       for (const [database, index] of this.#databases)
-        for (const text of index[kind].keys()) yield { database, kind, text }
+        if (database !== ALL_KEYS.database) for (const text of index[kind].keys()) yield { database, kind, text }
   }
 
   /** The items with a target in this database. */
@@ -118,10 +121,12 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
   /** The items that watch this key, in sets that have no item in common. */
   matching(database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
     const index = this.#databases.get(database)
-    if (index === undefined) return []
+    const everywhere = this.#databases.get(ALL_KEYS.database)?.items
+    const found = everywhere === undefined ? [] : [everywhere]
+    if (index === undefined) return found
     const text = keyText(key)
     const exact = index.key.get(text)
-    const found = exact === undefined ? [] : [exact]
+    if (exact !== undefined) found.push(exact)
     for (const length of index.prefixLengths.keys()) {
       const items = length > text.length ? undefined : index.prefix.get(text.slice(0, length))
       if (items !== undefined) found.push(items)

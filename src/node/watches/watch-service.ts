@@ -111,7 +111,13 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#server.wakeAll()
   }
 
-  take(call: WatchCall): void {
+  /** For the node's own watches, which skip the state after a reset. May be called between turns. */
+  takeOwn(call: WatchCall): void {
+    this.take(call, true)
+    this.#node.scheduler.requestTurn()
+  }
+
+  take(call: WatchCall, isOwn = false): void {
     this.#work.push(() => {
       if (call.call !== 'watch') {
         if (call.call === 'resume-watch') this.#watches.resume(call.reader)
@@ -119,7 +125,7 @@ export class WatchService implements ChangeListener, OwnWatches {
         return
       }
       const refusal = this.#refusal()
-      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs)
+      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs, isOwn)
       else refuseCall(call, refusal)
     })
   }

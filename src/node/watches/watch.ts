@@ -20,6 +20,8 @@ export class Watch {
    * - `live`: its position is that of the `LiveFeed`.
    */
   stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
+  /** Whether it goes on from the present after `reset`, with a mark in place of the state and `current`. */
+  skipsState = false
   /** Rises whenever the watch starts again, so that answers for an earlier start can be ignored. */
   startCount = 0
 

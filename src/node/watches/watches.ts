@@ -107,12 +107,14 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     for (const watch of this.#list.all()) this.reset(watch)
   }
 
-  start(request: WatchRequest, reader: WatchReader, nowMs: number): void {
+  /** @param skipsState see `Watch.skipsState` */
+  start(request: WatchRequest, reader: WatchReader, nowMs: number, skipsState = false): void {
     const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
     if (!(watch instanceof Watch)) {
       reader.event({ kind: 'ended', detail: watch, position: undefined })
       return
     }
+    watch.skipsState = skipsState
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + CHECK_EVERY_MS)
     const { since } = request
     const from =
@@ -170,10 +172,13 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   #beginWithState(watch: Watch, head: Position): void {
     watch.queue.clear()
     watch.tell({ kind: 'reset' })
-    this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch, head))
+    if (watch.skipsState) this.#begin(watch, head, undefined)
+    else this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch, head))
   }
 
   reset(watch: Watch): void {
+    // Its reader may have got later events without a position, and would get these again.
+    if (watch.skipsState) watch.queue.position = 'start'
     this.#leave(watch, 'starting')
     this.#withHead(watch, (head) => {
       this.#beginWithState(watch, head)

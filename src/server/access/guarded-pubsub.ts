@@ -31,6 +31,9 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
       else answer({ kind: 'failed', detail })
     },
     subscriberCount: (topic) => (isReadable(topic) ? pubsub.subscriberCount(topic) : 0),
-    topics: (kind) => pubsub.topics(kind).filter(({ name }) => isReadable({ kind, name }))
+    topics: (kind) => pubsub.topics(kind).filter(({ name }) => isReadable({ kind, name })),
+    notificationFlags: () => pubsub.notificationFlags(),
+    setNotificationFlags: (flags) =>
+      principal.lapse?.() ?? principal.adminProblem() ?? pubsub.setNotificationFlags(flags)
   }
 }

@@ -296,6 +296,7 @@ export const REDIS_SAMPLES: readonly string[] = [
   'CLIENT SETNAME me; CLIENT SETINFO LIB-NAME js; CLIENT GETNAME; CLIENT ID; CLIENT INFO; CLIENT LIST',
   'INFO; INFO keyspace server',
   'CONFIG GET max* save',
+  'CONFIG SET notify-keyspace-events KEA',
   'TIME',
   'SLOWLOG GET 1; SLOWLOG LEN; SLOWLOG RESET',
   'LATENCY LATEST',

@@ -76,6 +76,23 @@ suite('tokens over the Redis protocol', ({ test }) => {
       ])
     }))
 
+  test('only an administrator changes the keyspace notifications, and others may ask for those that are on', () =>
+    withGuarded({}, async ({ grant, connect, audited }) => {
+      const [root, web] = [`AUTH ${grant('root', { isAdmin: true })}`, `AUTH ${grant('web', { read: ['a'] })}`]
+      await converse(connect(), [
+        [root, '+OK'],
+        ['CONFIG SET notify-keyspace-events Egx', '+OK'],
+        [web, '+OK'],
+        ['CONFIG SET notify-keyspace-events Exe', '+OK'],
+        ['CONFIG SET notify-keyspace-events Kx', /^-NOPERM/],
+        ['CONFIG GET notify-keyspace-events', '["notify-keyspace-events", "gxE"]']
+      ])
+      expect.equal(audited, [
+        'root: set notify-keyspace-events to "gxE": done',
+        'web: set notify-keyspace-events to "xK": forbidden'
+      ])
+    }))
+
   test('a handshake with a wrong token gets all its replies, without which ioredis 6 shows no error', () =>
     withGuarded({}, async ({ connect }) => {
       const replies = await connect().pipeline([

@@ -27,7 +27,9 @@ class LateNode extends GatedNode {
       publish: (publication, options, answer) => real.publish(publication, options, later(answer)),
       unsubscribe: real.unsubscribe.bind(real),
       subscriberCount: real.subscriberCount.bind(real),
-      topics: real.topics.bind(real)
+      topics: real.topics.bind(real),
+      notificationFlags: real.notificationFlags.bind(real),
+      setNotificationFlags: real.setNotificationFlags.bind(real)
     }
   }
 

@@ -12,9 +12,10 @@ import type { Args, Command } from './command.js'
 import { globOf } from './glob.js'
 import { info } from './info.js'
 import { admin, anyToken } from './needs.js'
+import { configSet, NOTIFICATION_SETTING } from './notification-flags.js'
 
-/** The settings of Redis that have a counterpart here. None can be changed. */
-function configGet(patterns: Args, { options }: ServerState): Reply {
+/** The settings of Redis that have a counterpart here. Only one can be changed. */
+function configGet(patterns: Args, { options, node }: ServerState): Reply {
   const settings = {
     appendonly: 'yes',
     appendfsync: 'always',
@@ -25,7 +26,7 @@ function configGet(patterns: Args, { options }: ServerState): Reply {
     maxclients: options.connectionsMax,
     timeout: 0,
     'proto-max-bulk-len': VALUE_BYTES_MAX,
-    'notify-keyspace-events': '',
+    [NOTIFICATION_SETTING]: node.pubsub.notificationFlags(),
     'slowlog-log-slower-than': SLOW_MS * 1000,
     'slowlog-max-len': SLOW_COUNT_MAX,
     'latency-monitor-threshold': 0,
@@ -67,11 +68,14 @@ const slowLog = subcommands('slowlog', {
 export const SERVER_COMMANDS: readonly Command[] = [
   exclusive('INFO [section ...]', -1, 'Describes this node', anyToken, false, info),
   local(
-    'CONFIG GET pattern [pattern ...]',
+    'CONFIG GET pattern [pattern ...]|SET notify-keyspace-events flags',
     -2,
-    'Returns the settings that tools ask for',
+    'Returns the settings that tools ask for, or chooses the keyspace notifications of this node',
     anyToken,
-    subcommands('config', { get: [1, 64, (patterns, { server }) => configGet(patterns, server)] })
+    subcommands('config', {
+      get: [1, 64, (patterns, { server }) => configGet(patterns, server)],
+      set: [2, 64, configSet]
+    })
   ),
   local('TIME', 1, "Returns the cluster's time, by which keys end", anyToken, (_args, { server }) => {
     const ms = server.node.timeMs()

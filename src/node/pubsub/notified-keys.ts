@@ -1,0 +1,70 @@
+/** The names of Redis' keyspace notifications, and which keys a subscription to them concerns. */
+import { Glob } from '../../base/index.js'
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { KeyChange, Publication, Topic, WatchTarget } from '../../ports/index.js'
+import { ALL_KEYS } from '../watches/targets.js'
+
+/** Redis' name for each kind of change, and the letter that turns it on. As in Redis, a clear has no event. */
+const EVENTS = {
+  set: { name: 'set', flag: '$' },
+  delete: { name: 'del', flag: 'g' },
+  expired: { name: 'expired', flag: 'x' }
+} as const
+const EVENT_NAMES: readonly string[] = Object.values(EVENTS).map(({ name }) => name)
+
+const COMMON_START = '__key'
+const STARTS = ['__keyspace@', '__keyevent@']
+const CHANNEL = /^__key(space|event)@(0|[1-9]\d{0,4})__:(.*)$/s
+const UNDERSCORE = 0x5f
+
+export interface NotifiedKeys {
+  /** Covers all keys whose notifications the topic matches. */
+  readonly target: WatchTarget
+  /** Whether the topic asks for notifications by name. A pattern such as `*` only happens to match them. */
+  readonly isNamed: boolean
+}
+
+/** Undefined if no notification can match the topic. */
+export function notifiedKeys({ kind, name }: Topic): NotifiedKeys | undefined {
+  if (kind === 'shard' || (kind === 'channel' && name[0] !== UNDERSCORE)) return undefined
+  const glob = kind === 'pattern' ? new Glob(name) : undefined
+  const fixed = (glob?.prefix ?? Buffer.from(name)).toString('latin1')
+  const [, family, digits, rest] = CHANNEL.exec(fixed) ?? []
+  if (rest === undefined) {
+    const mayMatch = glob !== undefined && STARTS.some((start) => start.startsWith(fixed) || fixed.startsWith(start))
+    return mayMatch ? { target: ALL_KEYS, isNamed: fixed.startsWith(COMMON_START) } : undefined
+  }
+  const database = Number(digits)
+  if (database > DATABASE_MAX) return undefined
+  if (family === 'event') {
+    const start = fixed.slice(0, fixed.length - rest.length)
+    const isEvent = EVENT_NAMES.some((event) => glob?.matches(Buffer.from(start + event)) ?? event === rest)
+    return isEvent ? { target: { database, kind: 'prefix', key: Buffer.alloc(0) }, isNamed: true } : undefined
+  }
+  if (rest.length > KEY_SIZE_BYTES_MAX || (glob === undefined && rest === '')) return undefined
+  const key = Buffer.from(rest, 'latin1')
+  return { target: { database, kind: glob === undefined ? 'key' : 'prefix', key }, isNamed: true }
+}
+
+const hasClass = (flags: string, flag: string): boolean => flags.includes('A') || flags.includes(flag)
+
+/** Whether these letters of `notify-keyspace-events` turn on any notification. */
+export const notifiesAny = (flags: string): boolean =>
+  /[KE]/.test(flags) && Object.values(EVENTS).some(({ flag }) => hasClass(flags, flag))
+
+/** The notifications of a change, in Redis' order. */
+export function notificationsOf({ database, key, kind }: KeyChange, flags: string): Publication[] {
+  if (kind === 'cleared' || !hasClass(flags, EVENTS[kind].flag)) return []
+  const { name } = EVENTS[kind]
+  const publications: Publication[] = []
+  if (flags.includes('K')) {
+    const channel = Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key])
+    publications.push({ kind: 'channel', channel, payload: Buffer.from(name) })
+  }
+  if (flags.includes('E')) {
+    // The key is a view, which would keep a whole log entry or frame in memory.
+    const channel = Buffer.from(`__keyevent@${database}__:${name}`)
+    publications.push({ kind: 'channel', channel, payload: Buffer.from(key) })
+  }
+  return publications
+}

@@ -1,0 +1,51 @@
+/** `CONFIG SET notify-keyspace-events`, the one setting that a client can change. */
+import { CommandError, failureReply, SYNTAX } from '../errors.js'
+import { OK } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { shown, word } from './arguments.js'
+import type { Args, Context } from './command.js'
+
+export const NOTIFICATION_SETTING = 'notify-keyspace-events'
+/** The letters that `A` stands for, and then all letters, in the order in which Redis shows them. */
+const CLASSES = 'g$lshzxetd'.split('')
+const LETTERS = [...CLASSES, 'n', 'K', 'E', 'm']
+/** The letters that make a difference here. */
+const EFFECTIVE = 'g$xKE'.split('')
+
+const expanded = (flags: string): Set<string> => new Set(flags.replace('A', CLASSES.join('')))
+
+function parseFlags(given: Buffer): Set<string> {
+  const letters = [...new Set(given)].map((byte) => String.fromCharCode(byte))
+  if (!letters.every((letter) => letter === 'A' || LETTERS.includes(letter)))
+    throw new CommandError(
+      `ERR CONFIG SET failed (possibly related to argument '${NOTIFICATION_SETTING}') - Invalid event class character. Use 'A${LETTERS.join('')}'.`
+    )
+  return expanded(letters.join(''))
+}
+
+function flagsText(flags: ReadonlySet<string>): string {
+  const text = LETTERS.filter((letter) => flags.has(letter)).join('')
+  return text.replace(CLASSES.join(''), 'A')
+}
+
+/**
+ * The setting concerns all subscribers of the node, so only an administrator changes it. Another client gets `OK` if
+ * the events that it asks for are on already: libraries set it at their start, and fail after an error.
+ */
+export function configSet(args: Args, { server, session }: Context): Reply {
+  if (args.length % 2 !== 0) throw new CommandError(SYNTAX)
+  const other = args.find((name, at) => at % 2 === 0 && word(name) !== NOTIFICATION_SETTING)
+  if (other !== undefined)
+    throw new CommandError(
+      `ERR Unknown option or number of arguments for CONFIG SET - '${shown(other)}'. GoKeyDB sets only ${NOTIFICATION_SETTING} this way; its own settings are in config.yaml.`
+    )
+  const { pubsub } = server.node
+  const flags = parseFlags(args.at(-1) as Buffer)
+  const present = expanded(pubsub.notificationFlags())
+  const denial = session.principal.adminProblem()
+  const isOn = flags.size > 0 && EFFECTIVE.every((letter) => present.has(letter) || !flags.has(letter))
+  if (denial !== undefined && isOn) return OK
+  const problem = denial ?? pubsub.setNotificationFlags(flagsText(flags))
+  session.audit(`set ${NOTIFICATION_SETTING} to "${flagsText(flags)}"`, problem?.code ?? 'done')
+  return problem === undefined ? OK : failureReply(problem)
+}
