@@ -180,7 +180,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.otherClusters.dialFailed(input.target, input.reason, nowMs)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
         if (!isPeerId(input.target)) return
-        this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)
+        this.parts.peerManager.dialFailed(toPeerId(input.target), input.refused, nowMs)
         this.parts.gateway.unreachable(toPeerId(input.target))
         this.parts.watches.lost(toPeerId(input.target))
         return

@@ -179,6 +179,8 @@ export interface MemberReport {
    * where nodes are not connected to all others.
    */
   readonly reached: boolean | undefined
+  /** Set if the member's machine refused this node's last attempt to connect, so its process is not running there. */
+  readonly isDown?: true
   /** The running members to which this member has no direct way, each with the member that relays. */
   readonly relayed: readonly RelayedPeer[]
   /**

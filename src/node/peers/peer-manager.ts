@@ -89,6 +89,7 @@ export class PeerManager implements PeerHealth {
    */
   readonly #reachedByOthers = new Set<PeerId>()
   readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
+  readonly #down = new Set<PeerId>() // the peers whose host has refused the last dial
   readonly #unreached: UnreachedMembers
   #checkAtMs: number
   #pingListenersAtMs = 0
@@ -167,6 +168,7 @@ export class PeerManager implements PeerHealth {
       silences: this.#silences.count,
       reachedByOthers: this.#reachedByOthers.size,
       disconnectedOnce: this.#disconnectedOnce.size,
+      downPeers: this.#down.size,
       unreachedMembers: this.#unreached.count,
       ...this.#membership.perPeer
     }
@@ -306,6 +308,7 @@ export class PeerManager implements PeerHealth {
     // It is never dialled, so its addresses are not kept.
     if (hello.hasNoCopies === true) return this.#membership.listenerConnected(peer)
     this.#unreached.forget(peer)
+    this.#down.delete(peer)
     this.#disconnectedOnce.delete(peer)
     this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
     this.#membership.connectionOpened(peer, nowMs)
@@ -396,9 +399,18 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Called when a dial to a peer has failed, for whatever reason. */
-  dialFailed(peer: PeerId, nowMs: number): void {
+  dialFailed(peer: PeerId, isRefused: boolean, nowMs: number): void {
+    if (isRefused && this.#membership.knows(peer)) this.#down.add(peer)
+    else this.#down.delete(peer)
     const record = this.#unconnectedMember(peer)
     if (record !== undefined) this.#unreached.failed(peer, record.generation, nowMs)
+  }
+
+  /**
+   * Whether the peer's host refused the last dial, and no other node has reached the peer since its last connection.
+   */
+  isDown(peer: PeerId): boolean {
+    return this.#down.has(peer) && !this.#reachedByOthers.has(peer)
   }
 
   /** Called when a peer has answered a probe only through another node. Warns once if this goes on. */
@@ -507,7 +519,7 @@ export class PeerManager implements PeerHealth {
     this.#hangUpAtMs.delete(peer)
     this.#silences.forget(peer)
     this.#unreached.forget(peer)
-    for (const peers of [this.#reachedByOthers, this.#disconnectedOnce]) peers.delete(peer)
+    for (const peers of [this.#reachedByOthers, this.#disconnectedOnce, this.#down]) peers.delete(peer)
     this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
     this.#node.cluster.forget(peer)
   }

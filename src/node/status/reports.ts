@@ -127,6 +127,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       http: record.http,
       self: record.peer === options.peer,
       reached: record.peer === options.peer || (peerManager.usesOverlay ? undefined : cluster.isAccepted(record.peer)),
+      ...(peerManager.isDown(record.peer) ? { isDown: true } : {}),
       relayed: memberId === undefined ? [] : relayedOf(links, record.name),
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,
       localHealth,

@@ -25,6 +25,7 @@ const memberSchema = s.namedObject(
     http: s.text(),
     self: s.flag(),
     reached: s.nullable(s.flag()),
+    isDown: s.optional(s.flag('Only if its machine refused the last attempt to connect.')),
     relayed: relayedSchema,
     rttMs: s.nullable(s.number()),
     localHealth: s.nullable(s.whole()),
