@@ -101,6 +101,10 @@ network:
   # mdns: true
   #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
   #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.
+  # client_address: db1.example.org:18080
+  #   The HOST:PORT at which clients reach the HTTP port of this node, if that is not where it listens, as behind a port
+  #   mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own
+  #   with --client-address or GOKEYDB_NETWORK_CLIENT_ADDRESS. Default: none. See docs/how-to/redis-failover.md.
   # zone: eu-west-1a
   #   The zone of this node, such as a rack or a data centre: a name like that of a node. The copies of each partition
   #   are spread over the zones. If nodes in several zones share this file, give each its own with --zone or

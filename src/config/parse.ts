@@ -46,6 +46,8 @@ export interface CommonSettings {
   readonly origins: readonly string[]
   /** The database in which a Redis connection begins, 0–65,535. */
   readonly redisDatabase: number
+  /** Where clients reach the node, if not where it listens. */
+  readonly clientAddress: { readonly host: string; readonly port: number } | undefined
   /** Whether clients on the node's own machine need a token too. */
   readonly requiresToken: boolean
   readonly hasAccessLog: boolean
@@ -135,6 +137,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
+    clientAddress: keys['network.client_address']?.value,
     requiresToken: keys['network.require_token']?.value === true,
     hasAccessLog: keys['network.access_log']?.value === true,
     quota: {

@@ -4,7 +4,7 @@ import { isNodeName, partitionCountProblem, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
-import { hostAddress, parsePeerAddress, parseTcpAddress } from './multiaddr.js'
+import { hostAddress, isWildcard, parsePeerAddress, parseTcpAddress } from './multiaddr.js'
 import type { TcpAddress } from './multiaddr.js'
 
 /** The validation rule for a single value. Its error message is shown as "<key> <message>, found …". */
@@ -127,6 +127,23 @@ export const hostSchema: ValueSchema<TcpAddress> = v.pipe(
     const address = parsed?.address ?? hostAddress(text)
     if (address !== undefined && address.port !== 0) return address
     addIssue({ message: address === undefined ? HOST_MESSAGE : 'must name a port that others can dial, not 0' })
+    return NEVER
+  })
+)
+
+const CLIENT_ADDRESS_MESSAGE =
+  'must be the HOST:PORT that clients connect to, such as db1.example.org:8080 or [::1]:8080'
+/** Leaves room for the scheme in the URL that a member announces. */
+const CLIENT_ADDRESS_SIZE_MAX = 240
+
+/** An IPv6 address has no brackets in `host`. */
+export const clientAddressSchema: ValueSchema<{ readonly host: string; readonly port: number }> = v.pipe(
+  v.string(CLIENT_ADDRESS_MESSAGE),
+  v.rawTransform(({ dataset: { value }, addIssue, NEVER }) => {
+    const parsed = value.startsWith('/') || value.length > CLIENT_ADDRESS_SIZE_MAX ? undefined : parsePeerAddress(value)
+    const { host = '', port = 0 } = parsed?.ok === true ? parsed.address : {}
+    if (port !== 0 && !isWildcard(host)) return { host, port }
+    addIssue({ message: CLIENT_ADDRESS_MESSAGE })
     return NEVER
   })
 )

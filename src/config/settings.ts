@@ -5,6 +5,7 @@ import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
   bindIpSchema,
+  clientAddressSchema,
   booleanSchema,
   nameSchema,
   durationMs,
@@ -285,6 +286,13 @@ export const SETTINGS = {
     ...list(multiaddrSchema('announce')),
     comment:
       'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
+  },
+  'network.client_address': {
+    usedIn: 'src/program/node-options.ts',
+    usedAs: 'clientAddress',
+    ...text(clientAddressSchema),
+    comment:
+      'The HOST:PORT at which clients reach the HTTP port of this node, if that is not where it listens, as behind a port mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own with --client-address or GOKEYDB_NETWORK_CLIENT_ADDRESS. Default: none. See docs/how-to/redis-failover.md.'
   },
   'network.zone': {
     usedIn: 'src/program/node-options.ts',

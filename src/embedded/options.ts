@@ -111,6 +111,10 @@ export interface OpenOptions {
   readonly copies?: boolean | undefined
   /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
+  /**
+   * The `HOST:PORT` at which clients reach this node's HTTP port, if not where it listens, as behind a port mapping.
+   */
+  readonly clientAddress?: string | undefined
   /** The rack or data centre of this node. The copies of each partition are spread over the zones. Default: none. */
   readonly zone?: string | undefined
   /** Keeps the masters in this zone, as far as it has copies. The zone that most members name counts. Default: none. */

@@ -60,13 +60,12 @@ export const urlOf = ({ tls, advertisedHost }: StartSettings, port: number): str
 
 /**
  * A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They
- * are told its first other one.
+ * are told its first other one, unless `network.client_address` says what to tell them.
  */
-export function announcedUrl(
-  url: string,
-  { httpHost, advertisedHost }: StartSettings,
-  multiaddrs: readonly Multiaddr[]
-): string {
+export function announcedUrl(url: string, settings: StartSettings, multiaddrs: readonly Multiaddr[]): string {
+  const { httpHost, advertisedHost, clientAddress } = settings
+  if (clientAddress !== undefined && url !== '')
+    return urlOf({ ...settings, advertisedHost: clientAddress.host }, clientAddress.port)
   if (!isWildcard(httpHost) || advertisedHost !== dialableIp(httpHost)) return url
   const host = multiaddrs
     .find((each) => !isLoopbackMultiaddr(each) && (httpHost.includes(':') || !each.startsWith('/ip6/')))

@@ -102,6 +102,11 @@ export const START_FLAGS = {
     key: 'network.announce',
     help: 'the address told to other nodes, if not where libp2p listens; repeatable'
   },
+  'client-address': {
+    value: 'HOST:PORT',
+    key: 'network.client_address',
+    help: 'the address told to clients, if not where the HTTP port listens'
+  },
   zone: {
     value: 'NAME',
     key: 'network.zone',

@@ -10,6 +10,7 @@ export interface MiddlewareSettings {
   readonly origins: readonly string[]
   /** The host name or address under which the node announces itself. */
   readonly advertisedHost: string
+  readonly clientAddress?: { readonly host: string } | undefined
   readonly logLevel: string
   readonly hasAccessLog: boolean
 }
@@ -20,12 +21,12 @@ export interface MiddlewareSettings {
  * counts for `/status`.
  */
 export function middlewareOf(
-  { origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings,
+  { origins, advertisedHost, clientAddress, logLevel, hasAccessLog }: MiddlewareSettings,
   log: Logger,
   quiet: QuietLog
 ): readonly Middleware[] {
   return [
-    new WebPages(origins, [advertisedHost]),
+    new WebPages(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
     ...(hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, quiet, hasAccessLog ? 'info' : 'debug')] : [])
   ]
 }
