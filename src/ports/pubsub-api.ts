@@ -12,6 +12,21 @@ export interface Topic {
   readonly name: Uint8Array
 }
 
+/** What Redis clients in Sentinel mode subscribe to on a sentinel: ioredis the first, node-redis the others. */
+const SENTINEL_EVENTS = new Set([
+  '+switch-master',
+  'switch-master',
+  '[-+]sdown',
+  '[-+]odown',
+  '+slave',
+  '+sentinel',
+  '+slave-reconf-done'
+])
+
+/** Nodes publish nothing there. So any token may subscribe, and no other node's confirmation is waited for. */
+export const isSentinelEvent = ({ kind, name }: Topic): boolean =>
+  kind !== 'shard' && name.length < 32 && SENTINEL_EVENTS.has(String.fromCharCode(...name))
+
 /** Its bytes must never change. */
 export interface Publication {
   readonly kind: 'channel' | 'shard'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { KvErrorDetail } from '../../base/index.js'
-import { readableKey } from '../../ports/index.js'
+import { isSentinelEvent, readableKey } from '../../ports/index.js'
 import type { Topic } from '../../ports/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 
@@ -91,7 +91,7 @@ export class Principal {
    * the right for the keys that they may name.
    */
   topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
-    if (this.isAdmin) return undefined
+    if (this.isAdmin || (right === 'read' && isSentinelEvent({ kind, name }))) return undefined
     const text = Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
     const end = kind === 'pattern' ? text.search(/[*?[\\]/) : -1
     const isExact = end < 0

@@ -22,6 +22,12 @@ suite('rights for channels', ({ test }) => {
     }
   })
 
+  test("any token may subscribe to Sentinel's events, but not publish there", () => {
+    const app = token([], ['chat:*'])
+    expect.equal(allowed(app, 'read', 'pattern', '+switch-master [-+]sdown +*'), '+switch-master [-+]sdown')
+    expect.equal(allowed(app, 'write', 'channel', '+switch-master'), '')
+  })
+
   test('a pattern is allowed only if all that it can match is', () => {
     const patterns = 'news:* news:[ab]? one * news* news?* new[s]:* one* \\news:*'
     expect.equal(allowed(token(['news:*', 'one']), 'read', 'pattern', patterns), 'news:* news:[ab]? one')
