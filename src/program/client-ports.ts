@@ -134,6 +134,7 @@ export async function openClientPorts(
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)
+      redis.drain()
     },
     beginStop: () => {
       if (isDraining) idleMs = LAST_ANSWER_MS
@@ -159,13 +160,15 @@ function httpOptionsOf(
 
 /** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
 function redisOptionsOf(
-  { tuning, redisDatabase, hasAccessLog }: StartSettings,
+  { tuning, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,
   budgets: MemoryBudgets | undefined
 ): RedisOptions {
   const options = {
     ...redisOptionsDefault,
     database: redisDatabase,
+    clusterName,
+    clientAddress,
     hasAccessLog,
     connectionsMax: Math.floor((connectionsMax * 7) / 8),
     timeoutMs: tuning.timeoutMsDefault

@@ -127,6 +127,16 @@ export class Connection implements ReplyListener {
     this.#onData(unread)
   }
 
+  /** Later connections have higher ones. */
+  get id(): number {
+    return this.#session.id
+  }
+
+  /** Whether no command waits for its reply. */
+  get isIdle(): boolean {
+    return this.#replies.length === 0
+  }
+
   get isDrained(): boolean {
     return this.#unsentBytes === 0
   }

@@ -1,11 +1,22 @@
 import type { Surroundings } from '../metrics/index.js'
 import { TUNING } from '../../ports/index.js'
 import type { NodeApi } from '../../ports/index.js'
+import type { Address } from './sentinel/addresses.js'
 
 /** What the Redis port needs from its node. */
 export interface RedisNode extends Pick<
   NodeApi,
-  'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList' | 'pubsub'
+  | 'store'
+  | 'get'
+  | 'getNearby'
+  | 'write'
+  | 'status'
+  | 'measurements'
+  | 'accessList'
+  | 'pubsub'
+  | 'readiness'
+  | 'members'
+  | 'surveyMembers'
 > {
   /** The node's estimate of the cluster's time, in ms since 1970. */
   timeMs(): number
@@ -17,6 +28,10 @@ export interface RedisNode extends Pick<
 export interface RedisOptions {
   /** The database in which a connection begins (`network.redis_database`). */
   readonly database: number
+  /** One of the names in `SENTINEL MASTERS` (`cluster.name`). Empty for none. */
+  readonly clusterName: string
+  /** What `SENTINEL` names as this node's address, instead of the connection's own (`network.client_address`). */
+  readonly clientAddress: Address | undefined
   /**
    * Further connections get an error at their first command, and are closed, unless their client has few (`Budget`).
    * HTTP shares the node's limit.
@@ -50,6 +65,8 @@ export interface RedisOptions {
 
 export const redisOptionsDefault: RedisOptions = {
   database: 0,
+  clusterName: '',
+  clientAddress: undefined,
   connectionsMax: 3584,
   commandsMax: 5000,
   commandsBytesMax: 64 * 1024 * 1024,

@@ -9,6 +9,7 @@ import type { RedisNode, RedisOptions } from './options.js'
 import { Outboxes } from './pubsub/outbox.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
+import { Outlooks } from './sentinel/outlook.js'
 import type { Session } from './session.js'
 
 /** The version whose commands and replies these are. Clients choose by it what they send. */
@@ -46,9 +47,13 @@ export class ServerState {
   readonly replies: Budget
   readonly readAhead: ReadAheadBudget
   readonly outboxes: Outboxes
+  readonly outlooks: Outlooks
   readonly sessions = new Set<Session>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
+  isDraining = false
+  /** How often `SENTINEL` has named a member that this node cannot reach. */
+  guessCount = 0
   /** Since the start. */
   connectionCount = 0
   rejectedCount = 0
@@ -60,6 +65,7 @@ export class ServerState {
     this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
     this.options = options
+    this.outlooks = new Outlooks(node)
     this.hotKeys = new HotKeys(new Semaphore((heldBytes) => heldBytes < COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }

@@ -7,6 +7,7 @@ import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
 import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
+import { MOVE_CHECK_MS, Mover } from './sentinel/mover.js'
 import { ServerState } from './server-state.js'
 
 /** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
@@ -31,10 +32,12 @@ export class RedisServer implements OtherProtocol {
    * of clients that come and go.
    */
   readonly #connections = new Set<Connection>()
+  readonly #mover: Mover
   /** The refused clients that may still read their error. */
   #refusedCount = 0
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
+  #moveTimer: NodeJS.Timeout | undefined
   #stopped: Promise<void> | undefined
   #onEmpty: (() => void) | undefined
 
@@ -42,6 +45,7 @@ export class RedisServer implements OtherProtocol {
   constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
     this.#state = new ServerState(node, options, gate, log)
     this.#log = log
+    this.#mover = new Mover(this.#state, this.#connections, log)
   }
 
   get connectionCount(): number {
@@ -83,6 +87,7 @@ export class RedisServer implements OtherProtocol {
     this.#checkTimer ??= setInterval(() => {
       this.#closeStalled()
     }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
+    this.#moveTimer ??= setInterval(() => void this.#mover.check(), MOVE_CHECK_MS).unref()
   }
 
   plainRefusal(): string {
@@ -109,6 +114,12 @@ export class RedisServer implements OtherProtocol {
     return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
   }
 
+  /** To be called when the node has begun to drain: its clients move now, rather than at the next check. */
+  drain(): void {
+    this.#state.isDraining = true
+    void this.#mover.check()
+  }
+
   /**
    * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered
    * all commands that were read. After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send
@@ -117,6 +128,7 @@ export class RedisServer implements OtherProtocol {
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
       this.#listener?.close()
+      clearInterval(this.#moveTimer)
       if (this.#connections.size === 0) return resolve()
       const hurry = setTimeout(() => {
         for (const connection of this.#connections) connection.endAt('command')
@@ -152,7 +164,8 @@ export class RedisServer implements OtherProtocol {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
     clearInterval(this.#checkTimer)
-    this.#checkTimer = undefined
+    clearInterval(this.#moveTimer)
+    this.#checkTimer = this.#moveTimer = undefined
     this.#onEmpty?.()
   }
 

@@ -94,6 +94,12 @@ export class GatedNode implements RedisNode {
   readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
   readonly measurements: NodeApi['measurements'] = () => this.#driver.measurements()
   readonly status: NodeApi['status'] = () => this.#driver.status()
+  readiness: NodeApi['readiness'] = () => this.#driver.readiness()
+  members: NodeApi['members'] = () => this.#driver.members()
+  surveyMembers: NodeApi['surveyMembers'] = (answer) => {
+    this.#driver.surveyMembers(answer)
+    this.advance(1)
+  }
 
   readonly get: NodeApi['get'] = (key, options, answer) => {
     this.#call(

@@ -48,9 +48,9 @@ function defaultSections(
       maxmemory: 0,
       maxmemory_policy: 'noeviction'
     },
-    // ioredis waits while it reads this, and asks again.
+    // ioredis waits while it reads this, and asks again. A draining node still serves the clients that know no other.
     Persistence: {
-      ...(status?.ready === true ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }),
+      ...(status?.ready === true || server.isDraining ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }),
       aof_enabled: 1,
       aof_last_write_status: status?.storage.healthy === false ? 'err' : 'ok'
     },

@@ -17,8 +17,8 @@ const NAMES: Readonly<Record<string, string>> = {
   'digests of values; SET and DELEX compare the value itself with IFEQ or IFNE': 'digest',
   'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
   'users or passwords': 'acl',
-  'cluster mode or Sentinel, and needs none: connect to any node as to a single Redis':
-    'cluster sentinel readonly readwrite asking replicaof slaveof',
+  'cluster mode, and needs none: connect to any node as to a single Redis, or to a Sentinel':
+    'cluster readonly readwrite asking replicaof slaveof',
   'need for this: every write is on the disks of a majority before its reply': 'save bgsave bgrewriteaof wait',
   'such command; stop a node with a signal': 'shutdown'
 }

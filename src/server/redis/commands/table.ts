@@ -12,6 +12,7 @@ import { KEY_COMMANDS } from './keys.js'
 import { anyToken } from './needs.js'
 import { PUBSUB_COMMANDS } from './pubsub.js'
 import { SCRIPT_COMMANDS } from './scripts.js'
+import { SENTINEL_COMMANDS } from './sentinel.js'
 import { SERVER_COMMANDS } from './server.js'
 import { SET_COMMANDS } from './set.js'
 import { STRING_COMMANDS } from './strings.js'
@@ -59,6 +60,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   pubsub: PUBSUB_COMMANDS,
   scripting: SCRIPT_COMMANDS,
   connection: CONNECTION_COMMANDS,
+  sentinel: SENTINEL_COMMANDS,
   server: [...SERVER_COMMANDS, COMMAND]
 }
 

@@ -1,0 +1,118 @@
+/** The commands with which clients in Sentinel mode find a node (`../DESIGN.md`, "Sentinel"). */
+import type { MemberReport } from '../../../ports/index.js'
+import { attempt, CommandError } from '../errors.js'
+import { MapReply, NO_ARRAY } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { Addresses } from '../sentinel/addresses.js'
+import type { Address } from '../sentinel/addresses.js'
+import type { Outlook } from '../sentinel/outlook.js'
+import { shown, subcommands, word } from './arguments.js'
+import { exclusive, local } from './command.js'
+import type { Args, Command, Context, Exclusive } from './command.js'
+import { anyToken } from './needs.js'
+
+/** Clients need only a few, and some connect to all that they are told. */
+const SENTINEL_COUNT_MAX = 16
+/** The name in the examples of Redis and of most clients. */
+const USUAL_NAME = 'mymaster'
+const CHANGES = ['failover', 'monitor', 'remove', 'reset', 'set', 'config', 'flushconfig', 'simulate-failure']
+const NO_MASTER = 'ERR this node cannot reach its cluster, and knows no address of another node; ask another sentinel'
+
+interface NamedNode extends Address {
+  readonly peer: string
+}
+
+function answer(args: Args, context: Context, { self, ready, unseen, place }: Outlook): Reply {
+  const { session, server } = context
+  const addresses = new Addresses(session.caller.socket, self, server.options.clientAddress)
+  const reachable = (members: readonly MemberReport[]): NamedNode[] =>
+    members.flatMap((member) => {
+      const address = addresses.of(member)
+      return address === undefined ? [] : { ...address, peer: member.peer }
+    })
+  const own = { ...addresses.own, peer: self?.peer ?? '' }
+  const sentinels = reachable(ready).slice(0, SENTINEL_COUNT_MAX)
+  // Any of the unseen members may be dead, so a client that asks again is told another.
+  const guess = (nodes: NamedNode[]): NamedNode | undefined => nodes[server.guessCount++ % nodes.length]
+  const master = (): NamedNode | undefined =>
+    place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own
+  const describeMaster = (name: string, node: NamedNode): Reply =>
+    new MapReply({
+      ...fieldsOf(name, node, 'master'),
+      'role-reported': 'master',
+      'config-epoch': '0',
+      'num-slaves': '0',
+      'num-other-sentinels': String(sentinels.length),
+      quorum: '1'
+    })
+
+  // Without a master, each client gets the reply after which it asks its next sentinel.
+  return subcommands('sentinel', {
+    'get-master-addr-by-name': [
+      1,
+      1,
+      () => {
+        const node = master()
+        return node === undefined ? NO_ARRAY : [node.host, String(node.port)]
+      }
+    ],
+    master: [
+      1,
+      1,
+      ([name]) => {
+        const node = master()
+        if (node === undefined) throw new CommandError(NO_MASTER)
+        return describeMaster(shown(name), node)
+      }
+    ],
+    // redis-py looks for its name in this list, and sends it nowhere.
+    masters: [
+      0,
+      0,
+      () => {
+        const node = master()
+        const names = new Set([USUAL_NAME, server.options.clusterName, session.name].filter((name) => name !== ''))
+        return node === undefined ? [] : [...names].map((name) => describeMaster(name, node))
+      }
+    ],
+    sentinels: [1, 1, () => sentinels.map((node) => new MapReply(fieldsOf(node.peer, node, 'sentinel')))],
+    replicas: [1, 1, () => []],
+    slaves: [1, 1, () => []]
+  })(args, context)
+}
+
+const fieldsOf = (name: string, { host, port, peer }: NamedNode, flags: string): Record<string, string> => ({
+  name,
+  ip: host,
+  port: String(port),
+  runid: peer,
+  flags
+})
+
+function sentinel(args: Args, command: Exclusive): void {
+  const { server, session } = command
+  if (CHANGES.includes(word(args[0])))
+    throw new CommandError(
+      `ERR GoKeyDB has no SENTINEL ${word(args[0]).toUpperCase()}: every node serves every key under any master name. To move a node's clients, stop it`
+    )
+  server.gate.limits.shared.ask(
+    session.slot,
+    'SENTINEL',
+    () => server.outlooks.quick(),
+    (outlook) => {
+      command.done(attempt(() => answer(args, command, outlook())))
+    }
+  )
+}
+
+export const SENTINEL_COMMANDS: readonly Command[] = [
+  exclusive(
+    'SENTINEL GET-MASTER-ADDR-BY-NAME name|MASTER name|MASTERS|SENTINELS name|REPLICAS name|SLAVES name',
+    -2,
+    'Names the node that a client should use, and the other ready nodes',
+    anyToken,
+    false,
+    sentinel
+  ),
+  local('ROLE', 1, 'Answers as a master without replicas: every node takes writes', anyToken, () => ['master', 0, []])
+]

@@ -1,0 +1,62 @@
+/** The addresses of nodes, as one client can reach them. */
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { isLoopbackMultiaddr } from '../../../base/index.js'
+import type { Multiaddr } from '../../../base/index.js'
+import { isLoopbackHost } from '../../../net/sockets/index.js'
+import type { MemberReport } from '../../../ports/index.js'
+
+export interface Address {
+  /** A name, or an IP address without brackets. */
+  readonly host: string
+  readonly port: number
+}
+
+/** What a member has announced. Undefined if it has no port for clients. */
+function announced({ http }: MemberReport): (Address & { readonly hasTls: boolean }) | undefined {
+  const [, secure, bracketed, plain, port] = /^http(s?):\/\/(?:\[(.+)]|([^:]+)):(\d+)$/.exec(http) ?? []
+  const host = bracketed ?? plain
+  return host === undefined ? undefined : { host, port: Number(port), hasTls: secure === 's' }
+}
+
+/** Whether all addresses of `other` outside its machine are also those of `self`. */
+function sharesMachine(self: MemberReport, other: MemberReport): boolean {
+  const hostOf = (multiaddr: string): string | undefined => multiaddr.split('/')[2]
+  const own = new Set(self.multiaddrs.map(hostOf))
+  return other.multiaddrs.every((each) => isLoopbackMultiaddr(each as Multiaddr) || own.has(hostOf(each)))
+}
+
+export class Addresses {
+  /** This node. */
+  readonly own: Address
+  readonly #self: MemberReport | undefined
+  readonly #hasTls: boolean
+  readonly #isGiven: boolean
+
+  /** @param given `network.client_address` */
+  constructor(socket: Socket, self: MemberReport | undefined, given: Address | undefined) {
+    this.#self = self
+    this.#hasTls = socket instanceof TLSSocket
+    this.#isGiven = given !== undefined
+    // A port at `::` shows IPv4 addresses in the form of IPv6. A link-local address has the name of our interface.
+    const ip = (socket.localAddress ?? '').replace(/^::ffff:(?=\d+\.)|%.*/g, '')
+    // The client checks the certificate against the host that it is told.
+    const isUncertified = socket instanceof TLSSocket && ip !== '' && !isInCertificate(socket, ip)
+    const host = isUncertified && self !== undefined ? announced(self)?.host : undefined
+    const isUsable = host !== undefined && (isLoopbackHost(ip) || !isLoopbackHost(host))
+    this.own = given ?? { host: isUsable ? host : ip, port: socket.localPort ?? 0 }
+  }
+
+  /** Undefined if the client could not use the address, or would reach something else there. */
+  of(other: MemberReport): Address | undefined {
+    const address = announced(other)
+    if (address === undefined || this.#self === undefined) return undefined
+    const isLoopback = isLoopbackHost(address.host)
+    if (this.#hasTls ? !address.hasTls : address.hasTls && !isLoopback) return undefined
+    if (!isLoopback) return address
+    return isLoopbackHost(this.own.host) && (this.#isGiven || sharesMachine(this.#self, other)) ? address : undefined
+  }
+}
+
+const isInCertificate = (socket: TLSSocket, ip: string): boolean =>
+  socket.getX509Certificate()?.checkIP(ip) !== undefined

@@ -1,0 +1,63 @@
+import type { Logger } from '../../../base/index.js'
+import type { Connection } from '../connection.js'
+import type { ServerState } from '../server-state.js'
+
+/** How often a node with Redis connections checks whether it should keep them, in ms. */
+export const MOVE_CHECK_MS = 1000
+/** For this many ms, a connection is only closed at the end of a pipeline. */
+const PIPELINE_MS = 500
+
+/**
+ * Closes the connections of a node that no longer serves, if their clients have a better place to go. Each command that
+ * was read gets its reply first. A client that comes back knows no other node, and may stay.
+ */
+export class Mover {
+  readonly #server: ServerState
+  readonly #connections: ReadonlySet<Connection>
+  readonly #log: Logger
+  /** Clients that wait for a node to become ready are left alone. */
+  #wasReady = false
+  #isAsking = false
+  /** How many checks in a row have found a better place. When a quorum returns, one node is ready before the others. */
+  #elsewhereCount = 0
+  /** The connections up to `lastId` are being closed. */
+  #move: { readonly lastId: number; readonly sinceMs: number } | undefined
+
+  constructor(server: ServerState, connections: ReadonlySet<Connection>, log: Logger) {
+    this.#server = server
+    this.#connections = connections
+    this.#log = log
+  }
+
+  async check(): Promise<void> {
+    const { node, options, outlooks, isDraining } = this.#server
+    if (node.readiness().ready) {
+      this.#wasReady = true
+      if (!node.members().some(({ self, leaving }) => self && leaving)) {
+        this.#move = undefined
+        this.#elsewhereCount = 0
+        return
+      }
+    }
+    if (!(this.#wasReady || isDraining) || this.#isAsking || this.#remaining().length === 0) return
+    this.#isAsking = true
+    const { place } = await outlooks.surveyed()
+    this.#isAsking = false
+    this.#elsewhereCount = place === 'here' ? 0 : this.#elsewhereCount + 1
+    if (this.#elsewhereCount < (isDraining ? 1 : 2)) return
+    if (this.#move === undefined) {
+      this.#move = { lastId: this.#server.connectionCount, sinceMs: performance.now() }
+      this.#log.info('closing the connections of redis clients, so that they move to other nodes', {
+        count: this.#connections.size
+      })
+    }
+    // Unseen members may be switched off. Commands then do best to wait here, until they begin to time out.
+    const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
+    for (const connection of this.#remaining())
+      if (overdueMs >= 0 || connection.isIdle) connection.endAt(overdueMs < PIPELINE_MS ? 'pause' : 'command')
+  }
+
+  #remaining(): Connection[] {
+    return [...this.#connections].filter(({ id }) => id <= (this.#move?.lastId ?? Infinity))
+  }
+}

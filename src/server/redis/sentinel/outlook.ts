@@ -1,0 +1,101 @@
+/** Where the clients of this node belong (`../DESIGN.md`, "Sentinel"). */
+import type { MemberReport, SurveyedMember } from '../../../ports/index.js'
+import type { RedisNode } from '../options.js'
+
+/** A survey of the members is repeated if it is older than this many ms. */
+const FRESH_MS = 1000
+/** While a slow survey is under way, the one before it is used up to this age, in ms. */
+const USABLE_MS = 5000
+/**
+ * Clients wait for a survey for this many ms from its start. It takes a second if a member has just failed, which is
+ * when they ask, and they may give a sentinel no more than that.
+ */
+const SURVEY_WAIT_MS = 200
+
+export interface Outlook {
+  /** Undefined while the node is starting. */
+  readonly self: MemberReport | undefined
+  /** The other members that are ready and not leaving, by name. */
+  readonly ready: readonly MemberReport[]
+  /** The members that do not answer this node, but may be running. */
+  readonly unseen: readonly MemberReport[]
+  /**
+   * `here` also if this node cannot serve, and no other one can either. `unseen` if it is cut off from most members, or
+   * has no cluster.
+   */
+  readonly place: 'here' | 'ready' | 'unseen'
+}
+
+/** @param surveyed undefined if no recent survey has ended. Connected members then count as ready */
+export function outlookOf(
+  isReady: boolean,
+  members: readonly MemberReport[],
+  surveyed: readonly SurveyedMember[] | undefined
+): Outlook {
+  const self = members.find((member) => member.self)
+  const said = new Map(surveyed?.map(({ peer, ready }) => [peer, ready]))
+  const [ready, unseen]: [MemberReport[], MemberReport[]] = [[], []]
+  let seenCount = self?.memberId === undefined ? 0 : 1
+  for (const member of members) {
+    if (member.self || member.memberId === undefined || member.revoked) continue
+    if (member.health === 'left' || member.isDown === true) continue
+    const presumed = member.reached === false ? undefined : true
+    const answer = member.health !== 'alive' ? undefined : surveyed === undefined ? presumed : said.get(member.peer)
+    if (answer === undefined) unseen.push(member)
+    else seenCount++
+    if (answer === true && !member.leaving) ready.push(member)
+  }
+  const isCutOff = unseen.length > seenCount || self?.replicas === undefined
+  const isServing = isReady && self?.leaving !== true
+  return { self, ready, unseen, place: isServing ? 'here' : ready.length > 0 ? 'ready' : isCutOff ? 'unseen' : 'here' }
+}
+
+interface Survey {
+  readonly ended: Promise<void>
+  /** Resolves after `SURVEY_WAIT_MS` at the latest. */
+  readonly waited: Promise<void>
+}
+
+/** Asks the other members whether they are ready: only on demand, and at most once a second. */
+export class Outlooks {
+  readonly #node: RedisNode
+  #last: { readonly members: readonly SurveyedMember[]; readonly atMs: number } | undefined
+  #survey: Survey | undefined
+
+  constructor(node: RedisNode) {
+    this.#node = node
+  }
+
+  /** For a client's question. */
+  async quick(): Promise<Outlook> {
+    await this.#refresh()?.waited
+    return this.#outlook()
+  }
+
+  /** Takes up to a second. */
+  async surveyed(): Promise<Outlook> {
+    await this.#refresh()?.ended
+    return this.#outlook()
+  }
+
+  get #ageMs(): number {
+    return performance.now() - (this.#last?.atMs ?? -Infinity)
+  }
+
+  #outlook(): Outlook {
+    const node = this.#node
+    return outlookOf(node.readiness().ready, node.members(), this.#ageMs < USABLE_MS ? this.#last?.members : undefined)
+  }
+
+  #refresh(): Survey | undefined {
+    if (this.#survey !== undefined || this.#ageMs < FRESH_MS) return this.#survey
+    const ended = new Promise<readonly SurveyedMember[]>((resolve) => {
+      this.#node.surveyMembers(resolve)
+    }).then((members) => {
+      this.#last = { members, atMs: performance.now() }
+      this.#survey = undefined
+    })
+    const late = new Promise<void>((resolve) => setTimeout(resolve, SURVEY_WAIT_MS).unref())
+    return (this.#survey = { ended, waited: Promise.race([ended, late]) })
+  }
+}

@@ -1,0 +1,166 @@
+import type { Socket } from 'node:net'
+import type { MemberReport, SurveyedMember } from '../../../src/ports/index.js'
+import { Addresses } from '../../../src/server/redis/sentinel/addresses.js'
+import { outlookOf } from '../../../src/server/redis/sentinel/outlook.js'
+import { expect, suite } from '../../harness.js'
+import { until } from '../../waiting.js'
+import { converse, withRedis } from './fixture.js'
+import type { GatedNode } from './gated-node.js'
+
+/** `a` is the node that is asked. Only the fields that matter here. */
+const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMember =>
+  ({
+    name,
+    peer: `peer-${name}`,
+    self: name === 'a',
+    memberId: 1,
+    health: 'alive',
+    reached: true,
+    replicas: 4,
+    ready: true,
+    multiaddrs: [],
+    http: `http://${name}.example:8080`,
+    ...fields
+  }) as SurveyedMember
+
+const SILENT = { health: 'dead', ready: undefined } as const
+const KILLED = { ...SILENT, isDown: true } as const
+
+function pretend(node: GatedNode, isReady: boolean, ...others: SurveyedMember[]): void {
+  const members = [member('a'), ...others]
+  node.readiness = () => ({ ready: isReady, checks: [], behindCount: 0 })
+  node.members = () => members
+  node.surveyMembers = (answer) => answer(members)
+}
+
+suite('where the clients of a node belong', ({ test }) => {
+  const cases: Array<[string, isReady: boolean, b: Partial<SurveyedMember>, c: Partial<SurveyedMember>, string]> = [
+    ['it is ready', true, {}, { ready: false }, 'here b'],
+    ['it is ready during a failover', true, KILLED, {}, 'here c'],
+    ['only others are ready', false, { leaving: true }, {}, 'ready c'],
+    ['no node is ready', false, { ready: false }, SILENT, 'here '],
+    ['the others were killed or stopped', false, KILLED, { health: 'left' }, 'here '],
+    ['the one silent member has no quorum', false, KILLED, SILENT, 'here '],
+    ['it is cut off', false, SILENT, { ready: undefined }, 'unseen ']
+  ]
+  for (const [when, isReady, b, c, expected] of cases)
+    test(`if ${when}`, () => {
+      const members = [member('a'), member('b', b), member('c', c)]
+      const { place, ready } = outlookOf(isReady, members, members)
+      expect.is(`${place} ${ready.map(({ name }) => name).join()}`, expected)
+    })
+
+  test('if it leaves, and the survey is late', () => {
+    const members = [member('a', { leaving: true }), member('b', { reached: false }), member('c')]
+    expect.equal(outlookOf(true, members, undefined).ready, [members[2]])
+    expect.is(outlookOf(true, members, undefined).place, 'ready')
+  })
+})
+
+suite('the addresses that a client is told', ({ test }) => {
+  const self = member('a', { multiaddrs: ['/ip4/127.0.0.1/tcp/9080', '/ip4/10.0.0.1/tcp/9080'] })
+  const at = (localAddress: string, given?: { host: string; port: number }): Addresses =>
+    new Addresses({ localAddress, localPort: 6379 } as Socket, self, given)
+  const other = (http: string, ip = '127.0.0.1'): MemberReport =>
+    member('b', { http, multiaddrs: [`/ip4/${ip}/tcp/1`] })
+
+  test('are those of its connection for the node itself', () => {
+    expect.equal(at('::ffff:10.0.0.1').own, { host: '10.0.0.1', port: 6379 })
+    expect.is(at('fe80::1%eth0').own.host, 'fe80::1')
+    expect.equal(at('172.17.0.2', { host: 'db', port: 1 }).own, { host: 'db', port: 1 })
+  })
+
+  test('leave out what it cannot reach', () => {
+    const local = 'http://127.0.0.1:8081'
+    expect.is(at('10.0.0.1').of(other('http://[fd00::2]:8080'))?.host, 'fd00::2')
+    expect.is(at('127.0.0.1').of(other(local, '10.0.0.1'))?.port, 8081)
+    expect.is(at('172.17.0.2', { host: 'localhost', port: 1 }).of(other(local, '172.17.0.3'))?.port, 8081)
+    expect.is(at('10.0.0.1').of(other(local)), undefined)
+    expect.is(at('127.0.0.1').of(other(local, '10.0.0.2')), undefined)
+    expect.is(at('127.0.0.1').of(other('https://10.0.0.2:8080')), undefined)
+    expect.is(at('127.0.0.1').of(other('')), undefined)
+  })
+})
+
+suite('SENTINEL', ({ test }) => {
+  const ADDRESS = 'SENTINEL GET-MASTER-ADDR-BY-NAME any'
+
+  test('names the node itself under any name, and the other ready nodes', () =>
+    withRedis({ clusterName: 'shop' }, async ({ connect, node, ownPort }) => {
+      pretend(node, true, member('b'), member('c', { ready: false }))
+      await converse(connect(ownPort), [
+        [ADDRESS, `["127.0.0.1", "${ownPort}"]`],
+        ['SENTINEL MASTER x', /^\["name", "x", "ip", "127.0.0.1", .*"flags", "master", .*"num-other-sentinels", "1"/],
+        ['SENTINEL REPLICAS x', '[]'],
+        ['ROLE', '["master", 0, []]'],
+        ['HELLO 3 SETNAME mine', /^{/],
+        ['SENTINEL MASTERS', /^\[{"name", "mymaster", [^{]*{"name", "shop", [^{]*{"name", "mine", [^{]*$/],
+        [
+          'SENTINEL SENTINELS x',
+          '[{"name", "peer-b", "ip", "b.example", "port", "8080", "runid", "peer-b", "flags", "sentinel"}]'
+        ],
+        ['SENTINEL FAILOVER x', /^-ERR GoKeyDB has no SENTINEL FAILOVER/],
+        ['SENTINEL MYID', /^-ERR unknown subcommand/],
+        ['SENTINEL MASTER', /^-ERR wrong number of arguments/]
+      ])
+    }))
+
+  test('of a draining node names another, and closes each connection once, after its replies', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      const [busy, idle] = [connect(), connect()]
+      await idle.ask('PING')
+      node.hold()
+      busy.send('INCR n')
+      const held = await node.nextHeld()
+      pretend(node, false, member('b'))
+      redis.drain()
+      await until('the idle connection is closed', () => idle.socket.readableEnded)
+      const later = connect()
+      await converse(later, [
+        [ADDRESS, '["b.example", "8080"]'],
+        ['INFO persistence', /loading:0/]
+      ])
+      redis.drain()
+      held.pass()
+      expect.is(await busy.reply(), '1')
+      await until('the busy connection is closed', () => busy.socket.readableEnded)
+      expect.is(await later.ask('PING'), '+PONG')
+    }))
+
+  test('of a node with nowhere better to go names itself, and keeps its connections', () =>
+    withRedis({}, async ({ connect, node, redis, port }) => {
+      const client = connect()
+      await client.ask('PING')
+      pretend(node, false, member('b', KILLED), member('c', KILLED))
+      redis.drain()
+      await converse(client, [
+        [ADDRESS, `["127.0.0.1", "${port}"]`],
+        ['PING', '+PONG']
+      ])
+    }))
+
+  test('of a node that is cut off names the others in turn, and lets waiting commands go on', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      const [busy, idle] = [connect(), connect()]
+      pretend(node, false, member('b', SILENT), member('c', SILENT))
+      await converse(idle, [
+        [ADDRESS, '["b.example", "8080"]'],
+        [ADDRESS, '["c.example", "8080"]']
+      ])
+      node.hold()
+      busy.send('INCR n')
+      await node.nextHeld().then((call) => node.held.push(call))
+      redis.drain()
+      await until('the idle connection is closed', () => idle.socket.readableEnded)
+      busy.send('INCR n')
+      node.release()
+      expect.equal([await busy.reply(), await busy.reply()], ['1', '2'])
+
+      pretend(node, false, member('b', { ...SILENT, http: '' }), member('c', { ...SILENT, http: '' }))
+      await converse(connect(), [
+        [ADDRESS, 'nil[]'],
+        ['SENTINEL MASTERS', '[]'],
+        ['SENTINEL MASTER x', /ask another sentinel/]
+      ])
+    }))
+})
