@@ -132,6 +132,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   proxies: row('rest', 30, acceptance('proxies/main'), 'restarts behind real proxies'),
   clients: row('rest', 30, acceptance('proxies/clients-main'), 'real HTTP clients, directly and through proxies'),
+  sentinel: row(
+    'rest',
+    10,
+    acceptance('redis/sentinel'),
+    'Redis clients in Sentinel mode outlive their node (needs micromamba)'
+  ),
   'against-redis': row(
     'rest',
     15,

@@ -12,10 +12,12 @@ const CHECK_EVERY_MS = 200
 export class Cluster {
   readonly urls: readonly string[]
   readonly #config: string
+  readonly #flags: readonly string[]
   readonly #nodes: NodeProcess[]
 
-  private constructor(config: string, urls: readonly string[]) {
+  private constructor(config: string, urls: readonly string[], flags: readonly string[]) {
     this.#config = config
+    this.#flags = flags
     this.urls = urls
     this.#nodes = urls.map((_, index) => this.#spawn(index))
   }
@@ -23,8 +25,14 @@ export class Cluster {
   /**
    * Returns when the cluster takes transactions, and may lose a node.
    * @param masterIndex the node that is the preferred master of all partitions
+   * @param flags further flags for every node
    */
-  static async start(nodeCount: number, partitions: number, masterIndex = 0): Promise<Cluster> {
+  static async start(
+    nodeCount: number,
+    partitions: number,
+    masterIndex = 0,
+    flags: readonly string[] = []
+  ): Promise<Cluster> {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
@@ -42,7 +50,8 @@ export class Cluster {
     )
     const cluster = new Cluster(
       config,
-      names.map((name) => `http://127.0.0.1:${port + inFile.indexOf(name)}`)
+      names.map((name) => `http://127.0.0.1:${port + inFile.indexOf(name)}`),
+      flags
     )
     await Promise.all(cluster.#nodes.map((node) => node.ready()))
     const client = cluster.client()
@@ -121,7 +130,15 @@ export class Cluster {
     await this.#nodes[index]?.kill()
   }
 
-  /** Starts a killed node again, and waits until it is ready. */
+  /** Stops a node as a process manager does, and waits until it has ended. */
+  async terminate(index: number): Promise<void> {
+    const node = this.#nodes[index] as NodeProcess
+    node.signal('SIGTERM')
+    const { code } = await node.exited
+    if (code !== 0) throw new Error(`a stopped node ended with ${code}: ${node.err.slice(-3000)}`)
+  }
+
+  /** Starts a killed or stopped node again, and waits until it is ready. */
   async revive(index: number): Promise<void> {
     const node = (this.#nodes[index] = this.#spawn(index))
     await node.ready()
@@ -136,7 +153,7 @@ export class Cluster {
   }
 
   #spawn(index: number): NodeProcess {
-    return new NodeProcess([`-config=${this.#config}`, `-node=node${index + 1}`, '--log-level=warn'])
+    return new NodeProcess([`-config=${this.#config}`, `-node=node${index + 1}`, '--log-level=warn', ...this.#flags])
   }
 }
 

@@ -1,0 +1,208 @@
+/**
+ * `npm run suite -- sentinel`: the three clients of docs/how-to/redis-failover.md count side by side while their node
+ * is restarted, killed and frozen. They have a token for their own keys only. The last line is `N passed, N failed`.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../../harness.js'
+import { eventually, MAIN } from '../../process/processes.js'
+import { cacheOf } from '../fetched.js'
+import { Cluster } from '../store/cluster.js'
+import { packagesFolder } from './packages.js'
+import { Program, run } from './programs.js'
+
+const REDIS_PY = 'redis-py=7.4.0'
+/** After each fault, every client must count this often. */
+const STEP_COUNT = 20
+const PAUSE_MS_MAX = 30_000
+
+/** Each prints its node, and then a line for each `INCR`: the time in ms, and the count or `failed`. */
+const JS_LOOP = `
+console.log(/gokeydb_node:(\\w+)/.exec(await redis.info('server'))[1])
+for (;;) {
+  const count = await redis.incr(process.env.KEY).catch((error) => (console.error(error), 'failed'))
+  console.log(Math.round(performance.now()), String(count))
+  await new Promise((resolve) => setTimeout(resolve, 20))
+}`
+const PYTHON_LOOP = `
+import sys, time
+print(redis.info("server")["gokeydb_node"], flush=True)
+while True:
+    try:
+        count = redis.incr(os.environ["KEY"])
+    except Exception as error:
+        print(repr(error), file=sys.stderr)
+        count = "failed"
+    print(round(time.monotonic() * 1000), count, flush=True)
+    time.sleep(0.02)`
+
+interface Client {
+  readonly name: string
+  readonly program: string
+  readonly file: string
+}
+
+async function python(): Promise<string> {
+  const folder = cacheOf('redis-py')
+  const program = join(folder, 'bin/python')
+  if (!existsSync(program)) await run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', REDIS_PY])
+  return program
+}
+
+/** The guide's example under a heading, with the addresses of the cluster. Nothing else in it is changed. */
+async function clientOf(name: string, program: string, { urls }: Cluster): Promise<Client> {
+  const guide = readFileSync('docs/how-to/redis-failover.md', 'utf8')
+  const [, language, example = ''] = new RegExp(`^## ${name}\n+\`\`\`(\\w+)\n(.*?)^\`\`\`$`, 'ms').exec(guide) ?? []
+  const code = example.replace(
+    /10\.0\.0\.(\d)(\D+)8080/g,
+    (_, number: string, between: string) => `127.0.0.1${between}${new URL(urls[Number(number) - 1] ?? '').port}`
+  )
+  const file = join(await packagesFolder(), `count-with-${name}.${language === 'js' ? 'mjs' : 'py'}`)
+  writeFileSync(file, code + (language === 'js' ? JS_LOOP : PYTHON_LOOP))
+  return { name, program, file }
+}
+
+/** A client that counts one key up, one command at a time. */
+class Counter {
+  readonly name: string
+  readonly key: string
+  readonly program: Program
+
+  constructor({ name, program, file }: Client, key: string, token: string) {
+    this.name = name
+    this.key = key
+    this.program = new Program(program, [file], { environment: { KEY: key, GOKEYDB_TOKEN: token } })
+  }
+
+  get acknowledged(): Array<{ readonly atMs: number; readonly count: number }> {
+    return [...this.program.out.matchAll(/^(\d+) (\d+)\n/gm)].map(([, ms, count]) => ({
+      atMs: Number(ms),
+      count: Number(count)
+    }))
+  }
+
+  async goesOn(): Promise<void> {
+    const goal = this.acknowledged.length + STEP_COUNT
+    await eventually(`${this.name} counts on`, () => this.acknowledged.length >= goal, PAUSE_MS_MAX, 100)
+  }
+
+  /** @param stored the key's value, read after the client has ended */
+  verdict(stored: number, twiceCountMax: number): string {
+    const { acknowledged, name } = this
+    let [last, pauseMs] = [{ atMs: acknowledged[0]?.atMs ?? 0, count: 0 }, 0]
+    for (const next of acknowledged) {
+      expect.ok(next.count > last.count, `${name} got ${next.count} after ${last.count}`)
+      pauseMs = Math.max(pauseMs, next.atMs - last.atMs)
+      last = next
+    }
+    expect.ok(stored >= last.count, `${name} got ${last.count}, but ${stored} is stored`)
+    expect.not.match(this.program.out, 'failed', `a command of ${name} has failed`)
+    const twiceCount = last.count - acknowledged.length
+    expect.ok(twiceCount <= twiceCountMax, `${twiceCount} commands of ${name} counted twice`)
+    return `${name}: longest pause ${pauseMs} ms; ${acknowledged.length} acknowledged, 0 lost, ${twiceCount} counted twice`
+  }
+}
+
+interface Scenario {
+  readonly claim: string
+  /** How many commands a client may send again after they took effect. */
+  readonly twiceCountMax: number
+  /** All clients are at node1 when this begins. */
+  run(cluster: Cluster, allGoOn: () => Promise<unknown>): Promise<void>
+}
+
+async function bringBack(cluster: Cluster, index: number): Promise<void> {
+  await cluster.revive(index)
+  await eventually(
+    'the node has caught up',
+    async () => (await fetch(`${cluster.urls[index]}/readyz?caught-up`)).ok,
+    60_000,
+    100
+  )
+}
+
+const SCENARIOS: readonly Scenario[] = [
+  {
+    claim: 'a rolling restart',
+    twiceCountMax: 0,
+    async run(cluster, allGoOn) {
+      for (const index of cluster.urls.keys()) {
+        await cluster.terminate(index)
+        await allGoOn()
+        await bringBack(cluster, index)
+      }
+    }
+  },
+  {
+    claim: 'kill -9 of their node',
+    twiceCountMax: 1,
+    async run(cluster, allGoOn) {
+      await cluster.kill(0)
+      await allGoOn()
+      await bringBack(cluster, 0)
+    }
+  },
+  {
+    claim: 'SIGSTOP of their node',
+    twiceCountMax: 1,
+    async run(cluster, allGoOn) {
+      const pid = cluster.pids[0] as number
+      process.kill(pid, 'SIGSTOP')
+      await allGoOn().finally(() => process.kill(pid, 'SIGCONT'))
+    }
+  }
+]
+
+const gokeydb = async (url: string | undefined, ...words: string[]): Promise<string> =>
+  (await run(process.execPath, [MAIN, ...words, `--url=${url}`])).out.trim()
+
+async function passes(
+  scenario: Scenario,
+  cluster: Cluster,
+  clients: readonly Client[],
+  token: string
+): Promise<boolean> {
+  const startMs = performance.now()
+  const counters = clients.map(
+    (client) => new Counter(client, `count:${SCENARIOS.indexOf(scenario)}:${client.name}`, token)
+  )
+  const allGoOn = (): Promise<unknown> => Promise.all(counters.map((counter) => counter.goesOn()))
+  const stopAll = (): Promise<unknown> => Promise.all(counters.map(({ program }) => program.stop()))
+  try {
+    await allGoOn()
+    for (const { program } of counters) expect.match(program.out, /^node1\n/)
+    await scenario.run(cluster, allGoOn)
+    await allGoOn()
+    await stopAll()
+    const verdicts: string[] = []
+    for (const counter of counters) {
+      const stored = await fetch(`${cluster.urls[1]}/v1/kv/${counter.key}`)
+      verdicts.push(counter.verdict(Number(await stored.text()), scenario.twiceCountMax))
+    }
+    const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
+    console.log([`ok      clients count through ${scenario.claim}  (${seconds} s)`, ...verdicts].join('\n        '))
+    return true
+  } catch (error) {
+    await stopAll()
+    console.log(`FAILED  clients count through ${scenario.claim}: ${(error as Error).stack}`)
+    for (const { name, program } of counters)
+      console.log(`${name}:\n${program.output.replace(/(^\d+ \d+\n)+/gm, '$1').slice(-2000)}`)
+    console.log(cluster.describe())
+    return false
+  }
+}
+
+const [pythonProgram] = await Promise.all([python(), packagesFolder()])
+// node1 is also the master of all partitions, so each fault includes a failover.
+const cluster = await Cluster.start(3, 4, 0, ['--drain=1s'])
+const token = await gokeydb(cluster.urls[0], 'token', 'create', 'counters', '--write', 'count:*')
+const clients = await Promise.all([
+  clientOf('ioredis', process.execPath, cluster),
+  clientOf('node-redis', process.execPath, cluster),
+  clientOf('redis-py', pythonProgram, cluster)
+])
+let failedCount = 0
+for (const scenario of SCENARIOS) if (!(await passes(scenario, cluster, clients, token))) failedCount++
+await cluster.stop()
+console.log(`${SCENARIOS.length - failedCount} passed, ${failedCount} failed`)
+process.exit(failedCount === 0 ? 0 : 1)
