@@ -7,6 +7,7 @@ export { revokedEpochOf } from './frames.js'
 export * from './kv/index.js'
 export * from './limits.js'
 export * from './membership/index.js'
+export * from './pubsub/index.js'
 export * from './replication/index.js'
 export * from './snapshot/index.js'
 // The cluster's protocol has the same three values, under other numbers.

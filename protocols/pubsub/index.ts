@@ -1,1 +1,3 @@
+export * from './codec.js'
 export * from './limits.js'
+export type { LinkItem, PubSubFrame } from './types.generated.js'

@@ -34,7 +34,8 @@ export class ChannelQueue<Item extends Queued> {
     replication: { count: 0, bytes: 0 },
     urgent: { count: 0, bytes: 0 },
     kv: { count: 0, bytes: 0 },
-    values: { count: 0, bytes: 0 }
+    values: { count: 0, bytes: 0 },
+    pubsub: { count: 0, bytes: 0 }
   }
 
   #items: Item[] = []

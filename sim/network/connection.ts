@@ -32,7 +32,8 @@ export class Peer {
     replication: 0,
     urgent: 0,
     kv: 0,
-    values: 0
+    values: 0,
+    pubsub: 0
   }
   /** See `Transport.arrivedValueBytes`. Bytes are counted when they have been transmitted, without the link's delay. */
   valueBytes = 0

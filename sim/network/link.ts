@@ -287,9 +287,9 @@ function checked(options: LinkOptions): LinkOptions {
 }
 
 /**
- * Whether frames of a channel may be duplicated and reordered. This is allowed only for Raft and SWIM, which must work
- * on such a network. Client requests and handshakes rely on the transport's streams. These streams never repeat or
- * reorder anything, because libp2p's encryption (noise) numbers every message.
+ * Whether frames of a channel may be duplicated and reordered. This is allowed only for Raft, SWIM and
+ * publish/subscribe, which must work on such a network. Client requests and handshakes rely on the transport's streams.
+ * These streams never repeat or reorder anything, because libp2p's encryption (noise) numbers every message.
  */
 const isRepeatable = (channel: ChannelName | undefined): boolean =>
-  channel === 'replication' || channel === 'urgent' || channel === 'membership'
+  channel === 'replication' || channel === 'urgent' || channel === 'membership' || channel === 'pubsub'

@@ -6,6 +6,8 @@ import { decodeKvFrame } from '../../protocols/kv/index.js'
 import type { KvMessage, LoggedWrite, WatchMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
+import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
+import type { LinkItem, PubSubFrame } from '../../protocols/pubsub/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 
@@ -37,6 +39,8 @@ function describeMessages(channel: ChannelName, payload: Uint8Array): string[] {
       return decodeKvFrame(payload).map(describeKv)
     case 'membership':
       return decodeMembershipFrame(payload).map(describeMembership)
+    case 'pubsub':
+      return describePubSub(decodePubSubFrame(payload))
     case 'cluster':
       return decodeClusterFrame(payload).map(describeCluster)
     default:
@@ -87,6 +91,23 @@ function describeNodeHeartbeat({ round, echo, woken }: NodeHeartbeat): string {
 function keyText(key: Uint8Array): string {
   const text = Buffer.from(key).toString('utf8')
   return JSON.stringify(text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text)
+}
+
+function describePubSub(frame: PubSubFrame): string[] {
+  const { session, peerSession, receivedCount, sentCount, round, lostRound, to, from, items } = frame
+  const end = (number: number): string => `${Math.floor(number / 2 ** 32)}.${number % 2 ** 32}`
+  const route = to === undefined ? (from === undefined ? '' : ` from ${from}`) : ` for ${to}`
+  return [
+    `link ${end(session)} to ${end(peerSession)}${route} after ${sentCount} round ${round} received ${receivedCount}${lostRound === 0 ? '' : ` lost in round ${lostRound}`}`,
+    ...items.map(describeLinkItem)
+  ]
+}
+
+function describeLinkItem(item: LinkItem): string {
+  if (item.kind === 'table-end') return item.kind
+  if (item.kind === 'guest') return `guest ${item.peer} ${item.isConnected ? 'connected' : 'gone'}`
+  if (item.kind === 'topic') return `${item.space} ${keyText(item.name)} has ${item.subscriberCount}`
+  return `publish to ${item.kind} ${keyText(item.channel)} ${keyText(item.payload)}`
 }
 
 function describeWrite(write: LoggedWrite): string {

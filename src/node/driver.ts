@@ -90,6 +90,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.commit.flush(nowMs)
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
+    this.parts.pubsub.endTurn(nowMs)
     this.parts.outbox.flush()
     this.parts.overlay.releaseMore()
     this.parts.watches.endTurn(nowMs)
@@ -126,7 +127,7 @@ export class NodeDriver extends LocalApi implements Turn {
       this.parts.gateway.nextDeadlineMs,
       this.parts.commit.nextDeadlineMs,
       this.parts.watches.nextDeadlineMs,
-      this.parts.pubsub.notifications.nextDeadlineMs
+      this.parts.pubsub.nextDeadlineMs
     )
   }
 
@@ -183,6 +184,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.peerManager.dialFailed(toPeerId(input.target), input.refused, nowMs)
         this.parts.gateway.unreachable(toPeerId(input.target))
         this.parts.watches.lost(toPeerId(input.target))
+        this.parts.pubsub.links.dialFailed(toPeerId(input.target))
         return
       case 'peer-found':
         this.parts.peerManager.found(input.peer, input.multiaddrs)
@@ -222,6 +224,7 @@ export class NodeDriver extends LocalApi implements Turn {
     if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
     this.parts.gateway.disconnected(peer)
     this.parts.watches.lost(peer)
+    this.parts.pubsub.links.disconnected(peer)
     this.parts.receivedRequests.giveUp(nowMs, peer)
   }
 
@@ -261,7 +264,8 @@ export class NodeDriver extends LocalApi implements Turn {
 
   /** Whether no request is waiting and everything is flushed to disk. */
   get settled(): boolean {
-    return this.parts.gateway.counts.waiting === 0 && this.parts.commit.idle && this.#inputs.length === 0
+    const { gateway, commit, pubsub } = this.parts
+    return gateway.counts.waiting === 0 && commit.idle && pubsub.links.isSettled && this.#inputs.length === 0
   }
 
   /** Whether this node is the master of a partition that another replica could take over. */

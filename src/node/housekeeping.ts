@@ -62,7 +62,7 @@ export class Housekeeping {
 
 function isDataTraffic(input: NodeInput): boolean {
   if (input.kind === 'frame')
-    return input.channel === 'replication' || input.channel === 'kv' || input.channel === 'values'
+    return input.channel !== 'cluster' && input.channel !== 'membership' && input.channel !== 'urgent'
   return (
     input.kind === 'get' ||
     input.kind === 'get-nearby' ||

@@ -4,6 +4,7 @@ import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import { revokedEpochOf } from '../../protocols/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
+import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { NodeParts } from './assembly.js'
 import type { EarlyFrame } from './connections/early-frames.js'
@@ -44,10 +45,7 @@ export class IncomingFrames {
       // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
         // A peer that has disconnected since may never return.
-        if (
-          (channel === 'membership' || channel === 'kv' || channel === 'values') &&
-          this.#parts.transport.isConnected(peer)
-        )
+        if (channel !== 'replication' && channel !== 'urgent' && this.#parts.transport.isConnected(peer))
           this.#parts.early.keep(peer, { channel, payload })
         return
       }
@@ -66,6 +64,9 @@ export class IncomingFrames {
           for (const message of decodeMembershipFrame(payload))
             if (message.kind !== 'digest' || calls.limits.allows(peer, nowMs))
               this.#parts.peerManager.step(peer, message, nowMs)
+          return
+        case 'pubsub':
+          if (this.#parts.cluster.entry.isTrusted(peer)) this.#parts.pubsub.links.step(peer, decodePubSubFrame(payload))
           return
         case 'kv':
         case 'values':

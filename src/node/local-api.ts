@@ -206,6 +206,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         ...this.parts.rebalancer.underWay,
         surveyClients: this.parts.surveys.count + this.parts.activity.count,
         ...this.parts.watches.underWay,
+        ...this.parts.pubsub.underWay,
         mapWatchers: this.parts.mapWatches.watcherCount,
         snapshotsInstalling: this.parts.snapshots.count,
         disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
@@ -213,6 +214,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       perPeer: {
         ...cluster.perPeer,
         ...peerManager.perPeer,
+        ...this.parts.pubsub.links.perPeer,
         framesBeforeHandshake: this.parts.early.peerCount,
         framesBeforeMap: this.parts.ahead.peerCount
       },

@@ -2,6 +2,7 @@ import {
   CLUSTER_FRAME_SIZE_BYTES_MAX,
   KV_FRAME_SIZE_BYTES_MAX,
   MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
+  PUBSUB_FRAME_SIZE_BYTES_MAX,
   REPLICATION_FRAME_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
 import { holdsAnswer } from '../../protocols/membership/index.js'
@@ -19,7 +20,7 @@ export type Overflow =
   | 'drop-oldest'
   /**
    * The new frame is dropped. Unanswered requests are repeated, or fail at their deadlines. Used by the channels
-   * `cluster`, `kv` and `values`.
+   * `cluster`, `kv`, `values` and `pubsub`.
    */
   | 'drop-newest'
   /**
@@ -124,5 +125,14 @@ export const channelLimits: ChannelLimits = {
     keeps: keepsNone
   },
   kv: requestLimit,
-  values: requestLimit
+  values: requestLimit,
+  pubsub: {
+    frameBytesMax: PUBSUB_FRAME_SIZE_BYTES_MAX,
+    queueBytesMax: 8 * MIB, // a link's window, and room for the frames that a member passes on
+    queueFramesMax: 32_768,
+    waitingBytesMax: 64 * KIB,
+    waitingFramesMax: 8,
+    overflow: 'drop-newest',
+    keeps: keepsNone
+  }
 }

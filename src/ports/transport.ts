@@ -5,7 +5,7 @@ import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
  * kinds of messages as `replication`. Votes, heartbeats and answers use `urgent` while large entries fill the
  * `replication` stream. `values` carries the `kv` messages that contain a large value.
  */
-export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values'
+export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values' | 'pubsub'
 
 /**
  * The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go

@@ -29,6 +29,7 @@ import {
   replicationMessage,
   sliceCommand
 } from '../protocols/arbitraries.js'
+import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
 import { filled, grown, mapOn } from './scaling-world.js'
 
 type Append = Extract<ReplicationMessage, { readonly kind: 'append' }>
@@ -39,7 +40,8 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
   replication: decodeReplicationFrame,
   urgent: decodeReplicationFrame,
   kv: decodeKvFrame,
-  values: decodeKvFrame
+  values: decodeKvFrame,
+  pubsub: (payload) => [decodePubSubFrame(payload)]
 }
 
 /**
@@ -169,7 +171,7 @@ class Liar {
 
   /** Sends one message. A few of the randomly generated messages are malformed, and are not sent. */
   lie(): void {
-    const channel = this.#pick<ChannelName | 'append'>([
+    const channel = this.#pick<Exclude<ChannelName, 'pubsub'> | 'append'>([
       'append',
       'append',
       'cluster',

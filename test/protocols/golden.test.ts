@@ -22,6 +22,7 @@ import {
   encodeSnapshotFrame,
   KV_PROTOCOL,
   KV_VALUES_PROTOCOL,
+  PUBSUB_PROTOCOL,
   MEMBERSHIP_PROTOCOL,
   REPLICATION_PROTOCOL,
   URGENT_REPLICATION_PROTOCOL,
@@ -254,7 +255,8 @@ suite('the golden bytes', ({ test, after }) => {
         KV_PROTOCOL,
         CLUSTER_PROTOCOL,
         URGENT_REPLICATION_PROTOCOL,
-        KV_VALUES_PROTOCOL
+        KV_VALUES_PROTOCOL,
+        PUBSUB_PROTOCOL
       ],
       [
         '/gokeydb/membership/1.0.0',
@@ -263,7 +265,8 @@ suite('the golden bytes', ({ test, after }) => {
         '/gokeydb/kv/1.0.0',
         '/gokeydb/cluster/1.0.0',
         '/gokeydb/replication-urgent/1.0.0',
-        '/gokeydb/kv-values/1.0.0'
+        '/gokeydb/kv-values/1.0.0',
+        '/gokeydb/pubsub/1.0.0'
       ]
     )
   })

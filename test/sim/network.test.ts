@@ -198,7 +198,8 @@ suite('links of the virtual network', ({ test }) => {
       replication: { ...small, overflow: 'restart' },
       urgent: { ...small, overflow: 'drop-oldest' },
       kv: { ...small, overflow: 'drop-newest' },
-      values: { ...small, overflow: 'drop-newest' }
+      values: { ...small, overflow: 'drop-newest' },
+      pubsub: { ...small, overflow: 'drop-newest' }
     }
     const arrivals = (channel: ChannelName): string => {
       const { bench, a, b } = pair({}, 'overflow', limits)

@@ -59,6 +59,7 @@ export function readColours(): Colours {
       urgent: value('replication'),
       kv: value('kv'),
       values: value('kv'),
+      pubsub: value('kv'),
       membership: value('membership'),
       cluster: value('cluster')
     },

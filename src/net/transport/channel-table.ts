@@ -3,6 +3,7 @@ import {
   KV_PROTOCOL,
   KV_VALUES_PROTOCOL,
   MEMBERSHIP_PROTOCOL,
+  PUBSUB_PROTOCOL,
   REPLICATION_PROTOCOL,
   URGENT_REPLICATION_PROTOCOL
 } from '../../../protocols/index.js'
@@ -17,17 +18,26 @@ export interface ChannelRules extends ChannelLimit {
   readonly priority: Priority
 }
 
-/** The six long-lived protocols between two peers. */
+/** The seven long-lived protocols between two peers. */
 export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
   cluster: { protocol: CLUSTER_PROTOCOL, priority: 'control', ...channelLimits.cluster },
   membership: { protocol: MEMBERSHIP_PROTOCOL, priority: 'probes', ...channelLimits.membership },
   replication: { protocol: REPLICATION_PROTOCOL, priority: 'bulk', ...channelLimits.replication },
   urgent: { protocol: URGENT_REPLICATION_PROTOCOL, priority: 'control', ...channelLimits.urgent },
   kv: { protocol: KV_PROTOCOL, priority: 'bulk', ...channelLimits.kv },
-  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', ...channelLimits.values }
+  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', ...channelLimits.values },
+  pubsub: { protocol: PUBSUB_PROTOCOL, priority: 'bulk', ...channelLimits.pubsub }
 }
 
-export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
+export const channelNames: readonly ChannelName[] = [
+  'cluster',
+  'membership',
+  'replication',
+  'urgent',
+  'kv',
+  'values',
+  'pubsub'
+]
 
 /**
  * The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay

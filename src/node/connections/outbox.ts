@@ -45,12 +45,17 @@ class PeerBox {
    * undefined.
    */
   values: KvMessage[] | undefined
+  /** Whole frames. Usually undefined. */
+  pubsub: Bytes[] | undefined
 
   /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
   get isAnswer(): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return (
-      count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
+      count === 0 &&
+      this.values === undefined &&
+      this.pubsub === undefined &&
+      this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
     )
   }
 
@@ -116,6 +121,12 @@ export class Outbox {
     return channel
   }
 
+  pubsub(to: PeerId, frame: Bytes): void {
+    const box = this.#box(to)
+    box.pubsub ??= []
+    box.pubsub.push(frame)
+  }
+
   /** Hands every frame to the transport. */
   flush(): void {
     if (this.#boxes.size === 0) return
@@ -131,6 +142,8 @@ export class Outbox {
       this.#send(peer, 'replication', box.replication, encodeReplicationFrameParts, revokedEpoch)
       this.#send(peer, 'kv', box.kv, encodeKvFrames, revokedEpoch)
       if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts, revokedEpoch)
+      if (box.pubsub !== undefined)
+        for (const frame of box.pubsub) this.#effects.ask({ kind: 'send', peer, channel: 'pubsub', frame })
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
     // After `clear`, V8 would keep the sent messages in memory until the next full garbage collection.

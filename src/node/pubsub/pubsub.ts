@@ -12,11 +12,33 @@ import type {
   TopicCount,
   TopicKind
 } from '../../ports/index.js'
-import type { NodeContext } from '../context/node-context.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { WatchService } from '../watches/watch-service.js'
+import type { Link } from './link.js'
+import { Links, QUEUE_BYTES_MAX } from './links.js'
 import { Notifications } from './notifications.js'
 import { Subscriptions } from './subscriptions.js'
 import { Topics } from './topics.js'
+
+/** How long a change of subscriptions waits for the other nodes, in ms. */
+const CONFIRM_MS_MAX = 2000
+const QUEUE_FULL: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many publications wait to be sent to another node',
+  retryAfterSeconds: 1
+}
+
+/** A call whose answer waits for other nodes. */
+interface Waiter {
+  readonly timeoutMs: number
+  /** Set at the end of its first turn, since the node has no clock between turns. */
+  deadlineMs?: number
+  isReady(): boolean
+  done(): void
+}
+
+const isFull = (link: Link): boolean => link.isFull
+const isOverloaded = (link: Link): boolean => link.queuedBytes > QUEUE_BYTES_MAX
 
 function nameProblem({ length }: Uint8Array): KvErrorDetail | undefined {
   if (length <= TOPIC_NAME_BYTES_MAX) return undefined
@@ -32,40 +54,104 @@ function payloadProblem({ length }: Uint8Array): KvErrorDetail | undefined {
 
 /** Publish/subscribe (`DESIGN.md`). Its methods may be called at any time, also between turns. */
 export class PubSub implements PubSubApi {
+  readonly links: Links
+  readonly #node: ClusterContext
   readonly #topics = new Topics()
   readonly #subscriptions: Subscriptions
   readonly notifications: Notifications
   #publishedCount = 0
+  #waiters: Waiter[] = []
+  /** The earliest deadline of the waiters, or 0 if one of them has none yet. */
+  #waitersDueMs = Infinity
 
-  constructor(node: NodeContext, watches: WatchService) {
+  constructor(node: ClusterContext, watches: WatchService) {
+    this.#node = node
     this.#subscriptions = new Subscriptions(this.#topics, (entry, by) => {
+      this.links.changed(entry)
       if (entry.subscribers.size === Math.max(0, by)) this.notifications.changed(entry, by > 0)
     })
     this.notifications = new Notifications(node, watches, this.#topics, this.#subscriptions)
+    this.links = new Links(node, this.#topics, this.#subscriptions)
   }
 
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void {
     let detail = subscriber.requester?.lapse?.()
     for (const { name } of topics) detail ??= nameProblem(name)
+    const isFirst = this.#subscriptions.count === 0
     detail ??= this.notifications.excess(topics) ?? this.#subscriptions.add(subscriber, topics)
     if (detail !== undefined) return done({ kind: 'failed', detail })
-    this.notifications.whenBegun(topics, () => done(undefined))
+    if (isFirst) this.links.openAll()
+    let openCount = 2
+    const step = (): void => {
+      if (--openCount === 0) done(undefined)
+    }
+    this.notifications.whenBegun(topics, step)
+    this.#whenConfirmed(step)
   }
 
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void {
     this.#subscriptions.remove(subscriber, topics)
-    done?.()
+    if (done !== undefined) this.#whenConfirmed(done)
+  }
+
+  #whenConfirmed(done: () => void): void {
+    const { version } = this.links
+    const isReady = (): boolean => this.links.isConfirmed(version)
+    if (isReady()) done()
+    else this.#wait({ timeoutMs: CONFIRM_MS_MAX, isReady, done })
   }
 
   publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void {
     const detail =
       options.requester?.lapse?.() ?? nameProblem(publication.channel) ?? payloadProblem(publication.payload)
     if (detail !== undefined) return answer({ kind: 'failed', detail })
+    const entries = this.#topics.matching(publication)
+    const links = this.links.to(entries)
+    if (links.some(isOverloaded)) return answer({ kind: 'failed', detail: QUEUE_FULL })
     this.#publishedCount++
-    answer({
-      kind: 'published',
-      receiverCount: this.#subscriptions.deliver(publication, this.#topics.matching(publication))
-    })
+    this.links.send(publication, links)
+    let receiverCount = this.#subscriptions.deliver(publication, entries)
+    for (const { remoteCount } of entries) receiverCount += remoteCount
+    const published = { kind: 'published', receiverCount } as const
+    if (!links.some(isFull)) answer(published)
+    else this.#wait({ timeoutMs: options.timeoutMs, isReady: () => !links.some(isFull), done: () => answer(published) })
+  }
+
+  #wait(waiter: Waiter): void {
+    this.#waiters.push(waiter)
+    this.#waitersDueMs = 0
+    this.#node.scheduler.requestTurn()
+  }
+
+  /** To be called in every turn, before its frames are sent. */
+  endTurn(nowMs: number): void {
+    const mayHaveChanged = this.links.endTurn(nowMs)
+    if (this.#waiters.length === 0 || (!mayHaveChanged && nowMs < this.#waitersDueMs)) return
+    const waiters = this.#waiters
+    const ready: Waiter[] = []
+    this.#waiters = []
+    this.#waitersDueMs = Infinity
+    for (const waiter of waiters) {
+      waiter.deadlineMs ??= nowMs + waiter.timeoutMs
+      if (nowMs >= waiter.deadlineMs || waiter.isReady()) ready.push(waiter)
+      else {
+        this.#waiters.push(waiter)
+        this.#waitersDueMs = Math.min(this.#waitersDueMs, waiter.deadlineMs)
+      }
+    }
+    for (const waiter of ready) waiter.done()
+  }
+
+  get nextDeadlineMs(): number {
+    return Math.min(this.links.checkAtMs, this.#waitersDueMs, this.notifications.nextDeadlineMs)
+  }
+
+  get underWay(): Readonly<Record<string, number>> {
+    return {
+      subscriptions: this.#subscriptions.count,
+      subscribedTopics: this.#topics.count,
+      pubsubCalls: this.#waiters.length
+    }
   }
 
   subscriberCount(topic: Topic): number {
@@ -89,9 +175,7 @@ export class PubSub implements PubSubApi {
     return {
       published: this.#publishedCount,
       delivered: deliveredCount,
-      sent: 0,
-      received: 0,
-      linksGivenUp: 0,
+      ...this.links.counts,
       topics: size.topicCount,
       subscriptions: count
     }

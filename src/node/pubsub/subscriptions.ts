@@ -1,11 +1,10 @@
 import type { KvErrorDetail } from '../../base/index.js'
+import { SUBSCRIPTION_COUNT_MAX } from '../../../protocols/pubsub/index.js'
 import type { Publication, Subscriber, Topic } from '../../ports/index.js'
 import { TableSize } from './table-size.js'
 import type { Entry, Topics } from './topics.js'
 
 export const TOPICS_PER_SUBSCRIBER_MAX = 50_000
-/** Each takes some 100 bytes. */
-const SUBSCRIPTIONS_MAX = 500_000
 
 const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })
 const TOO_MANY_TOPICS: KvErrorDetail = {
@@ -52,7 +51,9 @@ export class Subscriptions {
 
   get #excess(): KvErrorDetail | undefined {
     const reason =
-      this.count > SUBSCRIPTIONS_MAX ? `it may have at most ${SUBSCRIPTIONS_MAX} subscriptions` : this.size.excess
+      this.count > SUBSCRIPTION_COUNT_MAX
+        ? `it may have at most ${SUBSCRIPTION_COUNT_MAX} subscriptions`
+        : this.size.excess
     return reason === undefined ? undefined : overloaded(reason)
   }
 

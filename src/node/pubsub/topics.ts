@@ -1,4 +1,5 @@
 import { Glob } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
 import type { Publication, Subscriber, Topic, TopicKind } from '../../ports/index.js'
 
 const asBuffer = (bytes: Uint8Array): Buffer =>
@@ -12,6 +13,9 @@ export class Entry {
   readonly glob: Glob | undefined
   /** Those of this node. */
   readonly subscribers = new Set<Subscriber>()
+  /** How many each other node has, if it has any, and their sum. */
+  countByPeer: Map<PeerId, number> | undefined
+  remoteCount = 0
 
   constructor({ kind, name }: Topic) {
     // A view would keep the whole request or frame in memory.
@@ -21,7 +25,14 @@ export class Entry {
   }
 
   get subscriberCount(): number {
-    return this.subscribers.size
+    return this.subscribers.size + this.remoteCount
+  }
+
+  setRemote(peer: PeerId, count: number): void {
+    this.countByPeer ??= new Map()
+    this.remoteCount += count - (this.countByPeer.get(peer) ?? 0)
+    if (count === 0) this.countByPeer.delete(peer)
+    else this.countByPeer.set(peer, count)
   }
 }
 
@@ -35,6 +46,16 @@ export class Topics {
 
   all(kind: TopicKind): Entry[] {
     return [...this.#byKind[kind].values()]
+  }
+
+  get count(): number {
+    return Object.values(this.#byKind).reduce((sum, { size }) => sum + size, 0)
+  }
+
+  /** The entries with subscribers on this node. */
+  *local(): Iterable<Entry> {
+    for (const entries of Object.values(this.#byKind))
+      for (const entry of entries.values()) if (entry.subscribers.size > 0) yield entry
   }
 
   /** The caller adds a subscriber to the entry, or else releases it. */

@@ -5,7 +5,7 @@ import { format } from 'oxfmt'
 import { declarationsOf } from './declarations.js'
 import { loadSchemas } from './load.js'
 
-const PROTOCOLS = ['cluster', 'kv', 'membership', 'snapshot']
+const PROTOCOLS = ['cluster', 'kv', 'membership', 'pubsub', 'snapshot']
 const HEADER = '// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.\n'
 
 interface Export {

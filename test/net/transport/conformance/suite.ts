@@ -8,7 +8,7 @@ import { bare } from './harness.js'
 import type { Endpoint, TransportWorld } from './harness.js'
 import { snapshotCases } from './snapshots.js'
 
-const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
+const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values', 'pubsub']
 
 export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 

@@ -1,0 +1,31 @@
+import { decode } from '../table-codec.js'
+import { DecodeError, Writer } from '../types/index.js'
+import { pubSubFrameCodec } from './codecs.generated.js'
+import { PUBSUB_FRAME_SIZE_BYTES_MAX } from './limits.js'
+import type { LinkItem, PubSubFrame } from './types.generated.js'
+
+/** More than the tags and lengths of an item take, and about what it takes in memory besides its bytes. */
+const ITEM_OVERHEAD_BYTES = 64
+const HEADER_BYTES_MAX = 384
+
+/** An upper bound on the item's share of a frame. */
+export function itemSizeBytes(item: LinkItem): number {
+  if (item.kind === 'channel' || item.kind === 'shard')
+    return ITEM_OVERHEAD_BYTES + item.channel.length + item.payload.length
+  return ITEM_OVERHEAD_BYTES + (item.kind === 'topic' ? item.name.length : item.kind === 'guest' ? item.peer.length : 0)
+}
+
+export function encodePubSubFrame(frame: PubSubFrame): Buffer {
+  let sizeBytes = HEADER_BYTES_MAX
+  for (const item of frame.items) sizeBytes += itemSizeBytes(item)
+  const writer = new Writer(sizeBytes)
+  pubSubFrameCodec.writeFields(writer, frame)
+  return writer.finish()
+}
+
+/** Names and payloads are views of the frame. @throws {DecodeError} */
+export function decodePubSubFrame(payload: Uint8Array): PubSubFrame {
+  if (payload.length > PUBSUB_FRAME_SIZE_BYTES_MAX)
+    throw new DecodeError(`a frame of ${payload.length} bytes, at most ${PUBSUB_FRAME_SIZE_BYTES_MAX} allowed`)
+  return decode(pubSubFrameCodec, payload)
+}

@@ -1,0 +1,66 @@
+// Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
+import type { PeerId } from '../types/index.js'
+
+export interface ChannelPublication {
+  readonly kind: 'channel'
+  readonly channel: Uint8Array
+  readonly payload: Uint8Array
+}
+
+export interface ShardPublication {
+  readonly kind: 'shard'
+  readonly channel: Uint8Array
+  readonly payload: Uint8Array
+}
+
+export type NameSpace = 'channel' | 'pattern' | 'shard'
+
+/** How many of the sender's clients subscribe to a topic now. */
+export interface TopicChange {
+  readonly kind: 'topic'
+  readonly space: NameSpace
+  readonly name: Uint8Array
+  readonly subscriberCount: number
+}
+
+/** Whether a member without copies is connected to the sender now. */
+export interface GuestChange {
+  readonly kind: 'guest'
+  readonly peer: PeerId
+  readonly isConnected: boolean
+}
+
+/** The sender has named all topics and guests that it had when the link came up. Repeated as a heartbeat. */
+export interface TableEnd {
+  readonly kind: 'table-end'
+}
+
+export type LinkItem = ChannelPublication | ShardPublication | TopicChange | GuestChange | TableEnd
+
+/**
+ * One frame of a link between two nodes, at most 1 MiB + 128 KiB. It confirms items, and may carry a batch of them.
+ */
+export interface PubSubFrame {
+  /** The number of the sender's end of the link. A later end has a higher one. */
+  readonly session: number
+  /** The epoch of the last revocation in the sender's map. */
+  readonly revokedEpoch: number
+  /** The number of the receiver's end, or 0 if the sender does not know it yet. */
+  readonly peerSession: number
+  /** How many items the sender has received on this link. */
+  readonly receivedCount: number
+  /** How many items it has sent before this frame. */
+  readonly sentCount: number
+  /** Begins at 1, and grows whenever the sender goes back to repeat items. */
+  readonly round: number
+  /** The receiver's latest round in which items were lost, or 0. */
+  readonly lostRound: number
+  /** Asks for an answer at once. */
+  readonly isUrgent: boolean
+  /** The items that follow the first `sent_count`. An unknown kind is an error, since items are counted. */
+  readonly items: readonly LinkItem[]
+  /** Asks a member to pass the frame on to this guest: a member without copies that is connected to it. */
+  readonly to: PeerId | undefined
+  /** Set by the member that has passed the frame on. */
+  readonly from: PeerId | undefined
+}

@@ -1,0 +1,164 @@
+import { BATCH_ITEM_COUNT_MAX, BATCH_SIZE_BYTES_TARGET, itemSizeBytes } from '../../../protocols/pubsub/index.js'
+import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
+
+/** How often links are checked, in ms. Waits are counted in checks, so that a pause of this node blames no peer. */
+export const CHECK_EVERY_MS = 100
+/** A peer that has confirmed nothing for this many checks is stuck. */
+const STUCK_CHECKS = 20
+/** Until then it is asked what it has received after every third check, and from then on after every tenth. */
+const [ASK_CHECKS, STUCK_ASK_CHECKS] = [3, 10]
+/** How much may be unconfirmed. As large as the transport's largest window. */
+const WINDOW_BYTES = 2 * 1024 * 1024
+
+/** A frame without what only its route decides. */
+export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from'>
+
+/**
+ * This node's end of a link: it carries items in both directions, in order, once and without gaps, although frames may
+ * be lost, repeated or late. Lost items are sent again with all later ones (go-back-N).
+ */
+export class Link {
+  readonly session: number
+  /** 0 until the other end is known. It never changes afterwards. */
+  peerSession = 0
+  /** The newest version of this node's table that the peer has confirmed. */
+  confirmedVersion = -1
+  /** Of all unconfirmed items. */
+  queuedBytes = 0
+  /** For how many checks the peer has owed an answer. */
+  quietChecks = 0
+  /** The unconfirmed items. The first `#flyingCount` are on their way. */
+  readonly #items: LinkItem[] = []
+  #flyingCount = 0
+  #flyingBytes = 0
+  #confirmedCount = 0
+  /** After how many items the peer has which version of this node's table. Only those that are unconfirmed. */
+  readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
+  #round = 1
+  #receivedCount = 0
+  #lostRound = 0
+  /** What has arrived since the last frame was sent. */
+  #owedBytes = 0
+  /** Why a frame has to be sent even without items. */
+  #due: 'question' | 'answer' | undefined = 'question'
+  #idleChecks = 0
+
+  constructor(session: number) {
+    this.session = session
+  }
+
+  get isFull(): boolean {
+    return this.queuedBytes > WINDOW_BYTES
+  }
+
+  get isStuck(): boolean {
+    return this.quietChecks >= STUCK_CHECKS
+  }
+
+  get hasUnsent(): boolean {
+    return this.#flyingCount < this.#items.length
+  }
+
+  /** Whether checks have anything to do but heartbeats. */
+  get needsChecks(): boolean {
+    return this.peerSession === 0 || this.#items.length > 0 || this.#owedBytes > 0
+  }
+
+  /** @param version that of this node's table, if the peer has all of it after this item */
+  push(item: LinkItem, version?: number): void {
+    const count = this.#confirmedCount + this.#items.push(item)
+    this.queuedBytes += itemSizeBytes(item)
+    if (version !== undefined) this.#versions.push({ count, version })
+  }
+
+  /** Asks the peer what it has received. Its answer shows a loss. */
+  ask(): void {
+    this.#due = 'question'
+  }
+
+  answer(): void {
+    this.#due ??= 'answer'
+  }
+
+  /** Drops the queue, which releases the publishers that wait for it. */
+  close(): void {
+    this.#items.length = this.queuedBytes = 0
+  }
+
+  /** The peer cannot be dialled, so waiting for it is useless. */
+  markStuck(): void {
+    this.quietChecks = Math.max(this.quietChecks, STUCK_CHECKS)
+  }
+
+  /** Takes a frame of the other end. @returns the items that are next in order */
+  take(frame: LinkFrame): readonly LinkItem[] {
+    if (frame.receivedCount > this.#confirmedCount) this.#confirm(frame.receivedCount - this.#confirmedCount)
+    // Each frame behind a gap reports it. The round lets only the first report count.
+    if (frame.lostRound === this.#round) {
+      this.#round++
+      this.#flyingCount = this.#flyingBytes = 0
+    }
+    if (frame.isUrgent) this.answer()
+    if (frame.sentCount > this.#receivedCount) {
+      if (frame.round > this.#lostRound) this.answer()
+      this.#lostRound = Math.max(this.#lostRound, frame.round)
+      return []
+    }
+    const items = frame.items.slice(this.#receivedCount - frame.sentCount)
+    this.#receivedCount += items.length
+    for (const item of items) this.#owedBytes += itemSizeBytes(item)
+    // A few publications are confirmed at the next check, which saves a frame for each.
+    if (this.#owedBytes >= BATCH_SIZE_BYTES_TARGET) this.answer()
+    return items
+  }
+
+  #confirm(count: number): void {
+    for (const item of this.#items.splice(0, count)) {
+      const sizeBytes = itemSizeBytes(item)
+      this.#confirmedCount++
+      this.queuedBytes -= sizeBytes
+      this.quietChecks = 0
+      if (this.#flyingCount === 0) continue
+      this.#flyingCount--
+      this.#flyingBytes -= sizeBytes
+    }
+    const open = this.#versions.findIndex((each) => each.count > this.#confirmedCount)
+    this.confirmedVersion =
+      this.#versions.splice(0, open < 0 ? Infinity : open).at(-1)?.version ?? this.confirmedVersion
+  }
+
+  /** @param heartbeatChecks after how many checks with nothing to confirm the link is tested */
+  check(heartbeatChecks: number): void {
+    if (this.#owedBytes > 0) this.answer()
+    if (this.peerSession === 0 || this.#items.length > 0) {
+      this.#idleChecks = 0
+      if (++this.quietChecks % (this.isStuck ? STUCK_ASK_CHECKS : ASK_CHECKS) === 0) this.ask()
+    } else if (++this.#idleChecks >= heartbeatChecks) {
+      this.#idleChecks = 0
+      this.push({ kind: 'table-end' })
+    }
+  }
+
+  /** The next frame to send now, if any. */
+  nextFrame(): LinkFrame | undefined {
+    const first = this.#flyingCount
+    const end = Math.min(this.#items.length, first + BATCH_ITEM_COUNT_MAX)
+    const endBytes = this.#flyingBytes < WINDOW_BYTES ? this.#flyingBytes + BATCH_SIZE_BYTES_TARGET : 0
+    while (this.#flyingCount < end && this.#flyingBytes < endBytes)
+      this.#flyingBytes += itemSizeBytes(this.#items[this.#flyingCount++] as LinkItem)
+    if (this.#flyingCount === first && this.#due === undefined) return undefined
+    const isUrgent = this.#due === 'question' || (this.#flyingCount > first && this.#versions.length > 0)
+    this.#due = undefined
+    this.#owedBytes = 0
+    return {
+      session: this.session,
+      peerSession: this.peerSession,
+      receivedCount: this.#receivedCount,
+      sentCount: this.#confirmedCount + first,
+      round: this.#round,
+      lostRound: this.#lostRound,
+      isUrgent,
+      items: this.#items.slice(first, this.#flyingCount)
+    }
+  }
+}

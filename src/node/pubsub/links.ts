@@ -1,0 +1,309 @@
+import { toEpoch } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import { encodePubSubFrame, PUBSUB_FRAME_SIZE_BYTES_MAX } from '../../../protocols/pubsub/index.js'
+import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
+import type { Publication } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { CHECK_EVERY_MS, Link } from './link.js'
+import { PeerTable } from './peer-table.js'
+import type { Subscriptions } from './subscriptions.js'
+import type { Entry, Topics } from './topics.js'
+
+/** A link with this much in its queue takes no more publications. Changes of the table may double it. */
+export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
+/**
+ * Heartbeats are a second apart, or further if a node would send more than 50 a second. But they come often enough that
+ * no connection counts as idle.
+ */
+const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10, linkCount / 5))
+
+/** A node to which this one has a link. */
+interface Partner {
+  readonly peer: PeerId
+  readonly link: Link
+  readonly table: PeerTable
+  /** The member that passes frames on, if the peer is a member without copies that is not connected. */
+  via: PeerId | undefined
+}
+
+const changeOf = ({ topic, subscribers }: Entry): LinkItem => ({
+  kind: 'topic',
+  space: topic.kind,
+  name: topic.name,
+  subscriberCount: subscribers.size
+})
+
+/** The links to other nodes: which are needed, the way to each, and the tables that they exchange (`DESIGN.md`). */
+export class Links {
+  readonly counts = { sent: 0, received: 0, linksGivenUp: 0 }
+  /** Grows with each change of this node's table. */
+  version = 0
+  /** Infinity while there is nothing to check. */
+  checkAtMs = Infinity
+  readonly #node: ClusterContext
+  readonly #topics: Topics
+  readonly #own: Subscriptions
+  readonly #partners = new Map<PeerId, Partner>()
+  /** The members without copies that are connected to this node. */
+  readonly #guests = new Set<PeerId>()
+  #sessionCount = 0
+  /** Whether a link may have something to send. */
+  #isTouched = false
+  /** Whether the set of links, or the way to one, may be out of date. */
+  #isStale = false
+
+  constructor(node: ClusterContext, topics: Topics, own: Subscriptions) {
+    this.#node = node
+    this.#topics = topics
+    this.#own = own
+  }
+
+  get perPeer(): Readonly<Record<string, number>> {
+    const direct = [...this.#partners.values()].filter(({ via }) => via === undefined)
+    return { pubsubLinks: direct.length, pubsubGuests: this.#guests.size }
+  }
+
+  /** Whether all that can be sent has been. */
+  get isSettled(): boolean {
+    return !this.#isTouched && [...this.#partners.values()].every(({ link }) => link.isStuck || !link.hasUnsent)
+  }
+
+  /** Whether every peer that answers has this version of the table, and has named its guests. */
+  isConfirmed(version: number): boolean {
+    if (this.#isStale) this.#refresh()
+    for (const { link, table } of this.#partners.values())
+      if (!link.isStuck && !(table.isComplete && link.confirmedVersion >= version)) return false
+    return true
+  }
+
+  /** A topic of this node has got or lost a subscriber. */
+  changed(entry: Entry): void {
+    this.#tellAll(changeOf(entry), ++this.version)
+  }
+
+  /** This node has got its first subscription, so it needs links to all others. */
+  openAll(): void {
+    this.#refresh()
+    this.#touch()
+  }
+
+  /** The links to the nodes that subscribe to any of these topics. */
+  to(entries: readonly Entry[]): Link[] {
+    const links: Link[] = []
+    for (const { countByPeer } of entries)
+      for (const peer of countByPeer?.keys() ?? []) links.push((this.#partners.get(peer) as Partner).link)
+    return entries.length > 1 ? [...new Set(links)] : links
+  }
+
+  send(publication: Publication, links: readonly Link[]): void {
+    for (const link of links) link.push(publication)
+    this.counts.sent += links.length
+    if (links.length > 0) this.#touch()
+  }
+
+  accepted(peer: PeerId, hasNoCopies: boolean): void {
+    if (hasNoCopies) this.#setGuest(peer, true)
+    const link = this.#partners.get(peer)?.link
+    if (link === undefined && this.#own.count === 0) return
+    if (link !== undefined) link.quietChecks = 0
+    link?.ask()
+    this.#isStale = this.#isTouched = true
+  }
+
+  disconnected(peer: PeerId): void {
+    this.#setGuest(peer, false)
+    const partner = this.#partners.get(peer)
+    if (partner === undefined) return
+    if (this.#own.count > 0) this.#replace(partner)
+    else this.#close(partner)
+    this.#isStale = this.#isTouched = true
+  }
+
+  dialFailed(peer: PeerId): void {
+    const link = this.#partners.get(peer)?.link
+    if (link === undefined || this.#isDirect(peer)) return
+    link.markStuck()
+    this.#isTouched = true
+  }
+
+  /** Takes a frame of an accepted and trusted peer. */
+  step(sender: PeerId, frame: PubSubFrame): void {
+    const { cluster, options, outbox } = this.#node
+    if (frame.to !== undefined) {
+      if (!this.#guests.has(frame.to) || !this.#isDirect(frame.to)) return
+      const passed = encodePubSubFrame({ ...frame, to: undefined, from: sender })
+      if (passed.length <= PUBSUB_FRAME_SIZE_BYTES_MAX) outbox.pubsub(frame.to, passed)
+      return
+    }
+    const peer = frame.from ?? sender
+    if (frame.from !== undefined && (options.hasNoCopies !== true || !cluster.isMember(sender))) return
+    // `../DESIGN.md`, "When rights end". The link repeats what is dropped here.
+    if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
+    if (peer === options.peer || cluster.entry.isRevoked(peer)) return
+    this.#isTouched = true
+    const partner = this.#meet(peer, frame)
+    if (partner === undefined) return
+    if (peer !== sender && !this.#isDirect(peer)) {
+      this.#isStale ||= partner.via !== sender
+      partner.via = sender
+      // That link tells when the peer is gone.
+      if (!this.#partners.has(sender)) this.#open(sender)
+    }
+    if (frame.peerSession !== partner.link.session) partner.link.answer()
+    else for (const item of partner.link.take(frame)) this.#apply(partner, item)
+  }
+
+  /** Pairs the two ends of a link (`DESIGN.md`, "Sessions"). @returns undefined if the frame's end is outdated */
+  #meet(peer: PeerId, { session, peerSession }: PubSubFrame): Partner | undefined {
+    let partner = this.#partners.get(peer) ?? this.#open(peer)
+    if (session < partner.link.peerSession) return undefined
+    if (partner.link.peerSession !== 0 && session > partner.link.peerSession) partner = this.#replace(partner)
+    const { link } = partner
+    if (link.peerSession !== 0 || (peerSession !== 0 && peerSession !== link.session)) return partner
+    link.peerSession = session
+    link.quietChecks = 0
+    for (const guest of this.#guests) link.push({ kind: 'guest', peer: guest, isConnected: true })
+    for (const entry of this.#topics.local()) link.push(changeOf(entry))
+    link.push({ kind: 'table-end' }, this.version)
+    return partner
+  }
+
+  #apply({ peer, table }: Partner, item: LinkItem): void {
+    if (item.kind === 'topic') table.set({ kind: item.space, name: item.name }, item.subscriberCount)
+    else if (item.kind === 'channel' || item.kind === 'shard') {
+      this.counts.received++
+      this.#own.deliver(item, this.#topics.matching(item))
+    } else {
+      this.#isStale ||= item.kind === 'guest' || !table.isComplete
+      if (item.kind === 'table-end') table.isComplete = true
+      else if (this.#node.cluster.isMember(peer)) table.setGuest(item.peer, item.isConnected)
+    }
+  }
+
+  /** Sends what the links have, and checks them when it is time. @returns whether anything may have changed */
+  endTurn(nowMs: number): boolean {
+    const isCheckDue = nowMs >= this.checkAtMs
+    if (!isCheckDue && !this.#isTouched) return false
+    if (isCheckDue) this.#check()
+    if (isCheckDue || this.#isStale) this.#refresh()
+    this.#isTouched = false
+    const { outbox, cluster } = this.#node
+    const { revokedEpoch } = cluster.entry
+    let needsChecks = this.#own.count > 0
+    for (const { peer, link, table, via } of this.#partners.values()) {
+      const to = via === undefined ? undefined : peer
+      for (let frame = link.nextFrame(); frame !== undefined; frame = link.nextFrame())
+        outbox.pubsub(via ?? peer, encodePubSubFrame(Object.assign(frame, { revokedEpoch, to, from: undefined })))
+      needsChecks ||= link.needsChecks || table.hasTopics
+    }
+    if (isCheckDue || this.checkAtMs === Infinity) this.checkAtMs = needsChecks ? nowMs + CHECK_EVERY_MS : Infinity
+    return true
+  }
+
+  #check(): void {
+    for (const guest of this.#guests) if (!this.#isDirect(guest)) this.#setGuest(guest, false)
+    const everyChecks = heartbeatChecks(this.#partners.size)
+    for (const partner of [...this.#partners.values()]) {
+      const { link, table, peer } = partner
+      link.check(this.#own.count > 0 || table.hasTopics ? everyChecks : Infinity)
+      if (!(link.isStuck && link.isFull) && link.queuedBytes <= 2 * QUEUE_BYTES_MAX) continue
+      this.counts.linksGivenUp++
+      this.#node.log.warn('a node does not keep up with publications: its subscribers miss them until it does', {
+        peer,
+        droppedBytes: link.queuedBytes
+      })
+      this.#replace(partner)
+    }
+  }
+
+  /** Closes the links that lead nowhere, and opens those that this node's subscribers need. */
+  #refresh(): void {
+    this.#isStale = false
+    for (const partner of this.#partners.values()) if (!this.#route(partner)) this.#close(partner)
+    if (this.#own.count === 0) return
+    const { cluster, options } = this.#node
+    const need = (peer: PeerId): void => {
+      if (peer === options.peer || this.#partners.has(peer)) return
+      const partner = this.#open(peer)
+      if (!this.#route(partner)) this.#close(partner)
+    }
+    for (const peer of cluster.acceptedPeers) if (this.#isDirect(peer)) need(peer)
+    for (const { peer } of cluster.map?.members ?? []) if (peer !== undefined && this.#isPresent(peer)) need(peer)
+    for (const { table } of this.#partners.values()) for (const guest of table.guests) need(guest)
+  }
+
+  /** Chooses the way to a peer. @returns false if there is none */
+  #route(partner: Partner): boolean {
+    const { peer, link, via } = partner
+    const { cluster } = this.#node
+    partner.via = undefined
+    // A peer that wants this link goes on asking for it.
+    if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
+    if (this.#isDirect(peer)) return true
+    // The link's frames dial a member.
+    if (cluster.isMember(peer)) return this.#isPresent(peer)
+    if (cluster.entry.isRevoked(peer)) return false
+    let host = via === undefined ? undefined : this.#partners.get(via)
+    if (host !== undefined && (!this.#isDirect(host.peer) || (host.table.isComplete && !host.table.guests.has(peer))))
+      host = undefined
+    if (host === undefined || host.link.isStuck || link.isStuck) {
+      const hosts = [...this.#partners.values()].filter((each) => each.table.guests.has(peer) && !each.link.isStuck)
+      // While the peer does not answer, the hosts take turns.
+      host = hosts[Math.floor(link.quietChecks / 10) % hosts.length] ?? host
+    }
+    partner.via = host?.peer
+    if (partner.via !== via) link.ask()
+    return host !== undefined
+  }
+
+  #isDirect(peer: PeerId): boolean {
+    const { cluster } = this.#node
+    return cluster.isAccepted(peer) && cluster.entry.isTrusted(peer)
+  }
+
+  #isPresent(peer: PeerId): boolean {
+    return this.#node.peerManager.goneSinceMs(peer) === undefined
+  }
+
+  #open(peer: PeerId): Partner {
+    // A peer forgets a link when its connection ends, so it does no harm that the generation wraps around.
+    const link = new Link((this.#node.boot.generation % 2 ** 20) * 2 ** 32 + ++this.#sessionCount)
+    const partner = { peer, link, table: new PeerTable(peer, this.#topics), via: undefined }
+    this.#partners.set(peer, partner)
+    this.#touch()
+    return partner
+  }
+
+  #close({ peer, link, table }: Partner): void {
+    table.clear()
+    link.close()
+    this.#partners.delete(peer)
+  }
+
+  /** Begins again with empty tables and queues. A peer that was stuck still is. */
+  #replace(old: Partner): Partner {
+    this.#close(old)
+    const partner = this.#open(old.peer)
+    partner.link.quietChecks = old.link.quietChecks
+    partner.via = old.via
+    this.#isStale = true
+    return partner
+  }
+
+  #setGuest(peer: PeerId, isConnected: boolean): void {
+    if (this.#guests.has(peer) === isConnected) return
+    if (isConnected) this.#guests.add(peer)
+    else this.#guests.delete(peer)
+    this.#tellAll({ kind: 'guest', peer, isConnected })
+  }
+
+  #tellAll(item: LinkItem, version?: number): void {
+    for (const { link } of this.#partners.values()) if (link.peerSession !== 0) link.push(item, version)
+    if (this.#partners.size > 0) this.#touch()
+  }
+
+  #touch(): void {
+    if (!this.#isTouched) this.#node.scheduler.requestTurn()
+    this.#isTouched = true
+  }
+}

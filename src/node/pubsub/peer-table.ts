@@ -1,0 +1,55 @@
+import type { PeerId } from '../../base/index.js'
+import type { Topic } from '../../ports/index.js'
+import { TableSize } from './table-size.js'
+import type { Entry, Topics } from './topics.js'
+
+/** Twice what a member accepts. */
+const GUESTS_MAX = 1024
+
+/** This node's copy of a peer's table. Its counts are kept in the entries of `Topics`. */
+export class PeerTable {
+  /** Whether all that the peer had when the link came up has arrived. */
+  isComplete = false
+  /** The members without copies that are connected to the peer. */
+  readonly guests = new Set<PeerId>()
+  readonly #peer: PeerId
+  readonly #topics: Topics
+  readonly #entries = new Set<Entry>()
+  readonly #size = new TableSize()
+
+  constructor(peer: PeerId, topics: Topics) {
+    this.#peer = peer
+    this.#topics = topics
+  }
+
+  get hasTopics(): boolean {
+    return this.#entries.size > 0
+  }
+
+  /** Ignores a topic beyond the limits, which only a faulty peer sends. */
+  set(topic: Topic, subscriberCount: number): void {
+    const entry = this.#topics.open(topic)
+    if (!this.#entries.has(entry)) {
+      this.#entries.add(entry)
+      this.#size.add(entry, 1)
+    }
+    if (subscriberCount === 0 || this.#size.excess !== undefined) this.#delete(entry)
+    else entry.setRemote(this.#peer, subscriberCount)
+  }
+
+  setGuest(peer: PeerId, isConnected: boolean): void {
+    if (!isConnected) this.guests.delete(peer)
+    else if (this.guests.size < GUESTS_MAX) this.guests.add(peer)
+  }
+
+  clear(): void {
+    for (const entry of this.#entries) this.#delete(entry)
+  }
+
+  #delete(entry: Entry): void {
+    this.#entries.delete(entry)
+    this.#size.add(entry, -1)
+    entry.setRemote(this.#peer, 0)
+    this.#topics.release(entry)
+  }
+}

@@ -1,0 +1,61 @@
+import type { PublishAnswer, PubSubApi, Requester, Subscriber, TopicKind } from '../../../src/ports/index.js'
+import { leftBehind } from '../../../sim/run/verify.js'
+import type { VirtualNode, World } from '../../../sim/world/world.js'
+import { expect } from '../../harness.js'
+
+export const pubsubOf = ({ driver }: VirtualNode): PubSubApi => driver?.pubsub as PubSubApi
+export const topicOf = (name: string, kind: TopicKind = 'channel') => ({ kind, name: Buffer.from(name) })
+export const countAt = (node: VirtualNode): number => pubsubOf(node).subscriberCount(topicOf('news'))
+export const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => String(i))
+export const nodesOf = (world: World) => [world.node('a'), world.node('b'), world.node('c')] as const
+
+interface Client extends Subscriber {
+  readonly got: string[]
+  /** How long `subscribe` took. */
+  waitedMs: number
+}
+
+export async function subscribe(
+  world: World,
+  node: VirtualNode,
+  topics = [topicOf('news')],
+  requester?: Requester
+): Promise<Client> {
+  const got: string[] = []
+  const client: Client = {
+    got,
+    requester,
+    waitedMs: -1,
+    deliver: ({ payload }) => got.push(Buffer.from(payload.subarray(0, 8)).toString().trim()),
+    ended: ({ code }) => got.push(code)
+  }
+  const startMs = world.nowMs
+  pubsubOf(node).subscribe(client, topics, () => (client.waitedMs = world.nowMs - startMs))
+  expect.ok(await world.until(() => client.waitedMs >= 0, 3000))
+  return client
+}
+
+/** @returns the answer, once there is one */
+export function publish(node: VirtualNode, text: string, sizeBytes = 8): PublishAnswer[] {
+  const answers: PublishAnswer[] = []
+  const payload = Buffer.alloc(sizeBytes, ' ')
+  payload.write(text)
+  pubsubOf(node).publish({ kind: 'channel', channel: Buffer.from('news'), payload }, { timeoutMs: 5000 }, (answer) =>
+    answers.push(answer)
+  )
+  return answers
+}
+
+export const reached = (receiverCount: number): PublishAnswer[] => [{ kind: 'published', receiverCount }]
+
+export async function guestOf(world: World, name: string): Promise<VirtualNode> {
+  const node = world.startWithoutCopies(name)
+  expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
+  return node
+}
+
+export async function expectClean(world: World, nodes: readonly VirtualNode[]): Promise<void> {
+  const left = (): unknown[] => nodes.flatMap(({ driver }) => leftBehind(driver?.counts()) || [])
+  await world.until(() => left().length === 0, 10_000)
+  expect.equal(left(), [])
+}

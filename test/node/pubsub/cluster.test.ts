@@ -1,0 +1,163 @@
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import { ownHolder } from '../../../src/ports/index.js'
+import type { PublishAnswer } from '../../../src/ports/index.js'
+import { encodePubSubFrame } from '../../../protocols/pubsub/index.js'
+import { expect, suite } from '../../harness.js'
+import { grown } from '../scaling-world.js'
+import {
+  countAt,
+  expectClean,
+  guestOf,
+  nodesOf,
+  numbers,
+  publish,
+  pubsubOf,
+  reached,
+  subscribe,
+  topicOf
+} from './clients.js'
+
+suite('publish/subscribe in a cluster', ({ test }) => {
+  test('sends one copy to each node with a match, counts all, and sends nothing without subscribers', async () => {
+    const world = await grown('counts', 'abc', 1)
+    const [a, b, c] = nodesOf(world)
+    let frameCount = 0
+    world.network.isLost = (_from, _to, channel) => channel === 'pubsub' && ++frameCount < 0
+    expect.equal(publish(a, 'unheard'), reached(0))
+    await world.run(1000)
+    expect.is(frameCount, 0)
+
+    const client = await subscribe(world, b, [topicOf('news'), topicOf('n*s', 'pattern'), topicOf('news', 'shard')])
+    expect.ok(client.waitedMs < 100)
+    expect.equal([publish(a, 'one'), countAt(c), pubsubOf(c).topics('pattern').length], [reached(2), 1, 1])
+    await world.run(50)
+    expect.equal(client.got, ['one', 'one'])
+    expect.equal([a.driver?.measurements().pubsub.sent, c.driver?.measurements().pubsub.received], [1, 0])
+
+    let counts: number[] = []
+    pubsubOf(b).unsubscribe(client, 'all', () => (counts = [a, c].map(countAt)))
+    await world.run(500)
+    expect.equal(counts, [0, 0])
+    frameCount = 0
+    await world.run(3000)
+    expect.is(frameCount, 0)
+    await expectClean(world, [a, b, c])
+  })
+
+  test('delivers everything once and in order although frames are lost, repeated and late', async () => {
+    const world = await grown('faults', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    const client = await subscribe(world, b)
+    let frameCount = 0
+    world.network.isLost = (_from, _to, channel) => channel === 'pubsub' && ++frameCount % 7 < 2
+    for (const [from, to] of [
+      [a, b],
+      [b, a]
+    ] as const)
+      world.network.setLink(from.address, to.address, { duplicateOneIn: 3, reorderOneIn: 3 })
+    for (const text of numbers(200)) {
+      publish(a, text)
+      await world.run(2)
+    }
+    await world.until(() => client.got.length >= 200, 5000)
+    expect.equal(client.got, numbers(200))
+  })
+
+  test('catches up after a restart, a reset and a half-open connection, and forgets a node that has crashed', async () => {
+    const world = await grown('returns', 'abc', 1)
+    const [a, b, c] = nodesOf(world)
+    const client = await subscribe(world, b)
+    const faults = [
+      () => world.network.reset(a.address, b.address),
+      () => world.network.halfOpen(b.address, a.address, 60_000_000),
+      () => {
+        world.crash('a')
+        world.start('a')
+      }
+    ]
+    for (const [index, fault] of faults.entries()) {
+      fault()
+      await world.run(4000)
+      expect.equal(publish(a, String(index)), reached(1))
+      await world.run(100)
+    }
+    expect.equal(client.got, numbers(3))
+    world.crash('b')
+    await world.run(100)
+    expect.equal([a, c].map(countAt), [0, 0])
+    expect.ok((await subscribe(world, c)).waitedMs < 500, 'a node that refuses the dial is not waited for')
+  })
+
+  test('waits only once for a peer that is frozen, or lacks the protocol', async () => {
+    for (const isFrozen of [true, false]) {
+      const world = await grown('frozen', 'abc', 1)
+      const [a, , c] = nodesOf(world)
+      if (isFrozen) world.pause('c', 8_000_000)
+      else world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === c.transport?.self
+      const { waitedMs } = await subscribe(world, a)
+      expect.ok(waitedMs >= 1900 && waitedMs <= 2020, `${waitedMs} ms`)
+      for (let i = 0; i < 10; i++) {
+        await world.run(500)
+        expect.ok((await subscribe(world, a)).waitedMs < 100)
+      }
+      world.network.isLost = () => false
+      expect.ok(await world.until(() => countAt(c) === 11, 15_000))
+    }
+  })
+
+  test('holds a publisher back while a link is full, and gives up a link that stays so', async () => {
+    const world = await grown('full', 'abc', 1)
+    const [a, b, c] = nodesOf(world)
+    const [stuck, healthy] = [await subscribe(world, b), await subscribe(world, c)]
+    const burst = (): PublishAnswer[][] => numbers(4).map((text) => publish(a, text, 1024 * 1024))
+    let answers = burst()
+    expect.is(answers.flat().length, 1)
+    expect.ok(await world.until(() => answers.flat().length === 4 && stuck.got.length === 4, 1000))
+
+    world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === b.transport?.self
+    answers = burst()
+    expect.ok(await world.until(() => answers.flat().length === 4, 2200))
+    expect.equal([a.driver?.measurements().pubsub.linksGivenUp, publish(a, 'next')], [1, reached(1)])
+    world.network.isLost = () => false
+    expect.ok(await world.until(() => countAt(a) === 2, 3000))
+    await world.run(100)
+    expect.equal([stuck.got, healthy.got], [numbers(4), [...numbers(4), ...numbers(4), 'next']])
+  })
+
+  test('lets members without copies reach each other, also after any member has crashed', async () => {
+    const world = await grown('guests', 'abc', 1)
+    const [x, y] = [await guestOf(world, 'guest-x'), await guestOf(world, 'guest-y')]
+    const client = await subscribe(world, x)
+    expect.ok(client.waitedMs < 200)
+    expect.equal([publish(y, '0'), publish(world.node('a'), '0')], [reached(1), reached(1)])
+    for (const name of 'abc') {
+      await world.run(100)
+      world.crash(name)
+      await world.run(1500)
+      expect.equal(publish(y, name), reached(1))
+      world.start(name)
+      await world.run(4000)
+    }
+    expect.equal(client.got, ['0', '0', 'a', 'b', 'c'])
+    world.endWithoutCopies(x)
+    await world.run(500)
+    await expectClean(world, [y, ...nodesOf(world)])
+  })
+
+  test('gives nothing to a subscriber whose rights have ended, and nothing that is newer than the map', async () => {
+    const world = await grown('rights', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    let lapse: KvErrorDetail | undefined
+    const client = await subscribe(world, b, undefined, { client: ownHolder(), lapse: () => lapse })
+    // Without its epoch, this frame would replace the link.
+    const frame = { session: 2 ** 52, peerSession: 0, receivedCount: 0, sentCount: 0, round: 1, lostRound: 0 }
+    const rest = { revokedEpoch: 1000, isUrgent: false, items: [], to: undefined, from: undefined }
+    world.network.forge(a.address, b.address, 'pubsub', encodePubSubFrame({ ...frame, ...rest }))
+    for (const text of ['before', 'after', 'later']) {
+      publish(a, text)
+      await world.run(100)
+      lapse = { code: 'unauthorized', reason: 'revoked' }
+    }
+    expect.equal([client.got, countAt(a)], [['before', 'unauthorized'], 0])
+  })
+})

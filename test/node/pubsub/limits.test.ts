@@ -1,0 +1,52 @@
+import { describeKvError } from '../../../src/base/index.js'
+import type { PubSubApi, Topic, TopicKind } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+import { lonePubSub } from './lone-pubsub.js'
+
+const topicsOf = (kind: TopicKind, count: number, nameOf: (index: number) => string): Topic[] =>
+  Array.from({ length: count }, (_, index) => ({ kind, name: Buffer.from(nameOf(index)) }))
+
+function problemOf(pubsub: PubSubApi, topics: readonly Topic[]): string {
+  let problem = ''
+  pubsub.subscribe(
+    { deliver: () => {} },
+    topics,
+    (failure) => (problem = failure ? describeKvError(failure.detail) : '')
+  )
+  return problem
+}
+
+suite('the limits of publish/subscribe', ({ test }) => {
+  test('refuse a subscription as a whole, and say why', () => {
+    const table: Array<[Topic[], RegExp]> = [
+      [topicsOf('channel', 2, (index) => 'x'.repeat(1024 + index)), /1025 bytes; at most 1024/],
+      [topicsOf('shard', 50_001, String), /one subscriber may have at most 50000/],
+      [topicsOf('channel', 8193, (index) => String(index).padEnd(1024)), /bytes in all/],
+      [topicsOf('pattern', 9, (index) => `*${'a'.repeat(500)}${index}*`), /too long to match/]
+    ]
+    for (const [topics, problem] of table) {
+      const pubsub = lonePubSub()
+      expect.match(problemOf(pubsub, topics), problem)
+      expect.equal(pubsub.underWay, { subscriptions: 0, subscribedTopics: 0, pubsubCalls: 0 })
+    }
+  })
+
+  test('allow thousands of usual patterns', () => {
+    expect.is(
+      problemOf(
+        lonePubSub(),
+        topicsOf('pattern', 5000, (index) => `user:${index}:*:events`)
+      ),
+      ''
+    )
+  })
+
+  test('refuse a payload above 1 MiB', () => {
+    const kinds: string[] = []
+    for (const size of [2 ** 20, 2 ** 20 + 1]) {
+      const publication = { kind: 'channel', channel: Buffer.from('c'), payload: Buffer.alloc(size) } as const
+      lonePubSub().publish(publication, { timeoutMs: 1 }, ({ kind }) => kinds.push(kind))
+    }
+    expect.equal(kinds, ['published', 'failed'])
+  })
+})
