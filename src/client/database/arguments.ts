@@ -104,6 +104,12 @@ export function checkList<Item>(name: string, given: Iterable<Item>): Item[] {
   return [...given]
 }
 
+/** An option that is one name, an array of them, or absent. */
+export function checkEach(name: string, given: unknown, check: (name: string, given: unknown) => Bytes): Bytes[] {
+  if (given === undefined) return []
+  return Array.isArray(given) ? Array.from(given, (each, at) => check(`${name}[${at}]`, each)) : [check(name, given)]
+}
+
 const NO_OPTIONS = {}
 
 /** A misspelled option is refused: `{ tll: 1000 }` would store a key for ever. */

@@ -1,11 +1,10 @@
 /** A watch that goes on through failures, and has each change once. */
 import type { Backend, StoredChange, StoreEvent, WatchRequest } from './backend.js'
 import { identityOf } from './bytes.js'
-import { GoKeyDbError, isTemporary } from './errors.js'
-import { pauseMs, sleep } from './time.js'
+import { follow } from './follow.js'
+import type { Interruption } from './follow.js'
 
-/** `interrupted` comes once for each time that the watch has to look for another node. */
-export type FollowedEvent = StoreEvent | { readonly kind: 'interrupted'; readonly reason: string }
+export type FollowedEvent = StoreEvent | Interruption
 
 /**
  * How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after
@@ -18,34 +17,15 @@ const REMEMBERED_COUNT_MAX = 200_000
  * @param isContinued whether it takes the place of a watch that has begun
  * @throws {GoKeyDbError} if the watch is refused, or cannot begin in time
  */
-export async function* followChanges(
+export function followChanges(
   backend: Pick<Backend, 'watch'>,
   request: WatchRequest,
   signal: AbortSignal,
   isContinued = false
 ): AsyncGenerator<FollowedEvent, void> {
-  const isOver = (): boolean => signal.aborted
   const progress = new WatchProgress(request.since)
-  let hasBegun = isContinued
-  for (let failures = 0; !isOver(); failures++) {
-    let reason = 'the node has ended the watch'
-    let hasReceived = false
-    try {
-      for await (const received of backend.watch({ ...request, since: progress.resume() }, signal)) {
-        hasBegun = hasReceived = true
-        failures = 0
-        yield progress.take(received)
-      }
-    } catch (error) {
-      if (isOver()) return
-      // A signature ends after a minute, and the next request has a new one. A token that has ended is refused there.
-      if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
-      if (!isTemporary(error) || !hasBegun) throw error
-      reason = error.message
-    }
-    if (failures === 0 && !isOver()) yield { kind: 'interrupted', reason }
-    await sleep(pauseMs(failures + 1), signal)
-  }
+  const connect = (): AsyncIterable<StoreEvent> => backend.watch({ ...request, since: progress.resume() }, signal)
+  return follow(connect, (received) => progress.take(received), signal, isContinued)
 }
 
 /**

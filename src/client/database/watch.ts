@@ -1,10 +1,19 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { checkFlag, checkKey, checkOptions, checkPrefix, checkSignal, invalidArgument, mustBe } from './arguments.js'
+import {
+  checkEach,
+  checkFlag,
+  checkKey,
+  checkOptions,
+  checkPrefix,
+  checkSignal,
+  invalidArgument,
+  mustBe
+} from './arguments.js'
 import type { StoredChange, WatchRequest } from './backend.js'
-import type { Bytes } from './bytes.js'
 import { followChanges } from './changes.js'
 import type { FollowedEvent } from './changes.js'
 import { closedError } from './errors.js'
+import { abortingOnReturn } from './follow.js'
 import { following, onAbort } from './time.js'
 import type { WatchEvent, WatchOptions } from './types.js'
 import { entryOf } from './view.js'
@@ -32,13 +41,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     this.ready.catch(() => {
       this.#ended.abort()
     })
-    this.#events = this.#read(begun)
-    // A generator's own `return` waits for the next event, and runs no `finally` before the first.
-    const leave = this.#events.return.bind(this.#events)
-    this.#events.return = (value) => {
-      this.#ended.abort()
-      return leave(value)
-    }
+    this.#events = abortingOnReturn(this.#read(begun), this.#ended)
   }
 
   /** What to give a later watch as `since`, so that it misses nothing that the loop has not finished. */
@@ -123,14 +126,8 @@ interface Begun {
 }
 
 function requestOf(database: number, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
-  const all = (name: string, given: unknown, check: (name: string, given: unknown) => Bytes): Bytes[] =>
-    given === undefined
-      ? []
-      : Array.isArray(given)
-        ? Array.from(given, (each, at) => check(`${name}[${at}]`, each))
-        : [check(name, given)]
-  const keys = all('options.key', key, checkKey)
-  const prefixes = all('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
+  const keys = checkEach('options.key', key, checkKey)
+  const prefixes = checkEach('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
   if (keys.length + prefixes.length === 0)
     throw invalidArgument('options.key', 'and options.prefix name nothing to watch')
   if (since !== undefined && (typeof since !== 'string' || since === ''))

@@ -1,5 +1,6 @@
 import type { Client } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
+import type { Budget } from '../../../ports/index.js'
 import type { Exchange } from '../exchange.js'
 import { LARGE_ANSWER_BYTES_MIN } from './large-answer.js'
 import type { CommonHeaders } from './reply.js'
@@ -14,13 +15,26 @@ const FULL_BYTES = 32 * 1024
 export class Piece {
   /** The bytes of a small piece as Latin-1, so that many pieces can be joined cheaply. */
   readonly content: string | Buffer
-  /** How many streams have a large piece and have not handed it to the kernel yet. */
-  holderCount = 0
-  /** The client that it counts for meanwhile: that of the first of those streams. */
-  client: Client | undefined
+  #holderCount = 0
+  /** The client that it counts for while it is held: that of the first holder. */
+  #client: Client | undefined
 
   constructor(bytes: Buffer) {
     this.content = bytes.length < LARGE_ANSWER_BYTES_MIN ? bytes.toString('latin1') : bytes
+  }
+
+  /** Counts the piece until each `hold` has had its `release`. @returns false if there is no capacity for it */
+  hold(answers: Budget, client: Client): boolean {
+    if (this.#holderCount === 0) {
+      if (!answers.takeOrAll(client, this.content.length)) return false
+      this.#client = client
+    }
+    this.#holderCount++
+    return true
+  }
+
+  release(answers: Budget): void {
+    if (--this.#holderCount === 0) answers.release(this.#client as Client, this.content.length)
   }
 }
 
@@ -116,13 +130,9 @@ export class AnswerStream {
     } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true
-    if (piece.holderCount === 0) {
-      if (!answers.takeOrAll(client, content.length)) return false
-      piece.client = client
-    }
-    piece.holderCount++
+    if (!piece.hold(answers, client)) return false
     const release = (): void => {
-      if (onClose.delete(release) && --piece.holderCount === 0) answers.release(piece.client ?? client, content.length)
+      if (onClose.delete(release)) piece.release(answers)
     }
     onClose.add(release)
     this.#text += before

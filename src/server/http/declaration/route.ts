@@ -4,6 +4,7 @@ import { type KvErrorDetail, assert } from '../../../base/index.js'
 import { keyBodyBytesMax } from '../request/body.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
+import { FORM, onlyFormatProblem } from '../request/media.js'
 import type { Need } from '../middleware/access-control.js'
 import { badRequest } from '../request/refusal.js'
 import { FieldReader, type Input } from './input.js'
@@ -78,6 +79,37 @@ export function route<Given extends Fields, Json extends Fields>({
     ...declaration,
     ...(json && { body: { content: { 'application/json': json } } }),
     serve: endpoint.startsWith('DELETE') ? withoutBody(serve) : serve
+  }
+}
+
+/**
+ * A route whose `fields` are in a form as its body, because a URL has too little space. The query may have some too.
+ */
+export function formRoute<Given extends Fields>({
+  fields,
+  example,
+  sizeBytesMax,
+  handle,
+  ...declaration
+}: Declaration<Given> & {
+  readonly fields: Given
+  readonly example: object
+  readonly sizeBytesMax: number
+  readonly handle: (exchange: Exchange, input: Input<Given>) => void
+}): Route {
+  const reader = new FieldReader(fields)
+  return {
+    ...declaration,
+    body: { content: { [FORM]: object(fields, undefined, example) } },
+    serve(exchange) {
+      const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
+      if (problem !== undefined) return exchange.fail(problem.detail)
+      exchange.withBody(sizeBytesMax, (body) => {
+        reader.fromForm(exchange, Buffer.concat([queryBytes(`${exchange.query}&`), body]), (input) => {
+          handle(exchange, input)
+        })
+      })
+    }
   }
 }
 

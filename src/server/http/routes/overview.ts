@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import { ELECTION_MS_MAX } from '../../../overview/index.js'
 import { jsonAnswer, route, s } from '../declaration/index.js'
-import { errorObject } from '../answer/error-status.js'
+import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from '../answer/reply.js'
@@ -9,7 +9,6 @@ import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { scrubFields, zones } from './status.js'
 import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
-import { eventHeaders } from '../store/watch-route.js'
 import { toJson } from '../answer/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
@@ -24,7 +23,6 @@ const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
  */
 const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
-const KEEP_ALIVE = ': alive\n\n'
 
 const healthSchema = s.namedObject('Health', {
   status: s.oneOfWords('ok', 'warning', 'critical'),
@@ -154,19 +152,7 @@ class OverviewStream implements StreamOwner {
 
   start(): void {
     const exchange = this.#exchange
-    if (
-      !exchange.shared.lasting.enter(exchange, () => {
-        exchange.fail({ code: 'stopping' })
-      })
-    )
-      return
-    // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
-    exchange.whenDisconnected(
-      () => {},
-      () => {
-        exchange.request.socket.destroy()
-      }
-    )
+    if (!admitEventStream(exchange)) return
     let isDue = false
     const first = setTimeout(() => {
       isDue = true
@@ -197,10 +183,7 @@ class OverviewStream implements StreamOwner {
   }
 
   onFail(detail: KvErrorDetail): void {
-    this.#stream?.writeText(
-      `event: ended\ndata: ${Buffer.from(JSON.stringify({ error: errorObject(detail) })).toString('latin1')}\n\n`
-    )
-    this.#stream?.end('complete')
+    endEventStream(this.#stream, detail)
   }
 
   #send(): void {

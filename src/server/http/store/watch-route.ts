@@ -9,29 +9,18 @@ import {
   type WatchRequest,
   type WatchTarget
 } from '../../../ports/index.js'
-import { FieldReader, type Input, type Route, route, s } from '../declaration/index.js'
-import { errorObject } from '../answer/error-status.js'
+import { type Input, type Route, formRoute, route, s } from '../declaration/index.js'
+import { admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../request/fields.js'
-import { queryBytes } from '../request/form.js'
-import { FORM, onlyFormatProblem } from '../request/media.js'
 import { WATCH_PATH } from '../paths.js'
 import { Refusal, badRequest } from '../request/refusal.js'
-import { CommonHeaders, answersOverloaded } from '../answer/reply.js'
+import { answersOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { AnswerStream, type StreamOwner } from '../answer/answer-stream.js'
 import { changesData } from './event-data.js'
 import { base64, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
-/** `X-Accel-Buffering` keeps nginx from collecting events. */
-export const eventHeaders = new CommonHeaders(
-  'Content-Type',
-  'text/event-stream',
-  'Cache-Control',
-  'no-store',
-  'X-Accel-Buffering',
-  'no'
-)
 /**
  * About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and
  * the other fields.
@@ -70,7 +59,6 @@ const watchFields = {
   ),
   db: s.optional(s.described(targets(s.database), 'The databases in which they are watched. The default is 0.', [7]))
 }
-const formReader = new FieldReader(watchFields)
 
 const position = s.text('Where a new watch can continue.')
 
@@ -122,23 +110,17 @@ export const watchRoutes: Route[] = [
     answers: watchAnswers,
     handle: begin
   }),
-  {
+  formRoute({
     id: 'watchByForm',
     endpoint: `POST ${WATCH_PATH}`,
     need: 'read',
     summary: 'Follow changes of more keys than a URL has space for',
-    body: { content: { [FORM]: s.object(watchFields, undefined, { key: ['greeting'] }) } },
+    fields: watchFields,
+    example: { key: ['greeting'] },
+    sizeBytesMax: FORM_BYTES_MAX,
     answers: watchAnswers,
-    serve(exchange) {
-      const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
-      if (problem !== undefined) return exchange.fail(problem.detail)
-      exchange.withBody(FORM_BYTES_MAX, (body) => {
-        formReader.fromForm(exchange, Buffer.concat([queryBytes(`${exchange.query}&`), body]), (input) => {
-          begin(exchange, input)
-        })
-      })
-    }
-  }
+    handle: begin
+  })
 ]
 
 function begin(exchange: Exchange, input: Input<typeof watchFields>): void {
@@ -204,19 +186,7 @@ class EventStream implements WatchReader, StreamOwner {
   start(request: WatchRequest): void {
     const exchange = this.#exchange
     this.#position = request.since
-    if (
-      !exchange.shared.lasting.enter(exchange, () => {
-        exchange.fail({ code: 'stopping' })
-      })
-    )
-      return
-    // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
-    exchange.whenDisconnected(
-      () => {},
-      () => {
-        exchange.request.socket.destroy()
-      }
-    )
+    if (!admitEventStream(exchange)) return
     const watch = exchange.api.store.watch(request, this)
     this.#watch = watch
     exchange.whenSettled(() => {
@@ -257,9 +227,6 @@ class EventStream implements WatchReader, StreamOwner {
   }
 
   onFail(detail: KvErrorDetail): void {
-    const position = this.#position
-    const data = Buffer.from(JSON.stringify({ error: errorObject(detail), position })).toString('latin1')
-    this.#stream?.writeText(`event: ended\n${position === undefined ? '' : `id: ${position}\n`}data: ${data}\n\n`)
-    this.#stream?.end('complete')
+    endEventStream(this.#stream, detail, this.#position)
   }
 }

@@ -1,0 +1,56 @@
+/** What watches and subscriptions share. */
+import { GoKeyDbError, isTemporary } from './errors.js'
+import { pauseMs, sleep } from './time.js'
+
+/** Comes once for each time that a stream has to look for another node. */
+export interface Interruption {
+  readonly kind: 'interrupted'
+  readonly reason: string
+}
+
+/**
+ * What `take` makes of the events of one connection after another, until the signal aborts.
+ * @param isContinued whether it takes the place of a stream that has begun
+ * @throws {GoKeyDbError} if the stream is refused, or cannot begin in time
+ */
+export async function* follow<Received, Event>(
+  connect: () => AsyncIterable<Received>,
+  take: (received: Received) => Event,
+  signal: AbortSignal,
+  isContinued = false
+): AsyncGenerator<Event | Interruption, void> {
+  const isOver = (): boolean => signal.aborted
+  let hasBegun = isContinued
+  for (let failures = 0; !isOver(); failures++) {
+    let reason = 'the node has ended the stream'
+    let hasReceived = false
+    try {
+      for await (const received of connect()) {
+        hasBegun = hasReceived = true
+        failures = 0
+        yield take(received)
+      }
+    } catch (error) {
+      if (isOver()) return
+      // A signature ends after a minute, and the next request has a new one. A token that has ended is refused there.
+      if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
+      if (!isTemporary(error) || !hasBegun) throw error
+      reason = error.message
+    }
+    if (failures === 0 && !isOver()) yield { kind: 'interrupted', reason }
+    await sleep(pauseMs(failures + 1), signal)
+  }
+}
+
+/** A generator's own `return` waits for the next event, and runs no `finally` before the first. */
+export function abortingOnReturn<Event>(
+  events: AsyncGenerator<Event, void>,
+  ended: AbortController
+): AsyncGenerator<Event, void> {
+  const leave = events.return.bind(events)
+  events.return = (value) => {
+    ended.abort()
+    return leave(value)
+  }
+  return events
+}

@@ -1,0 +1,44 @@
+/** What all answers with server-sent events (WHATWG HTML, section 9.2) share. */
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { Exchange } from '../exchange.js'
+import type { AnswerStream } from './answer-stream.js'
+import { errorObject } from './error-status.js'
+import { CommonHeaders } from './reply.js'
+
+/** `X-Accel-Buffering` keeps nginx from collecting events. */
+export const eventHeaders = new CommonHeaders(
+  'Content-Type',
+  'text/event-stream',
+  'Cache-Control',
+  'no-store',
+  'X-Accel-Buffering',
+  'no'
+)
+
+/** A comment, which clients ignore. Clients and proxies give up on a silent connection. */
+export const KEEP_ALIVE = ': alive\n\n'
+
+/**
+ * Lets a request last until its client leaves, its token lapses or the server stops.
+ * @returns false if it is settled, for example because there are too many
+ */
+export function admitEventStream(exchange: Exchange): boolean {
+  const isAdmitted = exchange.shared.lasting.enter(exchange, () => {
+    exchange.fail({ code: 'stopping' })
+  })
+  // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
+  exchange.whenDisconnected(
+    () => {},
+    () => {
+      exchange.request.socket.destroy()
+    }
+  )
+  return isAdmitted
+}
+
+/** Sends the last event, `ended`. @param position from where the client can continue */
+export function endEventStream(stream: AnswerStream | undefined, detail: KvErrorDetail, position?: string): void {
+  const data = Buffer.from(JSON.stringify({ error: errorObject(detail), position })).toString('latin1')
+  stream?.writeText(`event: ended\n${position === undefined ? '' : `id: ${position}\n`}data: ${data}\n\n`)
+  stream?.end('complete')
+}
