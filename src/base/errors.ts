@@ -29,8 +29,8 @@ export type KvErrorDetail =
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /** The operation with this index is impossible. */
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
-  /** Some members run a version that does not know the request. */
-  | { readonly code: 'reader_too_slow' }
+  /** Of a watch, unless it says that it is of a subscription. */
+  | { readonly code: 'reader_too_slow'; readonly of?: 'messages' }
   | {
       readonly code: 'client_limited'
       readonly who: string
@@ -160,6 +160,8 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'operation_invalid':
       return `operation ${detail.operation} is impossible: ${detail.reason}`
     case 'reader_too_slow':
+      if (detail.of === 'messages')
+        return 'the messages were not read fast enough, and those that waited are lost; subscribe again'
       return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
     case 'client_limited':
       return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`

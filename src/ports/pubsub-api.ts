@@ -34,6 +34,9 @@ export interface Publication {
   readonly payload: Uint8Array
 }
 
+/** A subscriber over HTTP or in the library is cut off when so many bytes of messages wait for it. */
+export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
+
 /** One client. The node tells subscribers apart by their identity. */
 export interface Subscriber {
   readonly requester?: Requester | undefined

@@ -4,7 +4,7 @@ import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
 import { errorText, statusByCode } from './answer/error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './answer/large-answer.js'
-import { WATCH_PATH } from './paths.js'
+import { SUBSCRIBE_PATH, WATCH_PATH } from './paths.js'
 import {
   type CommonHeaders,
   type FailOptions,
@@ -84,7 +84,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   constructor(method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
     this.method = method
     this.path = path
-    this.isSafe = method === 'POST' ? path === WATCH_PATH : method !== 'PUT' && method !== 'DELETE'
+    this.isSafe =
+      method === 'POST' ? path === WATCH_PATH || path === SUBSCRIBE_PATH : method !== 'PUT' && method !== 'DELETE'
     this.connection = connection
     this.shared = shared
     this.api = shared.publicApi

@@ -59,7 +59,7 @@ export interface HttpOptions {
   /**
    * Milliseconds between two checks of the timeouts above, which may therefore fire late by up to this interval.
    * Default 5000. That is a compromise: node:http's default of 30 s is too coarse, but each check wakes an idle
-   * process. A watch that is being reset gets a sign of life as often.
+   * process. A subscription, and a watch that is being reset, get a sign of life as often.
    */
   readonly checkIntervalMs: number
   /**

@@ -1,8 +1,9 @@
 /** The paths that have a parameter. Routes, counters and logs know them by these names, so that they see no keys. */
 export const KEY_PATH = '/v1/kv/{key}'
 export const DATABASE_PATH = '/v1/databases/{db}'
-/** The only path whose `POST` changes nothing. */
+/** The only paths whose `POST` changes nothing. */
 export const WATCH_PATH = '/v1/watch'
+export const SUBSCRIBE_PATH = '/v1/subscribe'
 
 const withParameter = [KEY_PATH, DATABASE_PATH].map((path) => ({ path, start: path.slice(0, path.indexOf('{')) }))
 

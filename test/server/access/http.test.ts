@@ -149,6 +149,26 @@ suite('tokens over HTTP', ({ test }) => {
       expect.not.match(client.rest, /password/)
     }))
 
+  test('channels need their rights, and a subscription ends with its token', () =>
+    withGuarded({}, async ({ grant, revoke, connect, send }) => {
+      const writer = grant('writer', { write: ['a*'] })
+      const reader = grant('web', { read: ['a*'] })
+      expect.match(await send('GET /v1/subscribe?channel=a&pattern=*', reader), /^403/)
+      expect.match(await send('POST /v1/publish?channel=a', reader, 'x'), /^403/)
+      const client = connect().write(get('/v1/subscribe?pattern=a*', reader))
+      await until('it is confirmed', () => client.rest.includes('event: subscribed'))
+      const messages = ['b', 'a'].map((channel) => ({ channel, value: 'hello' }))
+      expect.match(
+        await send('POST /v1/publish/batch', writer, JSON.stringify({ messages })),
+        /^207.*"forbidden".*\{"receivers":1\}/s
+      )
+      revoke('web')
+      await send('POST /v1/publish?channel=a', writer, 'password')
+      await until('it has ended', () => client.rest.includes('event: ended'))
+      expect.match(client.rest, /hello.*"unauthorized"/s)
+      expect.not.match(client.rest, /password/)
+    }))
+
   test('a wait for the map ends when its token is revoked', () =>
     withGuarded({}, async ({ grant, revoke, connect, node }) => {
       const token = grant('web', { read: ['a'] })

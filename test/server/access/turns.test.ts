@@ -78,6 +78,14 @@ const HTTP_FLOODS: readonly Flood[] = [
   { request: 'GET /v1/overview', header: 'Accept: text/event-stream', lasts: true },
   { request: 'GET /v1/cluster/map?after=1000&timeout=60000', lasts: true },
   { request: 'GET /v1/watch?since=start', lasts: true },
+  { request: 'GET /v1/subscribe?channel=a', lasts: true },
+  { request: 'POST /v1/subscribe', header: FORM, body: KEYS.map((key) => `pattern=${key}*`).join('&'), lasts: true },
+  { request: 'POST /v1/publish?channel=b', body: 'v' },
+  {
+    request: 'POST /v1/publish/batch',
+    body: JSON.stringify({ messages: KEYS.map((channel) => ({ channel, value: 'v' })) }),
+    callCount: KEYS.length
+  },
   {
     request: 'POST /v1/watch?since=start',
     header: FORM,
@@ -143,7 +151,7 @@ class CountingNode extends GatedNode {
       new Proxy(api, {
         get: (target, name) => {
           const found: unknown = Reflect.get(target, name)
-          if (name === 'store') return counting(found as object)
+          if (name === 'store' || name === 'pubsub') return counting(found as object)
           return (...args: Array<{ readonly key?: Uint8Array }>): unknown => {
             const what = String(args[0]?.key) === 'mine' ? 'mine' : String(name)
             this.calls.set(what, (this.calls.get(what) ?? 0) + 1)

@@ -114,7 +114,13 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
   if (type !== 'text/event-stream') return [await response.text()]
   const reader = new EventReader(response)
   const events = await reader.until(
-    what.includes('/v1/overview') ? 'message' : what.includes('start') ? 'current' : 'mark'
+    what.includes('/v1/subscribe')
+      ? 'subscribed'
+      : what.includes('/v1/overview')
+        ? 'message'
+        : what.includes('start')
+          ? 'current'
+          : 'mark'
   )
   await reader.close()
   return events.map(({ data }) => data)
@@ -133,10 +139,14 @@ function documentedCalls({ operationId, parameters, requestBody, responses }: Op
       (given) => ({ given })
     )
   return [
-    {},
+    // A subscription needs a channel or a pattern.
+    ...(operationId === 'subscribe' ? [] : [{}]),
     ...optional.map(withParameter),
     ...Object.entries(requestBody?.content ?? {}).map(([type, { example }]): Call => ({ body: [type, example] })),
-    ...Object.keys(responses[200]?.content ?? {}).map((accept) => ({ accept }))
+    ...Object.keys(responses[200]?.content ?? {}).map((accept) => ({
+      accept,
+      ...(operationId === 'subscribe' && { given: { channel: ['news'] } })
+    }))
   ]
 }
 

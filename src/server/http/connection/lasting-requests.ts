@@ -18,8 +18,8 @@ interface LastingRequest {
 }
 
 /**
- * The requests that keep their connection busy for long: watches, scans as streams, and waits for a key or the map.
- * They end if their token lapses.
+ * The requests that keep their connection busy for long: watches, subscriptions, scans as streams, and waits for a key
+ * or the map. They end if their token lapses.
  */
 export class LastingRequests {
   readonly #budget: Budget

@@ -76,7 +76,7 @@ export function jsonValue({ value, encoding }: JsonFields): Buffer | Refusal {
 }
 
 /** JSON has no byte strings, so clients send binary keys and values as base64, and say so in a second field. */
-function encodedBytes(
+export function encodedBytes(
   field: string,
   text: unknown,
   encodingField: string,

@@ -14,6 +14,8 @@ import { scanRoutes } from '../store/scan-route.js'
 import { exportRoutes } from '../store/export-routes.js'
 import { transactionsRoutes } from '../store/transactions-route.js'
 import { watchRoutes } from '../store/watch-route.js'
+import { publishRoutes } from '../pubsub/publish-routes.js'
+import { subscribeRoutes } from '../pubsub/subscribe-routes.js'
 import { tokenRoutes } from './tokens.js'
 import { memberRoutes } from './members.js'
 import { openApiRoutes } from './openapi.js'
@@ -35,6 +37,8 @@ export const routes: readonly Route[] = [
   ...transactionsRoutes,
   ...blocksRoutes,
   ...watchRoutes,
+  ...publishRoutes,
+  ...subscribeRoutes,
   ...exportRoutes,
   ...statusRoutes,
   ...overviewRoutes,

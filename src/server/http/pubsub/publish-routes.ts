@@ -1,0 +1,143 @@
+import { PAYLOAD_BYTES_MAX, TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
+import type { PublishAnswer, Publication } from '../../../ports/index.js'
+import { errorObject } from '../answer/error-status.js'
+import { jsonHeaders } from '../answer/reply.js'
+import { MANY_KEYS } from '../connection/request-order.js'
+import { type Route, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { checkObject, encodedBytes, isMostlyStrings, jsonValue, parseJson } from '../request/json-body.js'
+import { encodingProblem } from '../request/media.js'
+import { Refusal, badRequest } from '../request/refusal.js'
+import { withBatchBody } from '../store/batch-route.js'
+import { messageFields, topicName } from './schemas.js'
+
+const BATCH_MESSAGE_COUNT_MAX = 128
+/** Leaves space for any indentation. `JSON.parse` needs seconds for megabytes of brackets. */
+const OUTSIDE_STRINGS_BYTES_MAX = 512 * BATCH_MESSAGE_COUNT_MAX
+const MESSAGE_FIELD_NAMES = Object.keys(messageFields)
+
+const publishedSchema = s.namedObject('Published', {
+  receivers: s.whole('The subscriptions that match, on this node and all that are connected to it.')
+})
+const resultsSchema = s.namedObject('PublishedBatch', {
+  results: s.list(s.anyOf(publishedSchema, s.errorSchema), 'One for each message.')
+})
+
+export const publishRoutes: Route[] = [
+  {
+    ...route({
+      id: 'publish',
+      endpoint: 'POST /v1/publish',
+      need: 'write',
+      summary: 'Send a message to the subscribers of a channel',
+      description: 'Each gets it at most once. It is not stored.',
+      fields: {
+        channel: s.described(topicName, `1 to ${TOPIC_NAME_BYTES_MAX} bytes, percent-encoded.`, 'news'),
+        timeout
+      },
+      answers: { 200: publishedSchema },
+      handle(exchange, { channel, timeout: timeoutMs }) {
+        const problem = encodingProblem(exchange.header('content-encoding'))
+        if (problem !== undefined) return exchange.fail(problem.detail)
+        exchange.withBody(PAYLOAD_BYTES_MAX, (payload) => {
+          publishAll(exchange, [{ kind: 'channel', channel, payload }], timeoutMs, ([answer]) => {
+            if (answer?.kind === 'failed') exchange.fail(answer.detail)
+            else exchange.succeedJson(JSON.stringify({ receivers: answer?.receiverCount }))
+          })
+        })
+      }
+    }),
+    body: {
+      description: 'The message, byte for byte, whatever its `Content-Type`.',
+      content: { 'application/octet-stream': s.binary(undefined, 'hello') }
+    }
+  },
+  {
+    ...route({
+      id: 'publishBatch',
+      endpoint: 'POST /v1/publish/batch',
+      need: 'write',
+      summary: 'Send several messages, in their order',
+      fields: { timeout },
+      answers: {
+        200: jsonAnswer('All were sent.', resultsSchema),
+        207: jsonAnswer('Some have an error in place of their result.', resultsSchema)
+      },
+      handle(exchange, { timeout: timeoutMs }) {
+        withBatchBody(exchange, parseMessages, (publications) => {
+          publishAll(exchange, publications, timeoutMs, (answers) => {
+            const results = answers.map((each) =>
+              each.kind === 'failed' ? { error: errorObject(each.detail) } : { receivers: each.receiverCount }
+            )
+            const status = answers.some(({ kind }) => kind === 'failed') ? 207 : 200
+            const body = Buffer.from(JSON.stringify({ results }))
+            if (exchange.hasAnswerBudget(body.length)) exchange.succeed(body, jsonHeaders, [], status)
+            else exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results' })
+          })
+        })
+      }
+    }),
+    body: {
+      content: {
+        'application/json': s.object(
+          { messages: s.list(s.object(messageFields), `1 to ${BATCH_MESSAGE_COUNT_MAX}.`) },
+          undefined,
+          { messages: [{ channel: 'news', value: 'hello' }] }
+        )
+      }
+    }
+  }
+]
+
+/** Messages of one connection keep their order, also across channels. */
+function publishAll(
+  exchange: Exchange,
+  publications: readonly Publication[],
+  timeoutMs: number,
+  done: (answers: readonly PublishAnswer[]) => void
+): void {
+  exchange.runInOrder(MANY_KEYS, () => {
+    const answers = new Array<PublishAnswer>(publications.length)
+    let leftCount = publications.length
+    for (const [index, publication] of publications.entries()) {
+      exchange.api.pubsub.publish(
+        publication,
+        { timeoutMs },
+        exchange.awaitAnswer((answer) => {
+          answers[index] = answer
+          if (--leftCount === 0) done(answers)
+        })
+      )
+    }
+  })
+}
+
+function parseMessages(body: Buffer): Publication[] | Refusal {
+  const wrongCount = badRequest('messages', `must be a list of 1 to ${BATCH_MESSAGE_COUNT_MAX} messages`)
+  const parsed = isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX) ? parseJson(body) : wrongCount
+  const fields = parsed instanceof Refusal ? parsed : checkObject('body', parsed, ['messages'])
+  if (fields instanceof Refusal) return fields
+  const { messages } = fields
+  if (!Array.isArray(messages) || messages.length === 0 || messages.length > BATCH_MESSAGE_COUNT_MAX) return wrongCount
+  const publications: Publication[] = []
+  for (const [index, message] of messages.entries()) {
+    const found = publicationOf(message)
+    if (found instanceof Refusal) {
+      const { detail } = found
+      return detail.code === 'bad_request' ? badRequest(`messages[${index}].${detail.field}`, detail.reason) : found
+    }
+    publications.push(found)
+  }
+  return publications
+}
+
+function publicationOf(message: unknown): Publication | Refusal {
+  const fields = checkObject('message', message, MESSAGE_FIELD_NAMES)
+  if (fields instanceof Refusal) return fields
+  const channel = encodedBytes('channel', fields.channel, 'channelEncoding', fields.channelEncoding)
+  if (channel instanceof Refusal) return channel
+  if (channel === undefined || channel.length === 0 || channel.length > TOPIC_NAME_BYTES_MAX)
+    return badRequest('channel', `must have 1 to ${TOPIC_NAME_BYTES_MAX} bytes`)
+  const payload = jsonValue(fields)
+  return payload instanceof Refusal ? payload : { kind: 'channel', channel, payload }
+}

@@ -1,0 +1,196 @@
+import * as v from 'valibot'
+import { TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import { type Publication, type Subscriber, type Topic, UNREAD_MESSAGES_BYTES_MAX } from '../../../ports/index.js'
+import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
+import { JsonWriter } from '../answer/json-writer.js'
+import { answersOverloaded } from '../answer/reply.js'
+import { MANY_KEYS } from '../connection/request-order.js'
+import { type Input, type Route, formRoute, route, s } from '../declaration/index.js'
+import type { Exchange } from '../exchange.js'
+import { SUBSCRIBE_PATH } from '../paths.js'
+import { badRequest } from '../request/refusal.js'
+import { base64 } from '../store/schemas.js'
+import { messageFields, topicName } from './schemas.js'
+
+const TOPIC_COUNT_MAX = 1000
+/** About 3 MiB: the most names of the greatest length, with every byte escaped. */
+const FORM_BYTES_MAX = TOPIC_COUNT_MAX * ('&channel='.length + 3 * TOPIC_NAME_BYTES_MAX)
+const TOPIC_COUNT = `a subscription has 1 to ${TOPIC_COUNT_MAX} channels and patterns`
+/** About what the objects of a waiting message take. */
+const WAITING_OVERHEAD_BYTES = 128
+
+const names = (description: string, example: string): v.GenericSchema<Buffer[] | undefined> =>
+  s.optional(s.described(v.pipe(s.list(topicName), v.maxLength(TOPIC_COUNT_MAX, TOPIC_COUNT)), description, [example]))
+
+const fields = {
+  channel: names('Channels. Give at least one channel or pattern.', 'news'),
+  pattern: names('Patterns of channels, with `*`, `?`, `[a-c]` and `\\` as in Redis.', 'news.*')
+}
+
+const eventDataSchema = s.named(
+  'SubscriptionData',
+  s.anyOf(
+    s.object({}, 'Of `subscribed`.'),
+    s.object(
+      {
+        pattern: s.optional(s.text('The pattern that has matched. Absent for a subscription to the channel itself.')),
+        patternEncoding: base64('pattern'),
+        ...messageFields
+      },
+      'Of an event without a name: one message.'
+    ),
+    s.object({ error: s.errorDetailSchema }, 'Of `ended`.')
+  )
+)
+
+const answers = {
+  200: { description: 'Events, until one side ends the subscription.', items: { 'text/event-stream': eventDataSchema } }
+}
+
+export const subscribeRoutes: Route[] = [
+  route({
+    id: 'subscribe',
+    endpoint: `GET ${SUBSCRIBE_PATH}`,
+    hasHead: false,
+    need: 'read',
+    summary: 'Receive the messages of channels',
+    description:
+      'Server-sent events. `subscribed` comes first: messages that are published from then on arrive. ' +
+      'One without a name is a message. `ended`: the last event, with the reason.',
+    fields,
+    answers,
+    handle: begin
+  }),
+  formRoute({
+    id: 'subscribeByForm',
+    endpoint: `POST ${SUBSCRIBE_PATH}`,
+    need: 'read',
+    summary: 'Receive the messages of more channels than a URL has space for',
+    fields,
+    example: { channel: ['news'] },
+    sizeBytesMax: FORM_BYTES_MAX,
+    answers,
+    handle: begin
+  })
+]
+
+function begin(exchange: Exchange, { channel: channels = [], pattern: patterns = [] }: Input<typeof fields>): void {
+  // Copies, because a view would keep the whole form in memory.
+  const topics = [
+    ...channels.map((name): Topic => ({ kind: 'channel', name: new Uint8Array(name) })),
+    ...patterns.map((name): Topic => ({ kind: 'pattern', name: new Uint8Array(name) }))
+  ]
+  if (topics.length === 0 || topics.length > TOPIC_COUNT_MAX)
+    return exchange.fail(badRequest('channel', `${TOPIC_COUNT}, found ${topics.length}`).detail)
+  exchange.runInOrder(MANY_KEYS, () => {
+    exchange.releaseBody()
+    new MessageStream(exchange).start(topics)
+  })
+}
+
+/** A publication is encoded once, however many subscribers it has. */
+const pieces = new WeakMap<Publication, Piece>()
+
+/** The event from its field `channel` on. What precedes that depends on the subscription. */
+function pieceOf(publication: Publication): Piece {
+  const known = pieces.get(publication)
+  if (known !== undefined) return known
+  const { channel, payload } = publication
+  const json = new JsonWriter(channel.length + payload.length + 64).ascii('"channel":')
+  const piece = new Piece(json.string(channel, 'channelEncoding').ascii(',').value(payload).ascii('}\n\n').bytes)
+  pieces.set(publication, piece)
+  return piece
+}
+
+function startOf({ kind, name }: Topic): string {
+  if (kind !== 'pattern') return 'data: {'
+  const json = new JsonWriter(name.length + 32).ascii('data: {"pattern":').string(name, 'patternEncoding')
+  return json.ascii(',').bytes.toString('latin1')
+}
+
+interface WaitingMessage {
+  readonly piece: Piece
+  readonly topic: Topic
+}
+
+/** One subscription, from its request to its end. */
+class MessageStream implements Subscriber, StreamOwner {
+  readonly #exchange: Exchange
+  /** Undefined until the subscription is confirmed. Until then, an error is an ordinary answer. */
+  #stream: AnswerStream | undefined
+  /** The messages that came before the confirmation, or while the stream was full. They count as unread answers. */
+  readonly #waiting = new Set<WaitingMessage>()
+  #waitingBytes = 0
+
+  constructor(exchange: Exchange) {
+    this.#exchange = exchange
+  }
+
+  start(topics: readonly Topic[]): void {
+    const exchange = this.#exchange
+    if (!admitEventStream(exchange)) return
+    const { pubsub } = exchange.api
+    const keepAlive = setInterval(() => {
+      this.#stream?.writeIfIdle(KEEP_ALIVE)
+    }, exchange.shared.options.checkIntervalMs)
+    exchange.whenSettled(() => {
+      clearInterval(keepAlive)
+      pubsub.unsubscribe(this, 'all')
+      for (const message of this.#waiting) this.#remove(message)
+    })
+    pubsub.subscribe(
+      this,
+      topics,
+      exchange.awaitAnswer((failure) => {
+        if (failure !== undefined) exchange.fail(failure.detail)
+        if (exchange.settled) return
+        this.#stream = new AnswerStream(exchange, eventHeaders, this)
+        this.#stream.writeText('event: subscribed\ndata: {}\n\n')
+        this.onDrain()
+      })
+    )
+  }
+
+  deliver(publication: Publication, topic: Topic): void {
+    const exchange = this.#exchange
+    if (exchange.settled) return
+    const piece = pieceOf(publication)
+    if (this.#waiting.size === 0 && this.#stream?.hasCapacity() === true) return this.#write(piece, topic)
+    const { answers } = exchange.shared
+    if (this.#waitingBytes >= UNREAD_MESSAGES_BYTES_MAX || !piece.hold(answers, exchange.client))
+      return exchange.fail({ code: 'reader_too_slow', of: 'messages' })
+    answers.add(exchange.client, WAITING_OVERHEAD_BYTES)
+    this.#waitingBytes += piece.content.length + WAITING_OVERHEAD_BYTES
+    this.#waiting.add({ piece, topic })
+  }
+
+  ended(detail: KvErrorDetail): void {
+    this.#exchange.fail(detail)
+  }
+
+  onDrain(): void {
+    for (const message of this.#waiting) {
+      if (this.#stream?.hasCapacity() !== true) return
+      this.#write(message.piece, message.topic)
+      this.#remove(message)
+    }
+  }
+
+  onFail(detail: KvErrorDetail): void {
+    endEventStream(this.#stream, detail)
+  }
+
+  #write(piece: Piece, topic: Topic): void {
+    if (this.#stream?.write(piece, startOf(topic)) === false) this.#exchange.fail(answersOverloaded)
+  }
+
+  #remove(message: WaitingMessage): void {
+    if (!this.#waiting.delete(message)) return
+    const { client, shared } = this.#exchange
+    message.piece.release(shared.answers)
+    shared.answers.release(client, WAITING_OVERHEAD_BYTES)
+    this.#waitingBytes -= message.piece.content.length + WAITING_OVERHEAD_BYTES
+  }
+}
