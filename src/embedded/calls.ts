@@ -152,7 +152,8 @@ export class Calls {
 }
 
 const mayHaveWritten = ({ call, isSent }: PendingCall): boolean =>
-  isSent && (call.method === 'clear' || (call.method === 'transact' && isWrite(call.transaction)))
+  isSent &&
+  (call.method === 'clear' || call.method === 'publish' || (call.method === 'transact' && isWrite(call.transaction)))
 
 function sizeOf(call: Call): number {
   if (call.method !== 'transact') return call.method === 'scan' ? SCAN_BYTES : CALL_BYTES

@@ -3,11 +3,14 @@ import { afterTick } from '../client/database/index.js'
 import type {
   Addresses,
   Bytes,
+  ChannelEvent,
   ErrorCode,
+  Message,
   Outcome,
   RequestOptions,
   ScanRequest,
   StoreEvent,
+  SubscribeRequest,
   Transaction,
   WatchRequest
 } from '../client/database/index.js'
@@ -27,6 +30,7 @@ export type Call =
   | { readonly method: 'scan'; readonly request: ScanRequest }
   | { readonly method: 'clear'; readonly database: number; readonly prefix: Bytes }
   | { readonly method: 'count'; readonly database: number }
+  | { readonly method: 'publish'; readonly messages: readonly Message[] }
   | { readonly method: 'members' | 'failureTolerance' }
   | { readonly method: 'setCut'; readonly isCut: boolean }
   | { readonly method: 'setTestTime'; readonly timeMs: number }
@@ -47,9 +51,10 @@ export type Command =
       readonly consistency: RequestOptions['consistency']
     }
   | { readonly kind: 'watch'; readonly id: number; readonly request: WatchRequest }
-  /** Ends a watch, or the retries of a call. */
+  | { readonly kind: 'subscribe'; readonly id: number; readonly request: SubscribeRequest }
+  /** Ends a watch or a subscription, or the retries of a call. */
   | { readonly kind: 'cancel'; readonly id: number }
-  /** The host has read events of this size, so the watch may send as much again. */
+  /** The host has read events of this size, so the watch or subscription may send as much again. */
   | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
   /** The same for one line of the log. */
   | { readonly kind: 'logged' }
@@ -61,9 +66,14 @@ export type Command =
 export type Notice =
   | { readonly kind: 'ready'; readonly addresses: Addresses }
   | { readonly kind: 'answer'; readonly id: number; readonly result: unknown }
-  /** Of a call, or as the end of a watch. */
+  /** Of a call, or as the end of a watch or a subscription. */
   | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
-  | { readonly kind: 'event'; readonly id: number; readonly event: StoreEvent; readonly sizeBytes: number }
+  | {
+      readonly kind: 'event'
+      readonly id: number
+      readonly event: StoreEvent | ChannelEvent
+      readonly sizeBytes: number
+    }
   /** A line of JSON, as `createLogger` writes it. */
   | { readonly kind: 'log'; readonly line: string }
   /** Why the thread is about to end. */

@@ -5,11 +5,15 @@ import type {
   Addresses,
   Backend,
   Bytes,
+  ChannelEvent,
   Member,
+  Message,
   Page,
+  PublishResult,
   RequestOptions,
   ScanRequest,
   StoreEvent,
+  SubscribeRequest,
   Transaction,
   TransactionAnswer,
   WatchRequest
@@ -26,7 +30,7 @@ import type { Logger, OpenOptions } from './options.js'
 /** A stop's own steps have limits that add up to 9 s. A thread that fails to open and takes longer is terminated. */
 const GIVE_UP_MS_MAX = 10_000
 
-/** The notices of one watch that have not been read. The worker's credit bounds them. */
+/** The notices of one watch or subscription that have not been read. The worker's credit bounds them. */
 interface Inbox {
   readonly events: Array<Extract<Notice, { kind: 'event' }>>
   error: GoKeyDbError | undefined
@@ -95,7 +99,7 @@ export class NodeThread implements Backend {
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
   readonly #calls: Calls
-  readonly #watches = new Map<number, Inbox>()
+  readonly #streams = new Map<number, Inbox>()
   readonly #exited: Promise<void>
   #onReady = (): void => {}
   #isClosing = false
@@ -121,7 +125,7 @@ export class NodeThread implements Backend {
       worker.once('exit', () => {
         const error = (this.#end ??= this.#isClosing ? closedError() : this.#crash('its thread has ended'))
         this.#calls.failAll(error)
-        for (const id of this.#watches.keys()) this.#endWatch(id, error)
+        for (const id of this.#streams.keys()) this.#endStream(id, error)
         if (error.code === 'crashed') this.#log('error', error.message, {})
         resolve()
       })
@@ -168,25 +172,39 @@ export class NodeThread implements Backend {
     return this.#call({ method: 'members' }, options)
   }
 
-  async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+  publish(messages: readonly Message[], options: RequestOptions): Promise<readonly PublishResult[]> {
+    return this.#call({ method: 'publish', messages }, options)
+  }
+
+  watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
+    return this.#stream((id) => ({ kind: 'watch', id, request }), signal)
+  }
+
+  subscribe(request: SubscribeRequest, signal: AbortSignal): AsyncGenerator<ChannelEvent, void> {
+    return this.#stream((id) => ({ kind: 'subscribe', id, request }), signal)
+  }
+
+  async *#stream<Event>(commandOf: (id: number) => Command, signal: AbortSignal): AsyncGenerator<Event, void> {
     if (this.#end !== undefined) throw this.#end
     const id = this.#calls.takeId()
     const inbox: Inbox = { events: [], error: undefined, wake: () => {} }
     // Also at the abort, because the reader may never ask for the next event.
     const cancel = (): void => {
-      if (this.#watches.has(id)) this.#send({ kind: 'cancel', id })
-      this.#endWatch(id, undefined)
+      if (this.#streams.has(id)) this.#send({ kind: 'cancel', id })
+      this.#endStream(id, undefined)
     }
-    this.#watches.set(id, inbox)
+    this.#streams.set(id, inbox)
     this.#reference()
-    this.#send({ kind: 'watch', id, request })
+    this.#send(commandOf(id))
     const stopListening = onAbort(signal, cancel)
     try {
-      while (!signal.aborted) {
-        const next = inbox.events.shift()
+      // `shift` would take time in proportion to the backlog.
+      for (let taken: Inbox['events'] = []; !signal.aborted;) {
+        if (taken.length === 0) taken = inbox.events.splice(0).reverse()
+        const next = taken.pop()
         if (next !== undefined) {
           this.#send({ kind: 'credit', id, sizeBytes: next.sizeBytes })
-          yield next.event
+          yield next.event as Event
         } else if (inbox.error === undefined) await new Promise<void>((resolve) => (inbox.wake = resolve))
         else throw inbox.error
       }
@@ -254,7 +272,7 @@ export class NodeThread implements Backend {
       addresses.multiaddrs.length > 0 ||
       addresses.redisUrl !== undefined ||
       !this.#calls.isIdle ||
-      this.#watches.size > 0 ||
+      this.#streams.size > 0 ||
       this.#isClosing ||
       this.#end !== undefined
     if (isNeeded === this.#isReferenced) return
@@ -269,12 +287,12 @@ export class NodeThread implements Backend {
         this.#calls.answer(notice.id, notice.result)
         break
       case 'failed':
-        if (this.#watches.has(notice.id)) this.#endWatch(notice.id, errorOf(notice.failure))
+        if (this.#streams.has(notice.id)) this.#endStream(notice.id, errorOf(notice.failure))
         else this.#calls.fail(notice.id, errorOf(notice.failure))
         break
       case 'event':
-        this.#watches.get(notice.id)?.events.push(notice)
-        this.#watches.get(notice.id)?.wake()
+        this.#streams.get(notice.id)?.events.push(notice)
+        this.#streams.get(notice.id)?.wake()
         break
       case 'log': {
         const { level, msg, ...fields } = JSON.parse(notice.line) as { level: keyof Logger; msg: string; time?: string }
@@ -295,10 +313,10 @@ export class NodeThread implements Backend {
     }
   }
 
-  #endWatch(id: number, error: GoKeyDbError | undefined): void {
-    const inbox = this.#watches.get(id)
+  #endStream(id: number, error: GoKeyDbError | undefined): void {
+    const inbox = this.#streams.get(id)
     if (inbox === undefined) return
-    this.#watches.delete(id)
+    this.#streams.delete(id)
     this.#reference()
     inbox.error = error
     inbox.wake()

@@ -1,11 +1,11 @@
-import { describeKvError, outcomeByCode } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { isTemporary, pauseMs, refusal, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
-import type { WatchRequest } from '../client/database/index.js'
+import type { SubscribeRequest, WatchRequest } from '../client/database/index.js'
 import type { Command, Notice } from '../embedded/index.js'
-import type { WatchEvent, WatchHandle } from '../ports/index.js'
+import { UNREAD_MESSAGES_BYTES_MAX } from '../ports/index.js'
+import type { Subscriber, WatchEvent, WatchHandle } from '../ports/index.js'
 import { nowMs } from '../runtime/index.js'
-import { askNode, eventOf, watchRequestOf } from './host-shapes.js'
+import { askNode, eventOf, failureOf, messageEventOf, topicsOf, watchRequestOf } from './host-shapes.js'
 import type { RunningNode } from './start-node.js'
 
 /** How much of a watch may wait for its reader on the host. Beyond that, the node's own queue and rules apply. */
@@ -16,13 +16,14 @@ const OVERHEAD_BYTES = 200
 interface OpenRequest {
   readonly endMs: number
   failureCount: number
-  /** Only for a watch. */
+  /** Only for a watch or a subscription. */
   handle?: WatchHandle
   unreadBytes: number
 }
 
 /**
- * The calls and watches of the host, in the worker. Each is tried until its timeout. Nothing here waits for the host.
+ * The calls, watches and subscriptions of the host, in the worker. Each is tried until its timeout. Nothing here waits
+ * for the host.
  */
 export class HostRequests {
   readonly #node: RunningNode
@@ -77,6 +78,37 @@ export class HostRequests {
     attempt()
   }
 
+  subscribe(id: number, request: SubscribeRequest): void {
+    const open = this.#begin(id, TIMEOUT_MS_DEFAULT)
+    const { pubsub } = this.#node.api
+    /** The messages that come before the confirmation. Undefined from then on. */
+    let early: Notice[] | undefined = []
+    const cancel = (): void => pubsub.unsubscribe(subscriber, 'all')
+    const subscriber: Subscriber = {
+      deliver: (publication, topic) => {
+        if (open.unreadBytes >= UNREAD_MESSAGES_BYTES_MAX) {
+          cancel()
+          return this.#retryOrFail(id, { code: 'reader_too_slow', of: 'messages' }, undefined)
+        }
+        const sizeBytes = OVERHEAD_BYTES + topic.name.length + publication.channel.length + publication.payload.length
+        const notice = { kind: 'event', id, event: messageEventOf(publication, topic), sizeBytes } as const
+        open.unreadBytes += sizeBytes
+        if (early === undefined) this.#send(notice)
+        else early.push(notice)
+      }
+    }
+    open.handle = { cancel, resume: () => {} }
+    const attempt = (): void => {
+      pubsub.subscribe(subscriber, topicsOf(request), (failure) => {
+        if (failure !== undefined) return this.#retryOrFail(id, failure.detail, attempt)
+        this.#send({ kind: 'event', id, event: { kind: 'subscribed' }, sizeBytes: 0 })
+        for (const notice of early ?? []) this.#send(notice)
+        early = undefined
+      })
+    }
+    attempt()
+  }
+
   credit(id: number, sizeBytes: number): void {
     const open = this.#open.get(id)
     if (open === undefined) return
@@ -99,8 +131,8 @@ export class HostRequests {
   #retryOrFail(id: number, detail: KvErrorDetail, attempt: (() => void) | undefined): void {
     const open = this.#open.get(id)
     if (open === undefined) return
-    const { code } = detail
-    const [outcome, message] = [outcomeByCode[code], describeKvError(detail)]
+    const failure = failureOf(detail)
+    const { code, outcome, message } = failure
     const waitMs = pauseMs(++open.failureCount)
     const mayRepeat = outcome === 'unchanged' && isTemporary(refusal(code, message)) && nowMs() + waitMs < open.endMs
     if (attempt !== undefined && mayRepeat) {
@@ -109,7 +141,7 @@ export class HostRequests {
       }, waitMs)
     } else {
       this.#open.delete(id)
-      this.#send({ kind: 'failed', id, failure: { code, outcome, message } })
+      this.#send({ kind: 'failed', id, failure })
     }
   }
 }

@@ -2,11 +2,21 @@
 import { isUtf8 } from 'node:buffer'
 import { INVALID_REASONS, operationOf } from '../../protocols/kv/index.js'
 import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
-import { describeKvError, toRevision, unreachable } from '../base/index.js'
+import { describeKvError, outcomeByCode, toRevision, unreachable } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type * as Host from '../client/database/index.js'
-import type { Call } from '../embedded/index.js'
-import type { Failed, KeyBound, KvAnswer, NodeApi, ScannedKey, WatchEvent, WatchRequest } from '../ports/index.js'
+import type { Call, Failure } from '../embedded/index.js'
+import type {
+  Failed,
+  KeyBound,
+  KvAnswer,
+  NodeApi,
+  Publication,
+  ScannedKey,
+  Topic,
+  WatchEvent,
+  WatchRequest
+} from '../ports/index.js'
 import type { RunningNode } from './start-node.js'
 
 /** Larger values cross as bytes, which the limit of the worker's heap does not count. */
@@ -67,6 +77,9 @@ export function askNode(
     case 'count':
       api.store.count(call.database, options, then(keyCountOf))
       return
+    case 'publish':
+      publishAll(api, call.messages, options, answer)
+      return
     case 'members':
       answer(membersOf(api))
       return
@@ -85,6 +98,28 @@ export function askNode(
       unreachable(call)
   }
 }
+
+function publishAll(
+  { pubsub }: NodeApi,
+  messages: readonly Host.Message[],
+  options: Options,
+  answer: (results: readonly Host.PublishResult[]) => void
+): void {
+  const results = new Array<Host.PublishResult>(messages.length)
+  let leftCount = messages.length
+  for (const [index, { channel, value }] of messages.entries()) {
+    pubsub.publish({ kind: 'channel', channel: bytesIn(channel), payload: bytesIn(value) }, options, (found) => {
+      results[index] = found.kind === 'failed' ? failureOf(found.detail) : found.receiverCount
+      if (--leftCount === 0) answer(results)
+    })
+  }
+}
+
+export const failureOf = (detail: KvErrorDetail): Failure => ({
+  code: detail.code,
+  outcome: outcomeByCode[detail.code],
+  message: describeKvError(detail)
+})
 
 const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
 
@@ -214,3 +249,15 @@ export function eventOf(event: Exclude<WatchEvent, { kind: 'ended' }>): Host.Sto
   }))
   return { kind: 'changes', changes, position: event.position }
 }
+
+export const topicsOf = ({ channels, patterns }: Host.SubscribeRequest): Topic[] => [
+  ...channels.map((name): Topic => ({ kind: 'channel', name: bytesIn(name) })),
+  ...patterns.map((name): Topic => ({ kind: 'pattern', name: bytesIn(name) }))
+]
+
+export const messageEventOf = ({ channel, payload }: Publication, { kind, name }: Topic): Host.ChannelEvent => ({
+  kind: 'message',
+  channel: bytesOut(channel),
+  pattern: kind === 'pattern' ? bytesOut(name) : undefined,
+  value: bytesOut(payload)
+})

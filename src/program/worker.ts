@@ -32,6 +32,7 @@ parentPort.on('message', (commands: readonly Command[]) => {
     else if (command.kind === 'logged') linesWaiting--
     else if (command.kind === 'call') requests?.call(command)
     else if (command.kind === 'watch') requests?.watch(command.id, command.request)
+    else if (command.kind === 'subscribe') requests?.subscribe(command.id, command.request)
     else if (command.kind === 'credit') requests?.credit(command.id, command.sizeBytes)
     else if (command.kind === 'cancel') requests?.cancel(command.id)
     else unreachable(command)

@@ -40,6 +40,8 @@ export class RestartableNode implements Backend {
   readonly clear: Backend['clear'] = (...given) => this.#thread.clear(...given)
   readonly count: Backend['count'] = (...given) => this.#thread.count(...given)
   readonly watch: Backend['watch'] = (...given) => this.#thread.watch(...given)
+  readonly publish: Backend['publish'] = (...given) => this.#thread.publish(...given)
+  readonly subscribe: Backend['subscribe'] = (...given) => this.#thread.subscribe(...given)
   readonly members: Backend['members'] = (...given) => this.#thread.members(...given)
   readonly failureTolerance: NodeThread['failureTolerance'] = () => this.#thread.failureTolerance()
 

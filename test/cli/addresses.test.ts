@@ -30,6 +30,8 @@ const WITHOUT_ADDRESS = [
   'incr k',
   'scan',
   'watch',
+  'publish c m',
+  'subscribe c',
   'batch',
   'lock k -- ls',
   'backup f',

@@ -30,6 +30,8 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
     '--version: belongs to "gokeydb" alone, as does -v, not to "del"; arguments that begin with a dash go after --'
   ],
   ['set k -h', '--help: (or -h) takes no arguments: gokeydb set --help; arguments that begin with a dash go after --'],
+  ['publish', 'publish: needs a channel; usage: gokeydb publish CHANNEL [MESSAGE]'],
+  ['subscribe', 'subscribe: needs a channel or --pattern; usage: gokeydb subscribe [CHANNEL…]'],
   ['set k v --file f', '--file: the value is given twice; keep one'],
   ['set k \ufffd', 'VALUE: is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file'],
   ['get --escaped a\\x4', 'KEY: with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\'],

@@ -16,6 +16,7 @@ import { localCommand } from './local.js'
 import { lockCommand } from './lock.js'
 import { membersCommand } from './members.js'
 import { partitionsCommand } from './partitions.js'
+import { publishCommand } from './publish.js'
 import { recoverCommand } from './recover.js'
 import { restoreCommand } from './restore.js'
 import { revokeCommand } from './revoke.js'
@@ -25,6 +26,7 @@ import { scrubCommand } from './scrub.js'
 import { setCommand } from './set.js'
 import { simCommand } from './sim.js'
 import { startCommand } from './start.js'
+import { subscribeCommand } from './subscribe.js'
 import { tlsCommand } from './tls.js'
 import { tokenCommand } from './token.js'
 import { topCommand } from './top.js'
@@ -44,6 +46,8 @@ export const COMMANDS = {
   watch: watchCommand,
   batch: batchCommand,
   lock: lockCommand,
+  publish: publishCommand,
+  subscribe: subscribeCommand,
   check: checkCommand,
   doctor: doctorCommand,
   scrub: scrubCommand,

@@ -83,7 +83,7 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
 
 /** Changes look as a node sends them. The position after a transaction comes with its last change. */
 function eventJson(event: FollowedEvent, database: number): readonly JsonObject[] {
-  if (event.kind !== 'changes') return [event]
+  if (event.kind !== 'changes') return [{ ...event }]
   return event.changes.map((change, index) => ({
     ...bytesJson('key', change.key),
     kind: change.kind,

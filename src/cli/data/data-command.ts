@@ -20,9 +20,8 @@ export const LOCK_VARIABLES = {
 const DATABASE_MAX = 65_535
 export const TIMEOUT_MS_MIN = 100
 
-const COMMON_FLAGS = {
-  ...ANY_NODE_FLAGS,
-  db: { value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' },
+const DATABASE_FLAGS: Flags = { db: { value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' } }
+const TIMEOUT_FLAGS = {
   timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
 } as const satisfies Flags
 
@@ -45,6 +44,8 @@ export interface DataLine<Action> {
 interface DataCommand<Action, FlagName extends string> extends CommandInfo {
   /** Besides `--url`, `--data`, `--db` and `--timeout`. */
   readonly flags: Flags<FlagName>
+  /** False for a command without `--db`. */
+  readonly hasDatabase?: false
   readonly wordCountMax: number
   parse(args: Arguments<FlagName>): Action
   /** @returns the exit code */
@@ -59,7 +60,12 @@ export function defineDataCommand<Action, FlagName extends string>(
     notes: EXIT_TEXT,
     ...command,
     arguments: 'data',
-    flags: { ...command.flags, ...COMMON_FLAGS },
+    flags: {
+      ...command.flags,
+      ...ANY_NODE_FLAGS,
+      ...(command.hasDatabase === false ? {} : DATABASE_FLAGS),
+      ...TIMEOUT_FLAGS
+    },
     parse(args) {
       for (const word of args.words.slice(command.wordCountMax)) {
         const advice = looksLikeAddress(word) ? '; name the node to ask with --url' : ''

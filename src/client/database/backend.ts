@@ -3,6 +3,7 @@
  * All that crosses it is plain data, whose arguments have been checked.
  */
 import type { Bytes } from './bytes.js'
+import type { ErrorCode, Outcome } from './errors.js'
 
 /** The default of a call's timeout: three attempts with the nodes' own default deadline. */
 export const TIMEOUT_MS_DEFAULT = 15_000
@@ -124,6 +125,24 @@ export type StoreEvent =
   | { readonly kind: 'mark' | 'current'; readonly position: string }
   | { readonly kind: 'reset' }
 
+export interface Message {
+  readonly channel: Bytes
+  readonly value: Bytes
+}
+
+/** What became of one message: how many subscriptions have matched, or why it failed. */
+export type PublishResult = number | { readonly code: ErrorCode; readonly outcome: Outcome; readonly message: string }
+
+export interface SubscribeRequest {
+  readonly channels: readonly Bytes[]
+  readonly patterns: readonly Bytes[]
+}
+
+/** A subscription begins with `subscribed`. */
+export type ChannelEvent =
+  | { readonly kind: 'subscribed' }
+  | (Message & { readonly kind: 'message'; readonly pattern: Bytes | undefined })
+
 /** A node of the cluster, as the node that answers sees it. */
 export interface Member {
   readonly name: string
@@ -170,6 +189,10 @@ export interface Backend {
    * gives up everything when the signal aborts.
    */
   watch(request: WatchRequest, signal: AbortSignal): AsyncIterable<StoreEvent>
+  /** Up to 128 messages, in their order. They are sent again only if it is certain that none was published. */
+  publish(messages: readonly Message[], options: RequestOptions): Promise<readonly PublishResult[]>
+  /** One connection to one node, as for `watch`. */
+  subscribe(request: SubscribeRequest, signal: AbortSignal): AsyncIterable<ChannelEvent>
   members(options: RequestOptions): Promise<readonly Member[]>
   /** Called once, when no request is pending. */
   close(): Promise<void>

@@ -28,6 +28,7 @@ import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, refusal 
 import { Handle } from './handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
+import { Subscription } from './subscription.js'
 import { abortable, following, nowMs, sleep, within } from './time.js'
 import type {
   CallOptions,
@@ -38,6 +39,7 @@ import type {
   ListOptions,
   ReadOptions,
   SetExpiryOptions,
+  SubscribeOptions,
   WatchOptions,
   WriteOptions
 } from './types.js'
@@ -105,7 +107,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, encoding: BYTES })
   }
 
-  /** A view that returns keys as bytes, for keys that are not UTF-8. Every view takes such keys. */
+  /** A view that returns keys and channels as bytes, for those that are not UTF-8. Every view takes such keys. */
   byteKeys(): Database<Value, Input, Uint8Array> {
     return new Database({ ...this.#view, decodeKey: bytesOf })
   }
@@ -334,6 +336,26 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
+   * Sends a message of up to 1 MiB to the present subscribers of a channel, on all nodes. It is not stored. Messages
+   * keep the order of the calls, also if you do not await them. Channels belong to no database.
+   * @returns how many subscriptions have matched
+   * @throws {GoKeyDbError} with the outcome `unknown` if it may have been delivered. It is then not sent again
+   */
+  publish(channel: KeyInput, value: Input, options?: CallOptions): Promise<number> {
+    const { encoding, handle } = this.#view
+    return this.#call(() => {
+      const checked = requestOptionsOf(checkOptions(options, CALL))
+      const message = { channel: checkKey('channel', channel), value: encoding.encode('value', value) }
+      return handle.publisher.publish(message, checked, encoding.verify?.('value', message.value))
+    })
+  }
+
+  /** Receives messages: `for await (const { type, channel, value } of db.subscribe({ pattern: 'news.*' }))`. */
+  subscribe(options: SubscribeOptions): Subscription<Value, Key> {
+    return new Subscription(this.#view, options)
+  }
+
+  /**
    * Runs `work` while no other client has the lock with this key. Waiters are served in order. The lock is renewed
    * while `work` runs, and released afterwards; `lock.signal` tells `work` when it must stop.
    * @returns what `work` returns. What it throws, this throws
@@ -396,8 +418,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Ends all watches and the waits for locks, tells the holders of locks to stop, and waits for pending calls. An
-   * embedded node then hands over its masterships and stops. Later calls, through any view, reject with `closed`.
+   * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
+   * calls. An embedded node then hands over its masterships and stops. Later calls, through any view, reject with
+   * `closed`.
    */
   close(): Promise<void> {
     return this.#view.handle.close()

@@ -2,6 +2,7 @@ import { isWrite } from './backend.js'
 import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionAnswer } from './backend.js'
 import { abortError, closedError, refusal } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
+import { Publisher } from './publisher.js'
 import { abortable } from './time.js'
 
 /** The most keys that a listing asks for at once. */
@@ -12,6 +13,7 @@ export class Handle {
   readonly backend: Backend
   /** The newest `update` of each key, by database and key. */
   readonly updates = new Map<string, Promise<unknown>>()
+  readonly publisher: Publisher
   readonly #closing = new AbortController()
   #pendingCount = 0
   #onIdle: (() => void) | undefined
@@ -19,6 +21,7 @@ export class Handle {
 
   constructor(backend: Backend) {
     this.backend = backend
+    this.publisher = new Publisher(backend)
   }
 
   /** Aborts when `close` is called. */

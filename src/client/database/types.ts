@@ -148,3 +148,20 @@ export type WatchEvent<Value = string, Key = string> = {
         readonly previous?: undefined
       }
   )
+
+/** What to subscribe to: up to 1,000 channels and patterns, each of 1 to 1,024 bytes. */
+export interface SubscribeOptions {
+  /** One channel or several. */
+  readonly channel?: KeyInput | readonly KeyInput[] | undefined
+  /** One pattern of channels or several, as in Redis: `news.*`, `user:?`, `room:[a-c]`. */
+  readonly pattern?: KeyInput | readonly KeyInput[] | undefined
+  /** Ends the loop, without an error. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What a subscription reports. */
+export type SubscriptionEvent<Value = string, Key = string> =
+  /** It comes once for each channel and pattern that matches. `pattern` is undefined for the channel itself. */
+  | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
+  /** The subscription was interrupted, and is confirmed again. Messages in between may have been missed. */
+  | { readonly type: 'gap'; readonly channel?: undefined; readonly pattern?: undefined; readonly value?: undefined }

@@ -1,41 +1,52 @@
-import { GoKeyDbError, onAbort, refusal } from '../database/index.js'
+import { GoKeyDbError, isTemporary, onAbort, refusal } from '../database/index.js'
 import type {
   Backend,
   Bytes,
+  ChannelEvent,
   Member,
+  Message,
   Page,
+  PublishResult,
   RequestOptions,
   ScanRequest,
   StoreEvent,
+  SubscribeRequest,
   Transaction,
   TransactionAnswer,
   WatchRequest
 } from '../database/index.js'
+import type { Answer } from './exchange.js'
 import { Nodes } from './nodes.js'
 import type { NodesOptions, Request } from './nodes.js'
-import { errorIn, isObject } from './failures.js'
+import { errorIn, isObject, unexpectedAnswer } from './failures.js'
 import type { JsonObject } from './failures.js'
 import { Joiner } from './joiner.js'
-import { changeIn, entryIn, numberIn, objectsIn, parseObject, queryOf } from './json.js'
+import { bytesIn, bytesJson, changeIn, entryIn, numberIn, objectsIn, parseObject, queryOf } from './json.js'
 import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
+import type { ServerEvent } from './server-events.js'
 
 /** The longest that a node allows. A clear is not tried again, and a prefix may have many pages. */
 const CLEAR_DEADLINE_MS = 60_000
-/** A node sends a mark at least this often. One that has missed two is frozen or cut off. */
+/** A node that has missed two marks or signs of life is frozen or cut off. */
+const SILENCE_FACTOR = 2.5
+/** A node sends a mark at least this often. */
 const MARK_MS_MAX = 10_000
-const SILENCE_MS_MAX = 2.5 * MARK_MS_MAX
+/** A subscription gets a sign of life at least this often. */
+const KEEP_ALIVE_MS_MAX = 5000
+/** For how long a node may wait for the others to confirm a subscription. */
+const CONFIRM_MS_MAX = 2000
 /** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
 const QUERY_BYTES_MAX = 4096
 
 /**
- * Without HTTP/2, which needs https, a browser opens at most six connections to a host. Watches must leave one free, or
+ * Without HTTP/2, which needs https, a browser opens at most six connections to a host. Streams must leave one free, or
  * no call gets through, not even the release of the lock for which they wait.
  */
-const BROWSER_WATCH_COUNT_MAX = 5
+const BROWSER_STREAM_COUNT_MAX = 5
 const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
-/** The watches of all databases of this page. */
-const browserWatches = new Set<WatchRequest>()
+/** The watches and subscriptions of all databases of this page. */
+const browserStreams = new Set<Request>()
 
 /** A cluster, over HTTP (`DESIGN.md`). It connects with its first request, and again after `close`. */
 export class HttpBackend implements Backend {
@@ -94,31 +105,11 @@ export class HttpBackend implements Backend {
   }
 
   async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
-    const isCounted = IS_BROWSER && this.nodes.current.url.startsWith('http:')
-    if (isCounted && browserWatches.size >= BROWSER_WATCH_COUNT_MAX)
-      throw refusal(
-        'client_limited',
-        `a browser has connections for only ${BROWSER_WATCH_COUNT_MAX} watches; give one watch several keys or prefixes`
-      )
-    if (isCounted) browserWatches.add(request)
-    // `finally` does not run if the caller never resumes this generator.
-    const stop = onAbort(signal, () => browserWatches.delete(request))
-    try {
-      yield* this.#events(request, signal)
-    } finally {
-      stop()
-      browserWatches.delete(request)
-    }
-  }
-
-  async *#events(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
-    const decoder = new TextDecoder()
-    const parser = new ServerEventParser()
     let position = request.since
     /** Why the node has ended the watch. It then ends its answer too. */
     let ending: Error | undefined
-    for await (const chunk of this.nodes.stream(watchRequestOf(request), SILENCE_MS_MAX, signal)) {
-      for (const { name, id, data } of parser.push(decoder.decode(chunk, { stream: true }))) {
+    for await (const events of this.#events(watchRequestOf(request), MARK_MS_MAX, signal)) {
+      for (const { name, id, data } of events) {
         const body = parseObject(data)
         if (name === 'reset') yield { kind: 'reset' }
         else if (name === 'message')
@@ -130,6 +121,70 @@ export class HttpBackend implements Backend {
       }
     }
     if (ending !== undefined) throw ending
+  }
+
+  async publish(messages: readonly Message[], options: RequestOptions = {}): Promise<readonly PublishResult[]> {
+    const body = JSON.stringify({
+      messages: messages.map(({ channel, value }) => ({
+        ...bytesJson('channel', channel),
+        ...bytesJson('value', value)
+      }))
+    })
+    let results: ReadonlyArray<number | GoKeyDbError> = []
+    const failureIn = (answer: Answer): GoKeyDbError | undefined => {
+      results = objectsIn(parseObject(answer.body), 'results').map(
+        (each) => errorIn(each) ?? numberIn(each, 'receivers')
+      )
+      if (results.length !== messages.length) return unexpectedAnswer('it has other results than asked for', 'unknown')
+      const refusals = results.filter(isTemporary).filter(({ outcome }) => outcome === 'unchanged')
+      return refusals.length === results.length ? refusals[0] : undefined
+    }
+    const headers = { 'content-type': 'application/json' }
+    await this.nodes.ask(
+      { method: 'POST', path: '/v1/publish/batch', headers, body, effect: 'once', failureIn },
+      options
+    )
+    return results
+  }
+
+  async *subscribe({ channels, patterns }: SubscribeRequest, signal: AbortSignal): AsyncGenerator<ChannelEvent, void> {
+    const request = streamRequestOf('/v1/subscribe', CONFIRM_MS_MAX, [
+      ...channels.map((channel): QueryField => ['channel', channel]),
+      ...patterns.map((pattern): QueryField => ['pattern', pattern])
+    ])
+    let ending: Error | undefined
+    for await (const events of this.#events(request, KEEP_ALIVE_MS_MAX, signal)) {
+      for (const { name, data } of events) {
+        const body = parseObject(data) ?? {}
+        const [channel, pattern, value] = [bytesIn(body, 'channel'), bytesIn(body, 'pattern'), bytesIn(body, 'value')]
+        if (name === 'subscribed') yield { kind: name }
+        else if (channel !== undefined && value !== undefined) yield { kind: 'message', channel, pattern, value }
+        ending ??= errorIn(body)
+      }
+    }
+    if (ending !== undefined) throw ending
+  }
+
+  /** The events of each chunk. @param intervalMs how often the node sends something, at least */
+  async *#events(request: Request, intervalMs: number, signal: AbortSignal): AsyncGenerator<ServerEvent[], void> {
+    const isCounted = IS_BROWSER && this.nodes.current.url.startsWith('http:')
+    if (isCounted && browserStreams.size >= BROWSER_STREAM_COUNT_MAX)
+      throw refusal(
+        'client_limited',
+        `a browser has connections for only ${BROWSER_STREAM_COUNT_MAX} watches and subscriptions; give one of them several keys, prefixes or channels`
+      )
+    if (isCounted) browserStreams.add(request)
+    // `finally` does not run if the caller never resumes this generator.
+    const stop = onAbort(signal, () => browserStreams.delete(request))
+    const decoder = new TextDecoder()
+    const parser = new ServerEventParser()
+    try {
+      for await (const chunk of this.nodes.stream(request, SILENCE_FACTOR * intervalMs, signal))
+        yield parser.push(decoder.decode(chunk, { stream: true }))
+    } finally {
+      stop()
+      browserStreams.delete(request)
+    }
   }
 
   async members(options: RequestOptions = {}): Promise<readonly Member[]> {
@@ -159,7 +214,8 @@ export class HttpBackend implements Backend {
 }
 
 function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
-  const form = queryOf([
+  // The answer begins only with its first event, which comes at once unless the watch continues an earlier one.
+  return streamRequestOf('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),
     ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
@@ -167,14 +223,17 @@ function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestO
     ['previous', withPrevious ? 1 : undefined],
     ['latest', latestOnly ? 1 : undefined]
   ])
+}
+
+function streamRequestOf(path: string, waitMs: number, fields: readonly QueryField[]): Request {
+  const form = queryOf(fields)
   return {
     ...(form.length > QUERY_BYTES_MAX
-      ? { method: 'POST', path: '/v1/watch', body: form }
-      : { method: 'GET', path: `/v1/watch?${form}` }),
+      ? { method: 'POST', path, body: form }
+      : { method: 'GET', path: `${path}?${form}` }),
     headers: { accept: 'text/event-stream', 'content-type': 'application/x-www-form-urlencoded' },
     effect: 'read',
     deadlineMs: 'none',
-    // The answer begins only with its first event, which comes at once unless the watch continues an earlier one.
-    waitMs: since === undefined ? 0 : MARK_MS_MAX
+    waitMs
   }
 }

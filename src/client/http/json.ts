@@ -43,7 +43,13 @@ function fromBase64(base64: string): Uint8Array {
 }
 
 /** The fields that can have any bytes, each with the field that says `base64` if they are not UTF-8. */
-const ENCODING_FIELDS = { key: 'keyEncoding', value: 'encoding', previous: 'previousEncoding' } as const
+const ENCODING_FIELDS = {
+  key: 'keyEncoding',
+  value: 'encoding',
+  previous: 'previousEncoding',
+  channel: 'channelEncoding',
+  pattern: 'patternEncoding'
+} as const
 type BytesField = keyof typeof ENCODING_FIELDS
 
 function putBytes(json: Record<string, unknown>, field: BytesField, bytes: Bytes, mayBeText = true): JsonObject {

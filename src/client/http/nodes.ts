@@ -65,7 +65,7 @@ export interface Request extends Outgoing {
 export interface Node {
   readonly url: string
   readonly avoidance: Backoff
-  /** Its watches, which are ended when another request finds it frozen. */
+  /** Its watches and subscriptions, which are ended when another request finds it frozen. */
   readonly streams: Set<Exchange>
   /** When it last listed the members, which for a learned address also shows that it leads to this cluster. */
   learnedAtMs: number

@@ -284,6 +284,45 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     equal([await events, await take(db.watch({ signal: stop.signal }))], [[], []])
   },
 
+  async 'publishes to channels and patterns, in the order of the calls'(db) {
+    const subscription = db
+      .database(7)
+      .json<number>()
+      .subscribe({ channel: 'news:a', pattern: ['news:[bc]'] })
+    await subscription.ready
+    equal(await db.publish('news:d', 'unheard'), 0)
+    const counts = await Promise.all(range(300).map((at) => db.json().publish(at % 2 === 0 ? 'news:a' : 'news:b', at)))
+    equal([...new Set(counts)], [1])
+    const events = await take(subscription, 300)
+    equal(events.slice(0, 2), [
+      { type: 'message', channel: 'news:a', pattern: undefined, value: 0 },
+      { type: 'message', channel: 'news:b', pattern: 'news:[bc]', value: 1 }
+    ])
+    equal(
+      events.map(({ value }) => value),
+      range(300)
+    )
+    await eventually(async () => (await db.publish('news:a', '')) === 0)
+  },
+
+  async 'publishes any bytes, and nothing that is refused'(db) {
+    const [raw, stop] = [db.bytes().byteKeys(), new AbortController()]
+    const subscription = raw.subscribe({ pattern: bytes(255, 42), signal: stop.signal })
+    await subscription.ready
+    await rejects(db.json(v.number()).publish(bytes(255), wrong('text')), 'invalid_argument')
+    await rejects(db.publish(bytes(255), 'late', { signal: AbortSignal.abort() }), 'aborted')
+    await rejects(db.publish('', 'a'), 'invalid_argument', /^channel must not be empty/)
+    await rejects(db.subscribe({ channel: [] }).ready, 'invalid_argument', /name nothing/)
+    await raw.publish(bytes(255, 0, 10), bytes(254, 13))
+    await raw.publish(bytes(255), new Uint8Array(MIB).fill(97))
+    const events = subscription[Symbol.asyncIterator]()
+    const message = { type: 'message', channel: bytes(255, 0, 10), pattern: bytes(255, 42), value: bytes(254, 13) }
+    equal([(await events.next()).value, (await events.next()).value?.value?.length], [message, MIB])
+    const rest = take(events)
+    stop.abort()
+    equal(await rest, [])
+  },
+
   async 'holds a lock, and fences writes by it'(db) {
     let old: Lock | undefined
     const result = await db.lock(

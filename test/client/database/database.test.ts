@@ -20,6 +20,8 @@ suite('databases that share a node', ({ test, before, after }) => {
       watch: (...args) => counted(node.watch(...args)),
       clear: (...args) => node.clear(...args),
       count: (...args) => node.count(...args),
+      publish: (...args) => node.publish(...args),
+      subscribe: (...args) => node.subscribe(...args),
       members: (...args) => node.members(...args),
       close: () => Promise.resolve(),
       ...changed
@@ -28,6 +30,17 @@ suite('databases that share a node', ({ test, before, after }) => {
     node = await startThread()
   })
   after(() => node.close())
+
+  test('cut off a subscriber that is 16 MiB behind, and subscribe it again', async () => {
+    const db = client()
+    const subscription = db.subscribe({ channel: 'c' })
+    await subscription.ready
+    while ((await db.publish('c', 'x'.repeat(1024 * 1024))) === 1);
+    expect.equal(
+      (await take(subscription, 17)).map(({ type }) => type),
+      [...new Array<string>(16).fill('message'), 'gap']
+    )
+  })
 
   test('take a lock one at a time, with about a dozen requests each, however many wait', async () => {
     // So long that no renewal is counted, even on a slow machine.

@@ -1,0 +1,68 @@
+import { followMessages } from '../../client/database/index.js'
+import type { SubscribeRequest } from '../../client/database/index.js'
+import { bytesJson } from '../../client/http/index.js'
+import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
+import { EXIT } from '../data/exit-codes.js'
+import type { Session } from '../data/session.js'
+import { escapedText, jsonLine } from '../output/escapes.js'
+import { Table } from '../output/table.js'
+
+export interface SubscribeAction {
+  readonly request: SubscribeRequest
+  readonly limit: number
+}
+
+export const subscribeCommand = defineDataCommand({
+  usage: 'subscribe [CHANNEL…]',
+  summary: 'prints the messages of channels, or of patterns of channels',
+  details: `It says on stderr when the subscription is confirmed. If its node fails, it subscribes again at
+another, and says so: messages in between are lost. Long messages are whole only with --json.`,
+  notes: `Exit codes: ${EXIT.done} done, ${EXIT.failed} failed, 2 bad usage.`,
+  flags: {
+    pattern: { value: 'PATTERN', repeatable: true, help: "all channels that match, such as 'news.*'; repeatable" },
+    limit: { value: 'COUNT', help: 'ends after this many messages' },
+    escaped: ESCAPED_FLAG,
+    json: { help: 'prints a line of JSON for each message, and for each confirmation' }
+  },
+  hasDatabase: false,
+  wordCountMax: Infinity,
+  parse(args): SubscribeAction {
+    const request = {
+      channels: args.words.map((word) => args.bytes('CHANNEL', word)),
+      patterns: args.allBytes('pattern')
+    }
+    if (args.words.length === 0 && !args.has('pattern'))
+      args.refuse(args.command, `needs a channel or --pattern; ${args.usage}`)
+    return { request, limit: args.whole('limit', 1) ?? Infinity }
+  },
+  run: subscribe
+})
+
+async function subscribe({ request, limit }: SubscribeAction, { backend, json, streams }: Session): Promise<number> {
+  const table = new Table(['CHANNEL', 'MESSAGE'], [16])
+  const starred = request.channels.map((name) => escapedText(Buffer.from(name))).find((name) => name.includes('*'))
+  if (starred !== undefined) streams.tell(`"${starred}" is taken as one channel; --pattern matches many`)
+  let left = limit
+  let hasBegun = false
+  for await (const event of followMessages(backend, request, new AbortController().signal)) {
+    if (event.kind === 'interrupted') {
+      streams.tell(`${event.reason}; subscribing again as soon as a node answers`)
+    } else if (event.kind === 'subscribed') {
+      streams.tell(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
+      if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break
+      hasBegun = true
+    } else {
+      const { kind, channel, pattern, value } = event
+      const text = json
+        ? jsonLine({
+            kind,
+            ...bytesJson('channel', channel),
+            ...bytesJson('pattern', pattern),
+            ...bytesJson('value', value)
+          })
+        : table.text([[escapedText(Buffer.from(channel)), Buffer.from(value)]])
+      if (!(await streams.print(text)) || --left === 0) break
+    }
+  }
+  return EXIT.done
+}

@@ -1,0 +1,106 @@
+import type { Backend, Message, PublishResult, RequestOptions } from './backend.js'
+import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
+import { afterInput, onAbort } from './time.js'
+
+/** What a node takes in one request. */
+const BATCH_COUNT_MAX = 128
+/** A longer batch has only one message. JSON's escapes can make it six times as long. */
+const BATCH_LENGTH_MAX = 256 * 1024
+/** After so many requests in a row have failed, the waiting messages fail too, instead of trying in turn. */
+const FAILURE_COUNT_MAX = 2
+
+interface Pending {
+  readonly message: Message
+  readonly timeoutMs: number | undefined
+  /** Never rejects. */
+  readonly verified: Promise<void> | undefined
+  readonly settle: (result: number | Error) => void
+}
+
+/**
+ * The messages of one `Handle` on their way to its backend. One batch is sent at a time, which keeps their order
+ * through retries, and lets a burst share requests.
+ */
+export class Publisher {
+  readonly #backend: Backend
+  /** In the order of the calls. */
+  readonly #waiting = new Set<Pending>()
+  /** Those of the present request that are still wanted. */
+  #sent = new Set<Pending>()
+  #unwanted = new AbortController()
+  #isSending = false
+
+  constructor(backend: Backend) {
+    this.#backend = backend
+  }
+
+  /**
+   * @param verifying the message keeps its place until this settles, and is not sent if it rejects
+   * @returns the number of receivers
+   */
+  publish(message: Message, { signal, timeoutMs }: RequestOptions, verifying?: Promise<void>): Promise<number> {
+    return new Promise((resolve, reject) => {
+      let stopListening = (): void => {}
+      const stopTimer = afterInput(timeoutMs ?? Infinity, () => {
+        if (this.#waiting.has(pending))
+          settle(refusal('overloaded', 'the message waited behind earlier ones until its timeout, and was not sent'))
+      })
+      const settle = (result: number | Error): void => {
+        this.#waiting.delete(pending)
+        stopListening()
+        stopTimer()
+        if (typeof result === 'number') resolve(result)
+        else reject(result)
+      }
+      const pending: Pending = { message, timeoutMs, verified: verifying?.catch(settle), settle }
+      this.#waiting.add(pending)
+      stopListening = onAbort(signal, () => {
+        settle(abortError(signal as AbortSignal, this.#waiting.has(pending) ? 'unchanged' : 'unknown'))
+        if (this.#sent.delete(pending) && this.#sent.size === 0) this.#unwanted.abort()
+      })
+      if (!this.#isSending) void this.#sendAll()
+    })
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#isSending = true
+    await Promise.resolve() // the calls of one tick share a request
+    for (let failureCount = 0; this.#waiting.size > 0;) {
+      const next = this.#nextBatch()
+      for (const { verified } of next) if (verified !== undefined) await verified
+      const batch = next.filter((pending) => this.#waiting.delete(pending))
+      if (batch.length === 0) continue
+      this.#sent = new Set(batch)
+      const { signal } = (this.#unwanted = new AbortController())
+      try {
+        const messages = batch.map(({ message }) => message)
+        const results = await this.#backend.publish(messages, { signal, timeoutMs: batch[0]?.timeoutMs })
+        for (const [index, { settle }] of batch.entries()) {
+          const result = results[index] as PublishResult
+          settle(typeof result === 'number' ? result : new GoKeyDbError(result.message, result))
+        }
+        failureCount = 0
+      } catch (error) {
+        for (const { settle } of batch) settle(error as Error)
+        if (!isTemporary(error) || ++failureCount < FAILURE_COUNT_MAX) continue
+        const unsent = refusal(error.code, `the message was not sent, because earlier ones failed: ${messageOf(error)}`)
+        for (const { settle } of this.#waiting) settle(unsent)
+      }
+    }
+    this.#sent.clear()
+    this.#isSending = false
+  }
+
+  /** A request has one timeout. */
+  #nextBatch(): Pending[] {
+    const batch: Pending[] = []
+    let length = 0
+    for (const pending of this.#waiting) {
+      length += pending.message.channel.length + pending.message.value.length
+      const fits = batch.length < BATCH_COUNT_MAX && length <= BATCH_LENGTH_MAX
+      if (batch.length > 0 && (!fits || pending.timeoutMs !== batch[0]?.timeoutMs)) break
+      batch.push(pending)
+    }
+    return batch
+  }
+}

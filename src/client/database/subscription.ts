@@ -1,0 +1,101 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import { checkEach, checkKey, checkOptions, checkSignal, invalidArgument } from './arguments.js'
+import type { Backend, ChannelEvent, SubscribeRequest } from './backend.js'
+import { closedError } from './errors.js'
+import { abortingOnReturn, follow } from './follow.js'
+import type { Interruption } from './follow.js'
+import { following, onAbort } from './time.js'
+import type { SubscribeOptions, SubscriptionEvent } from './types.js'
+import type { View } from './view.js'
+
+type Messages = AsyncGenerator<ChannelEvent | Interruption, void>
+
+/**
+ * The events of a subscription, until the signal aborts. Once it has begun, it subscribes again for as long as it
+ * takes. Messages may have been missed before each further `subscribed`.
+ * @throws {GoKeyDbError} if it is refused, or cannot begin in time
+ */
+export const followMessages = (backend: Backend, request: SubscribeRequest, signal: AbortSignal): Messages =>
+  follow(
+    () => backend.subscribe(request, signal),
+    (event) => event,
+    signal
+  )
+
+/**
+ * The messages of some channels, for one `for await` loop; `db.subscribe()` makes one. Each comes at most once. If its
+ * node fails, or the loop falls 16 MiB behind, it subscribes again and reports a `gap`. It ends without an error when
+ * the loop is left, its signal aborts, or the database is closed.
+ */
+export class Subscription<Value = string, Key = string>
+  implements AsyncIterable<SubscriptionEvent<Value, Key>>, AsyncDisposable
+{
+  /** Resolves once the subscription is confirmed, so that it gets the messages that are published from then on. */
+  readonly ready: Promise<void>
+  readonly #view: View<Value, Key>
+  readonly #ended = new AbortController()
+  readonly #events: AsyncGenerator<SubscriptionEvent<Value, Key>, void>
+
+  /** @internal */
+  constructor(view: View<Value, Key>, options: SubscribeOptions) {
+    this.#view = view
+    const begun = this.#begin(options)
+    this.ready = begun.then(() => {})
+    // The loop rejects too, and few callers look at both.
+    this.ready.catch(() => {
+      this.#ended.abort()
+    })
+    this.#events = abortingOnReturn(this.#read(begun), this.#ended)
+  }
+
+  /** The events. They can be read only once. */
+  [Symbol.asyncIterator](): AsyncGenerator<SubscriptionEvent<Value, Key>, void> {
+    return this.#events
+  }
+
+  /** Ends the subscription. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort()
+    return Promise.resolve()
+  }
+
+  async #begin(options: SubscribeOptions): Promise<Messages> {
+    const { handle } = this.#view
+    const given = checkOptions(options, ['channel', 'pattern', 'signal'])
+    const channels = checkEach('options.channel', given.channel, checkKey)
+    const patterns = checkEach('options.pattern', given.pattern, checkKey)
+    if (channels.length + patterns.length === 0)
+      throw invalidArgument('options.channel', 'and options.pattern name nothing to subscribe to')
+    if (handle.closing.aborted) throw closedError()
+    const { signal } = following(this.#ended.signal, checkSignal(given.signal), handle.closing)
+    const source = followMessages(handle.backend, { channels, patterns }, signal)
+    onAbort(signal, () => {
+      this.#ended.abort()
+      void source.return().catch(() => false) // there may be no loop to do it
+    })
+    for (let next = await source.next(); next.value?.kind === 'interrupted';) next = await source.next()
+    return source
+  }
+
+  async *#read(begun: Promise<Messages>): AsyncGenerator<SubscriptionEvent<Value, Key>, void> {
+    const { encoding, decodeKey } = this.#view
+    try {
+      for await (const event of await begun) {
+        if (event.kind === 'interrupted') continue
+        const decoded: SubscriptionEvent<Value, Key> =
+          event.kind === 'subscribed'
+            ? { type: 'gap' }
+            : {
+                type: 'message',
+                channel: decodeKey(event.channel),
+                pattern: event.pattern === undefined ? undefined : decodeKey(event.pattern),
+                value: await encoding.decode(event.value, event.channel)
+              }
+        if (this.#ended.signal.aborted) return
+        yield decoded
+      }
+    } finally {
+      this.#ended.abort()
+    }
+  }
+}
