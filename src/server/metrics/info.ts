@@ -98,6 +98,7 @@ export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => Info
   Latencystats: latencyStats,
   Node: topic(TOPICS.node),
   Requests: topic(TOPICS.requests),
+  Pubsub: topic(TOPICS.pubsub),
   Partitions: topic(TOPICS.partitions),
   Disk: topic(TOPICS.disk),
   Scrub: topic(TOPICS.scrub),

@@ -103,6 +103,24 @@ function requests({ status, node, redis }: Readings): Family[] {
   ]
 }
 
+function pubsub({ node }: Readings): Family[] {
+  if (node === undefined) return []
+  const { published, delivered, sent, received, linksGivenUp, topics, subscriptions } = node.pubsub
+  return [
+    counter('pubsub_published_total', "Messages that this node's clients have published.", published),
+    counter('pubsub_delivered_total', "Messages for this node's subscribers, once for each subscription.", delivered),
+    counter('pubsub_sent_total', 'Messages sent to other nodes, once for each node.', sent),
+    counter('pubsub_received_total', 'Messages received from other nodes.', received),
+    counter(
+      'pubsub_links_given_up_total',
+      'How often a connected node confirmed nothing for so long that messages for it were dropped.',
+      linksGivenUp
+    ),
+    gauge('pubsub_topics', "Different channels and patterns that this node's clients subscribe to.", topics),
+    gauge('pubsub_subscriptions', "The channels and patterns of all this node's subscribers, added up.", subscriptions)
+  ]
+}
+
 function http({ routes = new Map() }: Readings): Family[] {
   const all = [...routes]
   return [
@@ -426,6 +444,7 @@ export const TOPICS = {
   node,
   requests,
   http,
+  pubsub,
   partitions,
   disk,
   scrub,
