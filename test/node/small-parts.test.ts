@@ -27,6 +27,24 @@ suite('sequence window', ({ test }) => {
     }
   })
 
+  test('items that stay open while very many others come and go are found, and keep the floor', () => {
+    const window = new SequenceWindow<{ sequence: number }>()
+    const staying = [1, 7, 60_000, 199_999]
+    for (let sequence = 1; sequence <= 200_000; sequence++) {
+      window.open({ sequence })
+      if (!staying.includes(sequence)) window.close(sequence)
+    }
+    expect.equal(
+      [...staying, 2, 65_537].map((sequence) => window.find(sequence)?.sequence),
+      [...staying, undefined, undefined]
+    )
+    const floors = [7, 1, 60_000, 199_999].map((sequence) => {
+      window.close(sequence)
+      return window.floor
+    })
+    expect.equal(floors, [1, 60_000, 199_999, 200_001])
+  })
+
   test('closing a number that is not open is a bug', () => {
     const window = new SequenceWindow<{ sequence: number }>()
     window.open({ sequence: 1 })

@@ -5,6 +5,8 @@ import { assert } from '../../base/index.js'
  * buffer is copied more often while it grows.
  */
 const INITIAL_SIZE = 256
+/** While one write waits for a master, millions of later ones can come and go. The ring does not grow with them. */
+const SIZE_MAX = 65_536
 
 /**
  * Gives items the sequence numbers 1, 2, 3 …, and keeps track of the oldest item that is still open. A ring buffer
@@ -12,6 +14,10 @@ const INITIAL_SIZE = 256
  */
 export class SequenceWindow<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)
+  /** The open items that are too old for the ring, oldest first. */
+  readonly #overtaken = new Map<number, Item>()
+  /** The lowest number in the ring. */
+  #first = 1
   #floor = 1
   #next = 1
 
@@ -27,24 +33,36 @@ export class SequenceWindow<Item extends { readonly sequence: number }> {
 
   open(item: Item): void {
     assert(item.sequence === this.#next, 'items are opened in the order of their numbers')
-    if (this.#next - this.#floor === this.#ring.length) this.#grow()
+    if (this.#next - this.#first === this.#ring.length) this.#makeRoom()
     this.#ring[this.#next % this.#ring.length] = item
     this.#next++
   }
 
   find(sequence: number): Item | undefined {
-    return sequence < this.#floor || sequence >= this.#next ? undefined : this.#ring[sequence % this.#ring.length]
+    if (sequence < this.#first) return sequence < this.#floor ? undefined : this.#overtaken.get(sequence)
+    return sequence >= this.#next ? undefined : this.#ring[sequence % this.#ring.length]
   }
 
   close(sequence: number): void {
     assert(this.find(sequence) !== undefined, 'an item that is not open cannot be closed')
-    this.#ring[sequence % this.#ring.length] = undefined
-    while (this.#floor < this.#next && this.#ring[this.#floor % this.#ring.length] === undefined) this.#floor++
+    if (sequence < this.#first) this.#overtaken.delete(sequence)
+    else this.#leaveRing(sequence)
+    if (sequence === this.#floor)
+      this.#floor = this.#overtaken.size === 0 ? this.#first : (this.#overtaken.keys().next().value as number)
   }
 
-  #grow(): void {
+  #leaveRing(sequence: number): void {
+    this.#ring[sequence % this.#ring.length] = undefined
+    while (this.#first < this.#next && this.#ring[this.#first % this.#ring.length] === undefined) this.#first++
+  }
+
+  #makeRoom(): void {
+    if (this.#ring.length === SIZE_MAX) {
+      this.#overtaken.set(this.#first, this.find(this.#first) as Item)
+      return this.#leaveRing(this.#first)
+    }
     const ring = new Array<Item | undefined>(this.#ring.length * 2)
-    for (let sequence = this.#floor; sequence < this.#next; sequence++)
+    for (let sequence = this.#first; sequence < this.#next; sequence++)
       ring[sequence % ring.length] = this.#ring[sequence % this.#ring.length]
     this.#ring = ring
   }
