@@ -13,6 +13,11 @@ export interface Requester {
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
   /** Whether it has its rights from a token, which a node with an old map may wrongly accept. */
   readonly hasToken?: boolean
+  /**
+   * Whether it has closed its connection. Its requests then do not wait for a master, and are not sent again: it may
+   * have gone on at another node, and an old write would overwrite its newer ones.
+   */
+  readonly hasLeft?: () => boolean
 }
 
 /** What every call has that waits for other nodes. */

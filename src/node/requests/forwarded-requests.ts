@@ -32,6 +32,8 @@ const READ_CHECK_MS = RESEND_AFTER_MS / 2
  * is not repeated in vain.
  */
 const SCAN_PATIENCE_MS = 1000
+/** Refused attempts count too, and there are hundreds while a partition has no master. */
+const SCAN_PATIENCE_MS_MAX = 5000
 /**
  * The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame
  * that was being sent.
@@ -126,7 +128,8 @@ export class ForwardedRequests {
     request.sentAtMs = nowMs
     request.resendAtMs =
       nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
-    if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
+    if (request.query?.kind === 'scan')
+      request.resendAtMs += Math.min(SCAN_PATIENCE_MS_MAX, request.attempts * SCAN_PATIENCE_MS)
     request.arrived = undefined
     request.absentOn = undefined
     this.#requests.set(id, request)

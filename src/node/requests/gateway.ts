@@ -49,6 +49,8 @@ const OVERLOAD_RETRY_DELAY_MS = 100
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
+/** A request whose client has left is still redirected, or waits behind large values, up to this age in ms. */
+const LEFT_AGE_MS_MAX = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
@@ -315,17 +317,28 @@ export class Gateway implements RequestOwner {
     this.#nowMs = nowMs
     this.#rerouted = false
     this.#deadlines.expire(nowMs, (request) => {
-      this.#expired(request)
+      this.#giveUp(request, 'the deadline passed')
     })
     this.#resend(nowMs)
     const waiting = this.#unrouted.take(nowMs)
     if (this.#idle.length === 0 && waiting.length === 0) return
+    for (const request of waiting) this.#dropIfLeft(request, !request.isHeldBack)
     const idle = waiting.length === 0 ? this.#idle : [...waiting, ...this.#idle]
     this.#idle = []
     for (const request of idle) {
       if (request.stage !== 'idle' || this.#hasLapsed(request)) continue
       if (request.retryAtMs > nowMs || !this.#routed(request, nowMs)) this.#unrouted.add(request, nowMs)
     }
+  }
+
+  /**
+   * Ends an idle request if its client has left (`Requester.hasLeft`), unless it is young and has met no failure.
+   * @param hasFailed whether it has found no master, or an attempt has got no answer
+   */
+  #dropIfLeft(request: ClientRequest, hasFailed: boolean): void {
+    if (request.stage !== 'idle' || request.requester?.hasLeft?.() !== true) return
+    const ageMs = this.#nowMs - (request.deadlineMs - request.timeoutMs)
+    if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#giveUp(request, 'the client closed its connection')
   }
 
   /** Judges a request's client by the present map, and ends the request if its credential no longer counts. */
@@ -511,6 +524,7 @@ export class Gateway implements RequestOwner {
     request.stage = 'idle'
     request.lastReason = reason
     request.retryAtMs = retryAtMs
+    this.#dropIfLeft(request, request.uncertain)
     if (retryAtMs > this.#nowMs) {
       this.#unrouted.add(request, this.#nowMs)
       return
@@ -664,20 +678,18 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  #expired(request: ClientRequest): void {
+  #giveUp(request: ClientRequest, cause: string): void {
     const { partition, lastReason: reason } = request
     if (request.write === undefined) {
       const detail: KvErrorDetail =
-        request.stage === 'idle'
-          ? this.#withoutQuorum(partition, reason)
-          : { code: 'read_timeout', reason: 'the deadline passed' }
+        request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: cause }
       this.#finish(request, { kind: 'failed', detail })
     } else if (request.uncertain || request.stage !== 'idle') {
       // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may
       // send it later.
       this.#finish(request, {
         kind: 'failed',
-        detail: { code: 'write_unknown', reason: 'the deadline passed while the write was being replicated' }
+        detail: { code: 'write_unknown', reason: `${cause} while the write was being replicated` }
       })
     } else {
       this.#finish(request, { kind: 'failed', detail: this.#withoutQuorum(partition, reason) })
