@@ -72,6 +72,10 @@ network:
   #   The database in which a Redis connection begins: 0 to 65535, default 0. Database 0 is spread over all partitions,
   #   so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags.
   #   Give all nodes the same number.
+  # redis_timeout: 30s
+  #   How long a Redis command waits for its partition to have a master, or for memory: up to 60s, with a unit (5s,
+  #   500ms). Default 30s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN
+  #   sooner.
   # require_token: true
   #   With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and
   #   those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP
@@ -165,7 +169,7 @@ network:
 #     default 300000 (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores
 #     the copies sooner.
 #   timeout_ms_default: 5000
-#     Milliseconds that a request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
+#     Milliseconds that an HTTP request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
 #     requests wait for longer failovers; lowering it returns 503 and 504 sooner.
 #   requests_max: 10000
 #     Client requests that may wait in one node at a time, 1 to 65536, default 10000, or fewer with a low

@@ -23,6 +23,7 @@ const SLOW: readonly string[] = [
   'node/apply-pace.',
   'node/coordinator-limits.',
   'node/keyspace-notifications.',
+  'node/long-waits.',
   'node/many-large-values.',
   'node/map-watch.',
   'node/mass-expiry.',

@@ -48,6 +48,8 @@ export interface CommonSettings {
   readonly redisDatabase: number
   /** Where clients reach the node, if not where it listens. */
   readonly clientAddress: { readonly host: string; readonly port: number } | undefined
+  /** How long a Redis command waits for a master or for capacity, in ms. */
+  readonly redisTimeoutMs: number
   /** Whether clients on the node's own machine need a token too. */
   readonly requiresToken: boolean
   readonly hasAccessLog: boolean
@@ -138,6 +140,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
     clientAddress: keys['network.client_address']?.value,
+    redisTimeoutMs: keys['network.redis_timeout']?.value ?? SETTINGS['network.redis_timeout'].default,
     requiresToken: keys['network.require_token']?.value === true,
     hasAccessLog: keys['network.access_log']?.value === true,
     quota: {

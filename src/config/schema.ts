@@ -29,15 +29,16 @@ export function wholeNumber(min: number, max: number): ValueSchema<number> {
 /** Milliseconds per unit. */
 const DURATION_UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 }
 
-/** A time with its unit (`3s`, `500ms`, `2m`), or 0; the value is in milliseconds. */
-export function durationMs(maxMinutes: number): ValueSchema<number> {
-  const message = `must be a whole number with its unit, such as 3s or 500ms, up to ${maxMinutes}m, or 0`
+/** A time with its unit (`3s`, `500ms`, `2m`), or 0 if `allowsZero`; the value is in milliseconds. */
+export function durationMs(maxMinutes: number, allowsZero = true): ValueSchema<number> {
+  const range = allowsZero ? `up to ${maxMinutes}m, or 0` : `from 1ms to ${maxMinutes}m`
+  const message = `must be a whole number with its unit, such as 3s or 500ms, ${range}`
   return v.pipe(
     v.union([v.string(), v.number()], message),
     v.rawTransform(({ dataset, addIssue, NEVER }) => {
       const [, count = '', unit = ''] = /^(\d{1,9}) ?(ms|s|m)$/.exec(String(dataset.value)) ?? []
       const ms = String(dataset.value) === '0' ? 0 : Number(count) * (DURATION_UNITS[unit] ?? NaN)
-      if (ms <= maxMinutes * 60_000) return ms
+      if (ms <= maxMinutes * 60_000 && (allowsZero || ms > 0)) return ms
       addIssue({ message })
       return NEVER
     })

@@ -1,5 +1,5 @@
 import { PARTITION_COUNT_MAX } from '../base/index.js'
-import { TUNING } from '../ports/index.js'
+import { TUNING, REDIS_TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../ports/index.js'
 import { DATABASE_MAX, EXPECTED_NODE_COUNT_MAX } from '../../protocols/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
@@ -210,6 +210,13 @@ export const SETTINGS = {
     ...number(wholeNumber(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
+  },
+  'network.redis_timeout': {
+    usedIn: 'src/program/client-ports.ts',
+    usedAs: 'redisTimeoutMs',
+    ...text(durationMs(TIMEOUT_MS_MAX / 60_000, false)),
+    default: REDIS_TIMEOUT_MS_DEFAULT,
+    comment: `How long a Redis command waits for its partition to have a master, or for memory: up to ${TIMEOUT_MS_MAX / 1000}s, with a unit (5s, 500ms). Default ${REDIS_TIMEOUT_MS_DEFAULT / 1000}s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN sooner.`
   },
   'network.require_token': {
     usedIn: 'src/program/client-ports.ts',

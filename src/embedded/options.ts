@@ -147,6 +147,8 @@ export interface OpenOptions {
   readonly redisPort?: number | undefined
   /** The database in which a Redis connection begins. Default 0. */
   readonly redisDatabase?: number | undefined
+  /** How long a Redis command waits for a master, in ms, up to 60,000. Default 30,000. */
+  readonly redisTimeout?: number | undefined
   /** The IP address of all ports but those of `listen`; `0.0.0.0` for all addresses. Default `127.0.0.1`. */
   readonly bind?: string | undefined
   /** Makes the ports for clients speak TLS. */

@@ -693,3 +693,5 @@ export interface NodeApi extends CallMethods, ReportMethods {
 
 /** The longest deadline that a client may ask for, shown in `/status`. */
 export const TIMEOUT_MS_MAX = 60_000
+/** The default of `network.redis_timeout`. It is long, because Redis clients hand every error to the application. */
+export const REDIS_TIMEOUT_MS_DEFAULT = 30_000

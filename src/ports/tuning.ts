@@ -107,7 +107,7 @@ export const TUNING = {
     max: TIMEOUT_MS_MAX,
     default: 5000,
     comment:
-      'Milliseconds that a request may take if it has no ?timeout= of its own, {min} to {max}, default {default}. Raising it lets requests wait for longer failovers; lowering it returns 503 and 504 sooner.'
+      'Milliseconds that an HTTP request may take if it has no ?timeout= of its own, {min} to {max}, default {default}. Raising it lets requests wait for longer failovers; lowering it returns 503 and 504 sooner.'
   },
   requestsMax: {
     usedIn: 'src/node/requests/gateway.ts',

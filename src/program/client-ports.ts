@@ -160,7 +160,7 @@ function httpOptionsOf(
 
 /** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
 function redisOptionsOf(
-  { tuning, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
+  { redisTimeoutMs, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,
   budgets: MemoryBudgets | undefined
 ): RedisOptions {
@@ -171,7 +171,7 @@ function redisOptionsOf(
     clientAddress,
     hasAccessLog,
     connectionsMax: Math.floor((connectionsMax * 7) / 8),
-    timeoutMs: tuning.timeoutMsDefault
+    timeoutMs: redisTimeoutMs
   }
   if (budgets === undefined) return options
   return {

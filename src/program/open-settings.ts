@@ -113,7 +113,7 @@ function overridesOf(name: string, key: string, value: unknown): KeyOverride[] {
     if (typeof item === 'string') return name === 'listen' || name === 'announce' ? multiaddrOf(item) : item
     if (typeof item === 'number' && name === 'listen')
       throw mustBe(source, `HOST:PORT, such as "127.0.0.1:${item}", or a multiaddr`, item)
-    if (typeof item === 'number' && name === 'drain') return `${item}ms`
+    if (typeof item === 'number' && (name === 'drain' || name === 'redisTimeout')) return `${item}ms`
     if (typeof item === 'number' && name === 'memory')
       return item === Infinity ? 'unlimited' : `${Math.floor(item / MIB)}MiB`
     if (typeof item === 'number' || typeof item === 'boolean') return item

@@ -101,6 +101,17 @@ const PRECEDENCE: ReadonlyArray<{
     byDefault: 0
   },
   {
+    key: 'network.redis_timeout',
+    variable: 'GOKEYDB_NETWORK_REDIS_TIMEOUT',
+    env: '1m',
+    flag: '--redis-timeout=500ms',
+    read: (settings) => settings.redisTimeoutMs,
+    fromFlag: [500, 500],
+    fromEnv: [60_000, 60_000],
+    fromFile: 30_000,
+    byDefault: 30_000
+  },
+  {
     key: 'network.bind_ip',
     variable: 'GOKEYDB_NETWORK_BIND_IP',
     env: '127.0.0.2',
@@ -402,6 +413,10 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   {
     line: '--redis-port=9080',
     problems: ["/ip4/127.0.0.1/tcp/9080: this node's Redis port is 9080 too; change one of the two ports"]
+  },
+  {
+    line: '--redis-timeout=0s',
+    problems: ['--redis-timeout: must be a whole number with its unit, such as 3s or 500ms, from 1ms to 1m, found "0s"']
   },
   {
     line: '--redis-database=65536',

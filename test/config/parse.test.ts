@@ -87,7 +87,8 @@ suite('a configuration file', ({ test }) => {
       'storage.path': config.storagePath,
       'network.port': config.nodes[0]?.httpPort,
       'network.p2p_port': config.nodes[0]?.p2pPort,
-      'network.redis_database': config.redisDatabase
+      'network.redis_database': config.redisDatabase,
+      'network.redis_timeout': config.redisTimeoutMs
     } as const
     for (const [key, value] of Object.entries(shown))
       expect.is(value, SETTINGS[key as keyof typeof shown].default, `${key} shows its default`)

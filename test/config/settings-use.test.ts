@@ -27,6 +27,7 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'network.p2p_port': 7000,
   'network.redis_port': 6379,
   'network.redis_database': 1,
+  'network.redis_timeout': '7s',
   'network.require_token': true,
   'network.access_log': true,
   'network.client_requests_per_second': 1000,

@@ -72,6 +72,11 @@ export const START_FLAGS = {
     key: 'network.redis_database',
     help: `the database in which a Redis connection begins (${SETTINGS['network.redis_database'].default})`
   },
+  'redis-timeout': {
+    value: 'TIME',
+    key: 'network.redis_timeout',
+    help: `how long a Redis command waits for a master (${SETTINGS['network.redis_timeout'].default / 1000}s)`
+  },
   bind: {
     value: 'IP',
     key: 'network.bind_ip',

@@ -44,6 +44,10 @@ const TCP_KEEPALIVE_DELAY_MS = 120_000
  * node is not held against it.
  */
 export const STALLED_CHECK_COUNT = 8
+/** A connection is held up if its next reply takes this many ms: twice what the write window aims at. */
+const HELD_UP_MS = 1000
+/** How often `checkWait` is called, in ms. */
+export const WAIT_CHECK_MS = 250
 const STOPPED = new ErrorReply(
   'UNKNOWN this node stopped before the command was answered; it may or may not take effect'
 )
@@ -95,6 +99,8 @@ export class Connection implements ReplyListener {
   #endPoint: EndPoint | undefined
   /** Whether input has arrived that could not be taken yet. */
   #isBehind = false
+  /** What `checkWait` found last time. */
+  #isHeldUp = false
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
@@ -178,6 +184,7 @@ export class Connection implements ReplyListener {
   /** Reads no more commands, and answers all now. */
   giveUp(): void {
     this.#end()
+    this.#session.presence.abandon()
     this.#dispatcher.giveUp(STOPPED)
   }
 
@@ -200,6 +207,15 @@ export class Connection implements ReplyListener {
     )
   }
 
+  /** Notices that the commands wait for the store. That time is not held against a client that is sending. */
+  checkWait(nowMs: number): void {
+    this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
+    if (!this.#isHeldUp) return
+    this.#session.presence.heldUp()
+    if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
+    if (this.#isPaused) this.changed()
+  }
+
   readonly #onData = (chunk: Buffer): void => {
     if (this.#session.isEnding) return
     if (this.#isBehind) this.#ahead.add(chunk)
@@ -219,16 +235,23 @@ export class Connection implements ReplyListener {
 
   readonly #onEnd = (): void => {
     this.#isHalfClosed = true
+    this.#left()
     this.changed()
   }
 
-  /** Commands that were read go on: a client may leave without waiting for its replies. */
   readonly #onClose = (): void => {
     this.#isClosed = true
+    this.#left()
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
     this.#session.subscriptions.ended()
     this.#end()
+  }
+
+  /** Commands that were read go on unless they are held up: a client may leave without waiting for its replies. */
+  #left(): void {
+    this.#session.presence.hasLeft = true
+    this.checkWait(performance.now())
   }
 
   #end(): void {
@@ -277,14 +300,16 @@ export class Connection implements ReplyListener {
     else socket.resume()
   }
 
-  /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
+  /**
+   * Whether more commands can be kept, and should be: the client's unread replies are what holds up the others, or the
+   * store does, and a paused socket would not show that the client has left.
+   */
   get #readsAhead(): boolean {
     const { budget, nextOrder } = this.#replies
     return (
-      !this.isDrained &&
+      (this.isDrained ? this.#isHeldUp : budget.hasWaiting || !budget.admits(nextOrder, 0)) &&
       this.#session.principal !== ANONYMOUS &&
-      this.#ahead.canGrow &&
-      (budget.hasWaiting || !budget.admits(nextOrder, 0))
+      this.#ahead.canGrow
     )
   }
 

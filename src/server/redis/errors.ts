@@ -69,6 +69,10 @@ const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
   'storage_failed'
 ])
 
+/** The failure of a write that is not sent to the store, because its client has left (`Presence`). */
+export const CLIENT_LEFT: KvErrorDetail = { code: 'stopping' }
+const DROPPED = tryAgain('the client closed its side of the connection while the command had to wait')
+
 /** Redis' own words, which clients know. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
@@ -78,6 +82,7 @@ export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
  */
 export function failureReply(detail: KvErrorDetail): ErrorReply {
   if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (detail === CLIENT_LEFT) return DROPPED
   if (detail === NO_CONNECTIONS_LEFT) return new ErrorReply(TOO_MANY_CLIENTS)
   if (detail.code === 'unauthorized') return new ErrorReply(`NOAUTH Authentication required: ${detail.reason}`)
   if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)

@@ -1,5 +1,5 @@
 import type { Surroundings } from '../metrics/index.js'
-import { TUNING } from '../../ports/index.js'
+import { REDIS_TIMEOUT_MS_DEFAULT } from '../../ports/index.js'
 import type { NodeApi } from '../../ports/index.js'
 import type { Address } from './sentinel/addresses.js'
 
@@ -52,7 +52,7 @@ export interface RedisOptions {
    * may take half as much again.
    */
   readonly repliesBytesMax: number
-  /** How long a command waits for a master or for capacity, in ms. */
+  /** How long a command waits for a master or for capacity, in ms (`network.redis_timeout`). */
   readonly timeoutMs: number
   /**
    * A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or
@@ -71,7 +71,7 @@ export const redisOptionsDefault: RedisOptions = {
   commandsMax: 5000,
   commandsBytesMax: 64 * 1024 * 1024,
   repliesBytesMax: 64 * 1024 * 1024,
-  timeoutMs: TUNING.timeoutMsDefault.default,
+  timeoutMs: REDIS_TIMEOUT_MS_DEFAULT,
   stalledMsMax: 60_000,
   hasAccessLog: false
 }

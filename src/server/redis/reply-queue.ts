@@ -108,6 +108,8 @@ export class ReplyQueue implements ReplyOrder {
   readonly #listener: ReplyListener
   readonly #commands: PendingCommand[] = []
   #nextOrder = 0
+  /** When a reply was last sent, by `performance.now()`. */
+  #sentMs = 0
 
   constructor(server: ServerState, session: Session, listener: ReplyListener) {
     this.#server = server
@@ -128,6 +130,11 @@ export class ReplyQueue implements ReplyOrder {
   /** The oldest of the chosen commands that has no reply. */
   firstUnanswered(isChosen: (command: PendingCommand) => boolean): PendingCommand | undefined {
     return this.#commands.find((command) => command.reply === undefined && isChosen(command))
+  }
+
+  /** For how many ms the reply that has to be sent next has been awaited. */
+  waitedMs(nowMs: number): number {
+    return nowMs - Math.max(this.#sentMs, this.#commands[0]?.sinceMs ?? nowMs)
   }
 
   isNext(order: number): boolean {
@@ -180,7 +187,9 @@ export class ReplyQueue implements ReplyOrder {
       if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
     }
-    if (count > 0) this.#commands.splice(0, count)
+    if (count === 0) return
+    this.#commands.splice(0, count)
+    this.#sentMs = nowMs
   }
 
   /**

@@ -4,7 +4,7 @@ import { Gate } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { listen } from '../../net/sockets/index.js'
 import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
-import { Connection, STALLED_CHECK_COUNT } from './connection.js'
+import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import { MOVE_CHECK_MS, Mover } from './sentinel/mover.js'
@@ -38,6 +38,7 @@ export class RedisServer implements OtherProtocol {
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
   #moveTimer: NodeJS.Timeout | undefined
+  #waitTimer: NodeJS.Timeout | undefined
   #stopped: Promise<void> | undefined
   #onEmpty: (() => void) | undefined
 
@@ -88,6 +89,10 @@ export class RedisServer implements OtherProtocol {
       this.#closeStalled()
     }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
     this.#moveTimer ??= setInterval(() => void this.#mover.check(), MOVE_CHECK_MS).unref()
+    this.#waitTimer ??= setInterval(() => {
+      const nowMs = performance.now()
+      for (const each of this.#connections) each.checkWait(nowMs)
+    }, WAIT_CHECK_MS).unref()
   }
 
   plainRefusal(): string {
@@ -165,7 +170,8 @@ export class RedisServer implements OtherProtocol {
     if (this.#connections.size > 0) return
     clearInterval(this.#checkTimer)
     clearInterval(this.#moveTimer)
-    this.#checkTimer = this.#moveTimer = undefined
+    clearInterval(this.#waitTimer)
+    this.#checkTimer = this.#moveTimer = this.#waitTimer = undefined
     this.#onEmpty?.()
   }
 

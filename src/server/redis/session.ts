@@ -5,6 +5,7 @@ import type { Publication } from '../../ports/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
 import { PatientStore } from './execution/patient-store.js'
+import { Presence } from './execution/presence.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { Outbox } from './pubsub/outbox.js'
 import { Subscriptions } from './pubsub/subscriptions.js'
@@ -51,6 +52,7 @@ export class Session {
   readonly caller: Caller
   readonly slot: Slot
   readonly subscriptions: Subscriptions
+  readonly presence = new Presence()
   readonly #server: SessionHost
   /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
   store: PatientStore
@@ -75,7 +77,7 @@ export class Session {
     this.slot = slot
     this.caller = caller
     this.#server = server
-    this.store = new PatientStore(server.node, server.options.timeoutMs, slot.requester)
+    this.store = new PatientStore(server.node, server.options.timeoutMs, slot.requester, this.presence)
     this.id = id
     this.address = address
     this.database = server.options.database
@@ -92,7 +94,7 @@ export class Session {
   admit(principal: Principal): KvErrorDetail | undefined {
     const problem = this.slot.assign(principal)
     this.principal = problem === undefined ? principal : ANONYMOUS
-    this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester)
+    this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester, this.presence)
     if (problem !== undefined) this.#refusal = problem
     this.subscriptions.rightsChanged()
     return problem

@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import type { NearbyRequest, NearbyValue, NodeApi, StoreApi } from '../../../src/ports/index.js'
+import type { NearbyRequest, NearbyValue, NodeApi, Requester, StoreApi } from '../../../src/ports/index.js'
 import type { RedisNode } from '../../../src/server/redis/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { World } from '../../../sim/world/world.js'
@@ -11,6 +11,7 @@ export interface StoreCall {
   /** Only for `transact`. The node's plain `get` and `write` are shown as transactions too. */
   readonly transaction: Transaction | undefined
   readonly isWrite: boolean
+  readonly requester: Requester | undefined
   /** Lets the store carry it out, and passes the answer on. */
   pass(): void
   /** Lets the store carry it out. @returns a function that passes the answer on */
@@ -105,6 +106,7 @@ export class GatedNode implements RedisNode {
     this.#call(
       'transact',
       { database: 0, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+      options,
       answer,
       (told) => {
         this.#driver.get(key, options, told)
@@ -121,7 +123,7 @@ export class GatedNode implements RedisNode {
       request,
       answer,
       pass: () => {
-        this.#call('transact', undefined, answer, (told) => {
+        this.#call('transact', undefined, request, answer, (told) => {
           this.#driver.getNearby(request, told)
         })
       }
@@ -134,34 +136,40 @@ export class GatedNode implements RedisNode {
   }
 
   readonly write: NodeApi['write'] = (operation, options, answer) => {
-    this.#call('transact', { database: 0, checks: [], operations: [operation], onFailure: 'abort' }, answer, (told) => {
-      this.#driver.write(operation, options, told)
-    })
+    this.#call(
+      'transact',
+      { database: 0, checks: [], operations: [operation], onFailure: 'abort' },
+      options,
+      answer,
+      (told) => {
+        this.#driver.write(operation, options, told)
+      }
+    )
   }
 
   readonly store: StoreApi = {
     transact: (transaction, options, answer) => {
-      this.#call('transact', transaction, answer, (told) => {
+      this.#call('transact', transaction, options, answer, (told) => {
         this.#driver.store.transact(transaction, options, told)
       })
     },
     scan: (request, options, answer) => {
-      this.#call('scan', undefined, answer, (told) => {
+      this.#call('scan', undefined, options, answer, (told) => {
         this.#driver.store.scan(request, options, told)
       })
     },
     clear: (request, options, answer) => {
-      this.#call('clear', undefined, answer, (told) => {
+      this.#call('clear', undefined, options, answer, (told) => {
         this.#driver.store.clear(request, options, told)
       })
     },
     count: (database, options, answer) => {
-      this.#call('count', undefined, answer, (told) => {
+      this.#call('count', undefined, options, answer, (told) => {
         this.#driver.store.count(database, options, told)
       })
     },
     writeBlock: (block, options, answer) => {
-      this.#call('transact', undefined, answer, (told) => {
+      this.#call('transact', undefined, options, answer, (told) => {
         this.#driver.store.writeBlock(block, options, told)
       })
     },
@@ -195,6 +203,7 @@ export class GatedNode implements RedisNode {
   #call<Answer>(
     kind: StoreCall['kind'],
     transaction: Transaction | undefined,
+    { requester }: { readonly requester?: Requester | undefined },
     answer: (answer: Answer) => void,
     send: (told: (answer: Answer) => void) => void
   ): void {
@@ -212,6 +221,7 @@ export class GatedNode implements RedisNode {
     this.onCall({
       kind,
       transaction,
+      requester,
       isWrite: kind === 'clear' || transaction?.operations.some(({ op }) => op !== 'get') === true,
       pass: () => {
         run(answer)

@@ -114,7 +114,9 @@ export class Batch {
   #fetchedBytes: number | undefined
 
   constructor({ composing }: BatchHost, database: number, jobs: readonly Job[], done: (attempt: Attempt) => void) {
-    this.#store = (jobs[0] as Job).store
+    // In the lane of a hot key, the jobs of each connection lie together.
+    const { store } = jobs[0] as Job
+    this.#store = store.presence === (jobs.at(-1) as Job).store.presence ? store : store.shared()
     this.#composing = composing
     this.#database = database
     this.#jobs = jobs
@@ -152,6 +154,9 @@ export class Batch {
       if (answer.kind !== 'committed' || answer.results === undefined)
         return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
       this.#fetched(answer.results)
+      // The lane takes the jobs of a client that has left out of a shared batch.
+      if (this.#jobs.some(({ store: { presence } }) => presence.hasLeft && presence !== this.#store.presence))
+        return this.#done({ kind: 'fewer', count: this.#jobs.length })
       if (this.#mayCompose(actions)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
     })
   }

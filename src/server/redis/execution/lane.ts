@@ -95,10 +95,7 @@ export class Lane {
       const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
       if (
         count > 0 &&
-        (!fits ||
-          isWatching(job) ||
-          !job.store.isFor(first.store.requester) ||
-          (!mixes && isWrite(job) !== isFirstWrite))
+        (!fits || isWatching(job) || !job.store.canShare(first.store) || (!mixes && isWrite(job) !== isFirstWrite))
       )
         break
       count++

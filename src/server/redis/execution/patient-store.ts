@@ -11,8 +11,11 @@ import type {
   ScanRequest,
   TransactionAnswer
 } from '../../../ports/index.js'
+import { isReadOnly } from '../../../../protocols/kv/index.js'
 import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
+import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
+import { Presence } from './presence.js'
 
 /** A refused call is repeated after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
@@ -25,6 +28,8 @@ interface Options {
   readonly requester: Requester
 }
 
+type Send<Request, Answer> = (request: Request, options: Options, answer: (answer: Answer) => void) => void
+
 /**
  * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and
  * have no notion of "retry after". So a call that the node refuses because it is starting or overloaded is repeated
@@ -32,18 +37,33 @@ interface Options {
  */
 export class PatientStore {
   readonly timeoutMs: number
+  readonly presence: Presence
   readonly #node: RedisNode
   readonly #options: Options
 
-  constructor(node: RedisNode, timeoutMs: number, requester: Requester) {
+  constructor(node: RedisNode, timeoutMs: number, requester: Requester, presence: Presence) {
+    this.presence = presence
     this.timeoutMs = timeoutMs
     this.#node = node
-    this.#options = { timeoutMs, consistency: 'linearizable', requester }
+    this.#options = {
+      timeoutMs,
+      consistency: 'linearizable',
+      requester: { ...requester, hasLeft: () => presence.hasLeft }
+    }
   }
 
-  /** Whether it stands for the same client and credential. */
-  isFor(requester: Requester): boolean {
-    return requester.client === this.requester.client && requester.lapse === this.requester.lapse
+  /**
+   * Whether commands of both may form one transaction: they have the same client and credential, and neither has left.
+   */
+  canShare(other: PatientStore): boolean {
+    if (other === this) return true
+    const [own, { client, lapse }] = [this.requester, other.requester]
+    return client === own.client && lapse === own.lapse && !this.presence.hasLeft && !other.presence.hasLeft
+  }
+
+  /** For a transaction of several connections, which must go on if one of them closes. */
+  shared(): PatientStore {
+    return new PatientStore(this.#node, this.timeoutMs, this.requester, new Presence())
   }
 
   get requester(): Requester {
@@ -65,44 +85,33 @@ export class PatientStore {
   }
 
   scan(request: ScanRequest, answer: (answer: ScanAnswer) => void): void {
-    this.#call(
-      (asked, told) => {
-        this.#node.store.scan(asked, this.#options, told)
-      },
-      request,
-      answer
-    )
+    this.#call((asked, options, told) => this.#node.store.scan(asked, options, told), request, answer)
   }
 
   clear(request: ClearRequest, answer: (answer: ClearAnswer) => void): void {
-    this.#call(
-      (asked, told) => {
-        this.#node.store.clear(asked, this.#options, told)
-      },
-      request,
-      answer
-    )
+    this.#call(this.#clear, request, answer)
   }
 
   count(database: number, answer: (answer: CountAnswer) => void): void {
-    this.#call(
-      (asked, told) => {
-        this.#node.store.count(asked, this.#options, told)
-      },
-      database,
-      answer
-    )
+    this.#call((asked, options, told) => this.#node.store.count(asked, options, told), database, answer)
   }
 
-  readonly #write = (operation: WriteOperation, answer: (answer: KvAnswer) => void): void => {
-    this.#node.write(operation, this.#options, answer)
+  readonly #write: Send<WriteOperation, KvAnswer> = (operation, options, answer) => {
+    if (this.presence.isAbandoned) drop(answer)
+    else this.#node.write(operation, options, answer)
+  }
+
+  readonly #clear: Send<ClearRequest, ClearAnswer> = (request, options, answer) => {
+    if (this.presence.isAbandoned) drop(answer)
+    else this.#node.store.clear(request, options, answer)
   }
 
   /**
    * A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the
    * key is new.
    */
-  readonly #transact = (transaction: Transaction, answer: (answer: TransactionAnswer) => void): void => {
+  readonly #transact: Send<Transaction, TransactionAnswer> = (transaction, options, answer) => {
+    if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(answer)
     const { database, checks, operations } = transaction
     const operation = operations[0]
     if (
@@ -115,33 +124,46 @@ export class PatientStore {
       const told = (plain: KvAnswer): void => {
         answer(asTransaction(plain))
       }
-      if (operation.op === 'get') return this.#node.get(operation.key, this.#options, told)
-      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, this.#options, told)
-      if (operation.op === 'set' && operation.expiry === undefined)
-        return this.#node.write(operation, this.#options, told)
+      if (operation.op === 'get') return this.#node.get(operation.key, options, told)
+      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, options, told)
+      if (operation.op === 'set' && operation.expiry === undefined) return this.#node.write(operation, options, told)
     }
-    this.#node.store.transact(transaction, this.#options, answer)
+    this.#node.store.transact(transaction, options, answer)
   }
 
   #call<Request, Answer extends { readonly kind: string }>(
-    send: (request: Request, answer: (answer: Answer) => void) => void,
+    send: Send<Request, Answer>,
     request: Request,
     answer: (answer: Answer) => void,
-    waitedMs = 0
+    options = this.#options,
+    refusedAtMs?: number
   ): void {
-    send(request, (given) => {
-      if (waitedMs >= this.timeoutMs || !isRefusal(given)) return answer(given)
-      const delayMs = Math.min(RETRY_MS.max, waitedMs + RETRY_MS.first)
-      setTimeout(() => {
-        this.#call(send, request, answer, waitedMs + delayMs)
-      }, delayMs)
+    send(request, options, (given) => {
+      if (!isFailed(given)) return answer(given)
+      const { code } = given.detail
+      if (code === 'no_quorum' || code === 'write_unknown') this.presence.heldUp()
+      if (code !== 'overloaded' && code !== 'not_ready') return answer(given)
+      const nowMs = performance.now()
+      const waitedMs = nowMs - (refusedAtMs ?? nowMs)
+      if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return answer(given)
+      // In whole seconds, because the gateway keeps one list for each timeout in use.
+      const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
+      setTimeout(
+        () => {
+          this.#call(send, request, answer, { ...options, timeoutMs }, refusedAtMs ?? nowMs)
+        },
+        Math.min(RETRY_MS.max, waitedMs + RETRY_MS.first)
+      )
     })
   }
 }
 
 const isFailed = (answer: { readonly kind: string }): answer is Failed => answer.kind === 'failed'
-const isRefusal = (answer: { readonly kind: string }): boolean =>
-  isFailed(answer) && (answer.detail.code === 'overloaded' || answer.detail.code === 'not_ready')
+
+/** Not at once, or a lane with many such writes would call itself for each. */
+function drop(answer: (answer: Failed) => void): void {
+  setImmediate(answer, { kind: 'failed', detail: CLIENT_LEFT })
+}
 
 function asTransaction(plain: KvAnswer): TransactionAnswer {
   return plain.kind === 'failed'

@@ -15,8 +15,10 @@ const COST_MIN = 128
 /** This many bytes of values cost as much as a key. */
 const BYTES_PER_COST = 16 * 1024
 /**
- * A write should take this share of the timeout. After a second, the gateway would send it again, and add to the load.
+ * A write should take this share of the timeout, and at most this many ms. After a second, the gateway would send it
+ * again, and add to the load.
  */
+const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
 
 /** A write that is under way. */
@@ -37,7 +39,7 @@ export class WriteBudget {
   #lastEndMs = -Infinity
 
   constructor(timeoutMs: number) {
-    this.#targetMs = TIMEOUT_SHARE * timeoutMs
+    this.#targetMs = Math.min(TARGET_MS_MAX, TIMEOUT_SHARE * timeoutMs)
   }
 
   /**

@@ -1,0 +1,81 @@
+import { expect, suite } from '../../harness.js'
+import { until } from '../../waiting.js'
+import { withRedis } from './fixture.js'
+import type { GatedNode } from './gated-node.js'
+import { encoded } from './resp-client.js'
+
+const DROPPED =
+  '-TRYAGAIN the client closed its side of the connection while the command had to wait; nothing was changed'
+const hasLeft = (node: GatedNode): Promise<void> =>
+  until('the node knows that the client has left', () => node.held.some(({ requester }) => requester?.hasLeft?.()))
+
+suite('a Redis client that leaves', ({ test }) => {
+  test('has its writes carried out if none has to wait', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.hold()
+      const client = connect()
+      client.socket.end(encoded('SET a 1', 'GET a', 'INCR a'))
+      await hasLeft(node)
+      node.release()
+      expect.equal(await client.replies(3), ['+OK', '"1"', '2'])
+    }))
+
+  test('loses the writes behind one that has found no master', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.hold()
+      const client = connect()
+      client.socket.end(encoded('SET a 1', 'GET a', 'APPEND a 2', 'FLUSHDB'))
+      await hasLeft(node)
+      const call = await node.nextHeld()
+      node.release()
+      call.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
+      expect.equal((await client.replies(4)).slice(1), ['nil', DROPPED, DROPPED])
+    }))
+
+  test('is noticed although its connection was paused, and loses the writes behind a slow one', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.hold()
+      const client = connect().send('SET a 1', 'DBSIZE', 'SET a 2')
+      await until('the store is called', () => node.held.length > 0)
+      client.socket.end(encoded('SET a 3'))
+      await hasLeft(node)
+      node.release()
+      expect.equal(await client.replies(4), ['+OK', '1', DROPPED, DROPPED])
+      expect.is(await connect().ask('GET a'), '"1"')
+    }))
+
+  test('is taken out of the batch that it shares with others on a hot key', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      node.hold()
+      const first = connect().send('APPEND hot a')
+      const waitFor = (count: number): Promise<void> =>
+        until('the command is read', () => redis.held.commandCount === count)
+      await waitFor(1)
+      const leaving = connect().send('APPEND hot b')
+      await waitFor(2)
+      const staying = connect().send('APPEND hot c')
+      await waitFor(3)
+      for (let count = 0; count < 2; count++) (await node.nextHeld()).pass()
+      const read = await node.nextHeld()
+      leaving.socket.end()
+      // The node reads the end of that connection before this later command.
+      await connect().ask('PING')
+      expect.is(read.requester?.hasLeft?.(), false)
+      read.pass()
+      await hasLeft(node)
+      const own = await node.nextHeld()
+      node.release()
+      own.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
+      expect.equal([await first.reply(), await staying.reply(), await staying.ask('GET hot')], ['1', '2', '"ac"'])
+    }))
+
+  test('is what a stopping node makes of one whose commands still wait', () =>
+    withRedis({}, async ({ connect, node, redis }) => {
+      node.hold()
+      const client = connect().send('INCR a')
+      await until('the store is called', () => node.held.length > 0)
+      await redis.stop(20)
+      expect.match(await client.reply(), /^-UNKNOWN /)
+      await hasLeft(node)
+    }))
+})
