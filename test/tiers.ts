@@ -92,6 +92,7 @@ const LONG: readonly string[] = [
   'overview/simulated.',
   'process/machine-lost-page.',
   'process/two-clusters.',
+  'server/redis/process/outage.',
   'sim/kept-seeds.',
   'sim/lying-membership.',
   'sim/membership-interval.',

@@ -3,6 +3,7 @@ import {
   ACTIVITY_KEY_COUNT_MAX,
   ACTIVITY_LOAD_COUNT_MAX,
   BUCKET_HASHES_SIZE_BYTES_MAX,
+  CLIENT_TEXT_SIZE_BYTES_MAX,
   CLUSTER_NAME_SIZE_BYTES_MAX,
   CONFIGURATION_SIZE_BYTES_MAX,
   FORWARD_MEMBER_COUNT_MAX,
@@ -18,6 +19,8 @@ import {
   MAP_GROUP_COUNT_MAX,
   MAP_MEMBER_COUNT_MAX,
   MAP_PARTITION_COUNT_MAX,
+  NAMED_CLIENTS_SIZE_BYTES_MAX,
+  NAMED_CLIENT_COUNT_MAX,
   PARTITION_REPLICA_COUNT_MAX,
   PLACEMENTS_PER_REPORT_MAX,
   PLAN_STAGE_COUNT_MAX,
@@ -50,6 +53,8 @@ import type {
   BucketLoad,
   ChangeOutcomeCode,
   ChangeRequest,
+  ClientsReply,
+  ClientsRequest,
   ClusterMessage,
   ClusterShape,
   ClusterVersionReply,
@@ -117,6 +122,7 @@ import type {
   MasteredPartition,
   MemberGroup,
   NameGroup,
+  NamedClient,
   PartitionMerge,
   PlacementReport,
   PlanReply,
@@ -1402,6 +1408,33 @@ export const watchedReplyCodec = message<WatchedReply>('watched reply', {
   ]
 })
 
+export const clientsRequestCodec = message<ClientsRequest>('clients request', {
+  kind: 'clients-request',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'bytesMax', codec: uint({ max: NAMED_CLIENTS_SIZE_BYTES_MAX }) }
+  ]
+})
+
+export const namedClientCodec = message<NamedClient>('named client', {
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'address', codec: text({ max: CLIENT_TEXT_SIZE_BYTES_MAX }) },
+    { number: 3, name: 'name', codec: text({ max: CLIENT_TEXT_SIZE_BYTES_MAX }) },
+    { number: 4, name: 'database', codec: uint({ max: DATABASE_MAX }) },
+    { number: 5, name: 'user', codec: text({ max: CLIENT_TEXT_SIZE_BYTES_MAX }) },
+    { number: 6, name: 'details', codec: text({ max: CLIENT_TEXT_SIZE_BYTES_MAX }) }
+  ]
+})
+
+export const clientsReplyCodec = message<ClientsReply>('clients reply', {
+  kind: 'clients-reply',
+  fields: [
+    { number: 1, name: 'id', codec: uint() },
+    { number: 2, name: 'clients', codec: namedClientCodec, list: 'repeated', countMax: NAMED_CLIENT_COUNT_MAX }
+  ]
+})
+
 export const relayedMemberCodec = message<RelayedMember>('relayed member', {
   fields: [
     { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
@@ -1469,6 +1502,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
   { number: 70, kind: 'watched-request', codec: watchedRequestCodec },
   { number: 71, kind: 'watched-reply', codec: watchedReplyCodec },
+  { number: 72, kind: 'clients-request', codec: clientsRequestCodec },
+  { number: 73, kind: 'clients-reply', codec: clientsReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
@@ -1560,6 +1595,8 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 64, kind: 'scrub-reply', codec: scrubReplyCodec },
   { number: 70, kind: 'watched-request', codec: watchedRequestCodec },
   { number: 71, kind: 'watched-reply', codec: watchedReplyCodec },
+  { number: 72, kind: 'clients-request', codec: clientsRequestCodec },
+  { number: 73, kind: 'clients-reply', codec: clientsReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
   { number: 30, kind: 'found-status', codec: foundStatusCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }

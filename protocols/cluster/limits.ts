@@ -151,6 +151,12 @@ export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
 /** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128
+/** Each text of a `NamedClient`, and all clients of one reply: some 1,200 with the names that job queues give. */
+export const CLIENT_TEXT_SIZE_BYTES_MAX = KIB
+export const NAMED_CLIENTS_SIZE_BYTES_MAX = 256 * KIB
+/** A `NamedClient` takes at most this many bytes besides its texts. */
+export const NAMED_CLIENT_OVERHEAD_BYTES = 32
+export const NAMED_CLIENT_COUNT_MAX = NAMED_CLIENTS_SIZE_BYTES_MAX / NAMED_CLIENT_OVERHEAD_BYTES
 /**
  * The upper bounds of the histograms of latency, in ms: 0.01, 0.015, 0.02, … 80,000. They are part of the protocol,
  * since only the counts are sent. A bound is at most half as much again as the one before.

@@ -1307,6 +1307,35 @@ export interface WatchedReply {
   readonly watched: readonly WatchedKeys[]
 }
 
+/** Asks a member for its Redis connections that have a name, for `CLIENT LIST`. */
+export interface ClientsRequest {
+  readonly kind: 'clients-request'
+  readonly id: number
+  /** Of all clients in the reply. */
+  readonly bytesMax: number
+}
+
+/** A connection of a Redis client. */
+export interface NamedClient {
+  /** As `CLIENT ID` tells it. */
+  readonly id: number
+  /** The client's `HOST:PORT`. */
+  readonly address: string
+  readonly name: string
+  readonly database: number
+  /** The name of its token, or a text in brackets. */
+  readonly user: string
+  /** The other fields of its line in `CLIENT LIST`. */
+  readonly details: string
+}
+
+/** The oldest of them that fit. */
+export interface ClientsReply {
+  readonly kind: 'clients-reply'
+  readonly id: number
+  readonly clients: readonly NamedClient[]
+}
+
 /** A member whose last connection with the sender was relayed. */
 export interface RelayedMember {
   readonly member: MemberId
@@ -1366,6 +1395,8 @@ export type ForwardableMessage =
   | ScrubReply
   | WatchedRequest
   | WatchedReply
+  | ClientsRequest
+  | ClientsReply
   | RouteReport
   | Sightings
 
@@ -1457,6 +1488,8 @@ export type ClusterMessage =
   | ScrubReply
   | WatchedRequest
   | WatchedReply
+  | ClientsRequest
+  | ClientsReply
   | RouteReport
   | FoundStatus
   | Sightings

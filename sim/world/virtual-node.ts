@@ -6,6 +6,7 @@ import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '..
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
 import type { AnswerCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
+import type { NamedClient } from '../../protocols/cluster/index.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { LeakError } from '../kernel/guards.js'
@@ -104,6 +105,8 @@ export class VirtualNode implements Machine {
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
+  /** What it tells members that ask for its Redis connections. */
+  namedClients: readonly NamedClient[] = []
   /** Incremented whenever a process starts or ends, so that each process has its own number. */
   processNumber = 0
   readonly #surroundings: NodeSurroundings
@@ -245,6 +248,7 @@ export class VirtualNode implements Machine {
         }),
         log,
         memory: this.memory,
+        namedClients: () => this.namedClients,
         scheduler: timing,
         wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
         newHasher: () => createHash('sha256'),

@@ -13,6 +13,7 @@ import { Outbox } from './connections/outbox.js'
 import type { NodeContext, NodePorts } from './context/node-context.js'
 import type { NodeEvents } from './context/node-events.js'
 import { ActivitySurvey } from './status/activity-survey.js'
+import { ClientSurvey } from './status/client-survey.js'
 import { CopyProgress } from './status/copy-progress.js'
 import { Integrity } from './status/integrity.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
@@ -100,6 +101,7 @@ export class NodeParts implements StoreContext {
   readonly rebalancer: Rebalancer
   readonly surveys: Surveys
   readonly activity: ActivitySurvey
+  readonly clientSurvey: ClientSurvey
   readonly gateway: Gateway
   readonly watches: WatchService
   readonly pubsub: PubSub
@@ -187,6 +189,7 @@ export class NodeParts implements StoreContext {
     this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom)
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
+    this.clientSurvey = new ClientSurvey(this, this.calls, ports.namedClients)
     const locations = new ReplicaDirectory(options.peer, this.cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = new Gateway(this, locations)
     this.watches = new WatchService(this, locations, this.gateway)

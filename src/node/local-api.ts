@@ -131,6 +131,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     },
     activity: (_request, answer, nowMs) => {
       this.parts.activity.ask(nowMs, answer)
+    },
+    namedClients: (_request, answer, nowMs) => {
+      this.parts.clientSurvey.ask(nowMs, answer)
     }
   }
 

@@ -5,6 +5,7 @@ import type {
   CopyFaults,
   Copying,
   MapToken,
+  NamedClient,
   PlanStage,
   PlanState,
   PlanStepKind,
@@ -543,6 +544,14 @@ const change = <Request extends [...unknown[], CallOptions]>(row: { readonly rig
 const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
+/** The Redis connections of other members that have a name. */
+export interface NamedClientsReport {
+  /** The name of the node that was asked. */
+  readonly ownName: string
+  /** All members, in the order of the map. That node and the silent ones have no clients. */
+  readonly members: ReadonlyArray<{ readonly name: string; readonly clients: readonly NamedClient[] }>
+}
+
 /**
  * The calls that wait for a turn of the node, and usually for other nodes. Each is a method of `NodeApi`, which takes
  * the request and then a callback for the answer. `CallOptions` come last in a request. The handlers are in
@@ -620,7 +629,12 @@ export const CALLS = {
     refusal: () => undefined,
     redact: (found, isReadable) =>
       found && { ...found, hotKeys: found.hotKeys.filter(isReadable), slowKeys: found.slowKeys.filter(isReadable) }
-  })
+  }),
+  /**
+   * Asks the other members for their Redis connections that have a name. Members that stay silent for a second are left
+   * out. Answered within two seconds, with at most 4 MiB.
+   */
+  namedClients: call<[], NamedClientsReport>({ right: 'admin', refusal: () => ({ ownName: '', members: [] }) })
 }
 
 /**

@@ -11,6 +11,7 @@ import type { HttpOptions } from '../server/http/index.js'
 import type { Surroundings } from '../server/metrics/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
 import type { RedisOptions } from '../server/redis/index.js'
+import type { NamedClient } from '../../protocols/cluster/index.js'
 import { newInvite } from './invites.js'
 import { urlOf } from './node-options.js'
 
@@ -49,6 +50,8 @@ export interface ClientPorts {
   readonly url: string
   /** The same with `redis` or `rediss`. Undefined without any port. */
   readonly redisUrl: string | undefined
+  /** The Redis connections that have a name, oldest first. */
+  readonly namedClients: () => Iterable<NamedClient>
   /** Makes clients reconnect to other nodes. */
   drain(): void
   /** A stop begins: from now on connections are closed after their next answer, unless `drain` came first. */
@@ -60,6 +63,7 @@ export interface ClientPorts {
 const NO_PORTS: ClientPorts = {
   url: '',
   redisUrl: undefined,
+  namedClients: () => [],
   drain: () => {},
   beginStop: () => {},
   stop: () => Promise.resolve()
@@ -131,6 +135,7 @@ export async function openClientPorts(
   return {
     url: port === undefined ? '' : urlOf(settings, port),
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
+    namedClients: () => redis.namedClients(),
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)

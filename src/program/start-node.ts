@@ -196,7 +196,12 @@ async function open(
   const clock = { ...wallClock, testTimeMs: settings.testTimeMs }
   const newHasher = () => createHash('sha256')
   const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures, newHasher }
-  const started: NodeDriver = new NodeDriver(options, boot, { ...ports, ...ends, memory: settings.memory }, nowMs())
+  const started: NodeDriver = new NodeDriver(
+    options,
+    boot,
+    { ...ports, ...ends, memory: settings.memory, namedClients: clients.namedClients },
+    nowMs()
+  )
   driver = started
   for (const each of early) started.input(each)
   files?.reclaim(() => started.diskUses)

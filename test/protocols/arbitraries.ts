@@ -895,6 +895,22 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
       { maxLength: 3 }
     )
   }),
+  fc.record({ kind: fc.constant('clients-request' as const), id: count, bytesMax: fc.nat(256 * 1024) }),
+  fc.record({
+    kind: fc.constant('clients-reply' as const),
+    id: count,
+    clients: fc.array(
+      fc.record({
+        id: count,
+        address: fc.string(),
+        name: fc.string(),
+        database: fc.nat(65_535),
+        user: fc.string(),
+        details: fc.string()
+      }),
+      { maxLength: 3 }
+    )
+  }),
   fc.record({ kind: fc.constant('activity-request' as const), id: count }),
   fc.record({
     kind: fc.constant('activity-reply' as const),

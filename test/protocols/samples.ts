@@ -608,6 +608,12 @@ export const clusterSamples: readonly ClusterMessage[] = [
       }
     ]
   },
+  { kind: 'clients-request', id: 14, bytesMax: 1000 },
+  {
+    kind: 'clients-reply',
+    id: 14,
+    clients: [{ id: 2, address: 'h:1', name: 'w', database: 1, user: 'u', details: 'db=1' }]
+  },
   { kind: 'activity-request', id: 13 },
   {
     kind: 'activity-reply',

@@ -12,6 +12,7 @@ import type {
   Turn,
   WallClock
 } from '../../ports/index.js'
+import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { BootState } from '../persistence/boot.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
@@ -39,6 +40,8 @@ export interface NodePorts {
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
   readonly newHasher: () => Hasher
+  /** This node's Redis connections that have a name, oldest first. They are only passed on to members that ask. */
+  readonly namedClients?: () => Iterable<NamedClient>
   /** The node cannot continue: the process must exit and be restarted. */
   fatal(reason: string): void
   /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */

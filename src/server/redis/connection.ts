@@ -220,7 +220,7 @@ export class Connection implements ReplyListener {
     if (this.#session.isEnding) return
     if (this.#isBehind) this.#ahead.add(chunk)
     else this.#reader.push(chunk)
-    this.#read(performance.now())
+    this.#read((this.#session.inputMs = performance.now()))
   }
 
   readonly #onEvicted = (): void => {

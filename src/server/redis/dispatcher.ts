@@ -255,6 +255,8 @@ export class Dispatcher implements Context {
       case 'exclusive':
         return this.#runAlone(command, args, pending)
       default: {
+        const run = command.kind === 'local' ? command.alone?.(args) : undefined
+        if (run !== undefined) return this.#runAlone({ run }, args, pending)
         const reply = command.reply(args, this)
         pending.protocol = session.protocol // `HELLO` is answered in the protocol that it has chosen
         pending.done(reply)
@@ -262,7 +264,7 @@ export class Dispatcher implements Context {
     }
   }
 
-  #runAlone(command: Command & { readonly kind: 'exclusive' }, args: Args, pending: PendingCommand): void {
+  #runAlone(command: Pick<Command & { readonly kind: 'exclusive' }, 'run'>, args: Args, pending: PendingCommand): void {
     const { session, server } = this
     const begin = (): void => {
       try {

@@ -17,6 +17,7 @@ export interface RedisNode extends Pick<
   | 'readiness'
   | 'members'
   | 'surveyMembers'
+  | 'namedClients'
 > {
   /** The node's estimate of the cluster's time, in ms since 1970. */
   timeMs(): number

@@ -4,6 +4,8 @@ import { Gate } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { listen } from '../../net/sockets/index.js'
 import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
+import type { NamedClient } from '../../../protocols/cluster/index.js'
+import { clientOf } from './commands/client-list.js'
 import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
@@ -69,6 +71,11 @@ export class RedisServer implements OtherProtocol {
   /** Since the start. */
   get counts(): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
     return this.#state
+  }
+
+  /** The connections that have a name, oldest first. */
+  *namedClients(): Iterable<NamedClient> {
+    for (const session of this.#state.sessions) if (session.name !== '') yield clientOf(session)
   }
 
   claims(bytes: Buffer): boolean | undefined {

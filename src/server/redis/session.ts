@@ -48,6 +48,8 @@ export class Session {
   readonly address: string
   /** By `performance.now()`. */
   readonly sinceMs = performance.now()
+  /** When input last arrived. */
+  inputMs = this.sinceMs
   readonly library = { name: '', version: '' }
   readonly caller: Caller
   readonly slot: Slot

@@ -369,6 +369,10 @@ export class FakeNode implements NodeApi {
     return undefined
   }
 
+  namedClients(answer: Parameters<NodeApi['namedClients']>[0]): void {
+    answer({ ownName: 'node1', members: [] })
+  }
+
   activity(answer: ActivityCallback): void {
     const rates = {
       readsPerSecond: 2,

@@ -102,6 +102,12 @@ export class GatedNode implements RedisNode {
     this.advance(1)
   }
 
+  readonly namedClients: NodeApi['namedClients'] = (answer) => {
+    this.#call('count', undefined, {}, answer, (told) => {
+      this.#driver.namedClients(told)
+    })
+  }
+
   readonly get: NodeApi['get'] = (key, options, answer) => {
     this.#call(
       'transact',

@@ -70,13 +70,17 @@ export type Subcommands = Readonly<
 >
 
 /** The `reply` of a command whose first argument says what it does. */
-export function subcommands(command: string, known: Subcommands): (args: Args, context: Context) => Reply {
+export function subcommands(
+  command: string,
+  known: Subcommands,
+  others: readonly string[] = []
+): (args: Args, context: Context) => Reply {
   return ([first, ...args], context) => {
     const name = word(first)
     const found = Object.hasOwn(known, name) ? known[name] : undefined
     if (found === undefined)
       throw new CommandError(
-        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${command.toUpperCase()} ${Object.keys(known).join(', ').toUpperCase()}.`
+        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${command.toUpperCase()} ${[...Object.keys(known), ...others].join(', ').toUpperCase()}.`
       )
     const [countMin, countMax, reply] = found
     if (args.length < countMin || args.length > countMax) throw new CommandError(wrongArity(`${command}|${name}`))

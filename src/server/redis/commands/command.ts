@@ -60,6 +60,8 @@ export type Command = Description &
         readonly need: Need
         readonly changesConnection?: true
         readonly isCostly?: (args: Args) => boolean
+        /** For a subcommand that has to wait: what carries it out like an `exclusive` command. It must be costly. */
+        readonly alone?: (args: Args) => ((args: Args, exclusive: Exclusive) => void) | undefined
         reply(args: Args, context: Context): Reply
       }
     | {

@@ -5,9 +5,9 @@ import { copies } from '../resp/copies.js'
 import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
 import { REDIS_VERSION } from '../server-state.js'
-import type { Session } from '../session.js'
 import { integerOf } from '../../../../protocols/kv/index.js'
 import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
+import { clientOf, fieldsOf, listClients } from './client-list.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { anyToken } from './needs.js'
@@ -97,43 +97,34 @@ function auth(args: Args, context: Context): Reply {
   return OK
 }
 
-function describe(session: Session): string {
-  const { id, address, name, sinceMs, database, queued, protocol, library, principal, subscriptions } = session
-  const { channel, pattern, shard } = subscriptions.names
-  const flags = (subscriptions.isEmpty ? '' : 'P') + (queued === undefined ? '' : 'x')
-  const age = Math.floor((performance.now() - sinceMs) / 1000)
-  return (
-    `id=${id} addr=${address} name=${name} age=${age} flags=${flags === '' ? 'N' : flags} db=${database} ` +
-    `sub=${channel.size} psub=${pattern.size} ssub=${shard.size} multi=${queued?.entries.length ?? -1} omem=${subscriptions.outbox.unsentBytes} ` +
-    `user=${/^\w/.test(principal.name) ? principal.name : 'default'} resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
-  )
-}
-
-const client = subcommands('client', {
-  id: [0, 0, (_args, { session }) => session.id],
-  getname: [0, 0, (_args, { session }) => (session.name === '' ? null : session.name)],
-  setname: [
-    1,
-    1,
-    ([name], { session }) => {
-      session.name = label(name, 'Client names')
-      return OK
-    }
-  ],
-  setinfo: [
-    2,
-    2,
-    ([what, text], { session }) => {
-      const attribute = word(what)
-      if (attribute !== 'lib-name' && attribute !== 'lib-ver')
-        throw new CommandError(`ERR Unrecognized option '${shown(what)}'`)
-      session.library[attribute === 'lib-name' ? 'name' : 'version'] = label(text, attribute)
-      return OK
-    }
-  ],
-  info: [0, 0, (_args, { session }) => new TextReply(describe(session))],
-  list: [0, 0, (_args, { server }) => new TextReply([...server.sessions].map(describe).join(''))]
-})
+const client = subcommands(
+  'client',
+  {
+    id: [0, 0, (_args, { session }) => session.id],
+    getname: [0, 0, (_args, { session }) => (session.name === '' ? null : session.name)],
+    setname: [
+      1,
+      1,
+      ([name], { session }) => {
+        session.name = label(name, 'Client names')
+        return OK
+      }
+    ],
+    setinfo: [
+      2,
+      2,
+      ([what, text], { session }) => {
+        const attribute = word(what)
+        if (attribute !== 'lib-name' && attribute !== 'lib-ver')
+          throw new CommandError(`ERR Unrecognized option '${shown(what)}'`)
+        session.library[attribute === 'lib-name' ? 'name' : 'version'] = label(text, attribute)
+        return OK
+      }
+    ],
+    info: [0, 0, (_args, { session }) => new TextReply(`${fieldsOf(clientOf(session))}\n`)]
+  },
+  ['list']
+)
 
 export const CONNECTION_COMMANDS: readonly Command[] = [
   {
@@ -181,10 +172,11 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     ...local(
       'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST',
       -2,
-      'Names and lists the connections of this node',
-      (principal, [subcommand]) => (word(subcommand) === 'list' ? principal.adminProblem() : undefined),
+      'Names a connection, and lists those of this node and the named ones of all nodes',
+      anyToken,
       client
     ),
-    isCostly: ([subcommand]) => word(subcommand) === 'list'
+    isCostly: ([subcommand]) => word(subcommand) === 'list',
+    alone: ([subcommand]) => (word(subcommand) === 'list' ? listClients : undefined)
   }
 ]

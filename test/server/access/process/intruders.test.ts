@@ -335,10 +335,10 @@ suite('intruders on a real cluster', ({ test }) => {
       'DBSIZE',
       'FLUSHDB',
       'FLUSHALL',
-      'SLOWLOG GET',
-      'CLIENT LIST'
+      'SLOWLOG GET'
     ])
       expect.match(await web.ask(line), /^-NOPERM/, line)
+    expect.not.match(await web.ask('CLIENT LIST'), /user=(?!web )/)
     await converse(reader, [
       ['FLUSHDB', /^-NOPERM/],
       ['FLUSHALL', /^-NOPERM/],

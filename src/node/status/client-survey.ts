@@ -1,0 +1,100 @@
+import { Prng } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
+import { NAMED_CLIENT_OVERHEAD_BYTES, NAMED_CLIENTS_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
+import type { NamedClient } from '../../../protocols/cluster/index.js'
+import type { NamedClientsReport } from '../../ports/index.js'
+import type { Calls } from '../calls/calls.js'
+import { MembersQuestion } from '../calls/members-question.js'
+import { idsFrom } from '../calls/open-calls.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { membersToAsk } from './survey.js'
+
+/** A round begins at most this often, in ms, so that no client can fill the links between nodes. */
+const ROUND_EVERY_MS = 50
+/** How long a round waits for replies, and how often it asks again, in ms. */
+const ROUND_MS_MAX = 1000
+const ASK_EVERY_MS = 250
+/** The replies of one round have this many bytes together. Each member gets an equal share. */
+const ROUND_BYTES_MAX = 4 * 1024 * 1024
+
+type Tell = (report: NamedClientsReport) => void
+
+/**
+ * Asks the other members for their Redis connections that have a name, and answers when they ask (`DESIGN.md`,
+ * "Named clients").
+ */
+export class ClientSurvey {
+  readonly #node: ClusterContext
+  readonly #question: MembersQuestion<'clients'>
+  /** The callers that wait for the next round. A Redis connection has at most one. */
+  #waiting: Tell[] = []
+  /** Infinity while a round is under way. */
+  #nextRoundMs = -Infinity
+
+  /** @param own `NodePorts.namedClients` */
+  constructor(node: ClusterContext, calls: Calls, own: () => Iterable<NamedClient> = () => []) {
+    this.#node = node
+    this.#question = new MembersQuestion(node, calls, 'clients', {
+      from: 'trusted',
+      cost: 'own',
+      nextId: idsFrom(new Prng(`${node.options.seed}/clients`).uint32() + 1),
+      everyMs: ASK_EVERY_MS,
+      pace: 'at-once',
+      answer: ({ bytesMax }, _from, reply) => reply({ clients: firstOf(own(), bytesMax) })
+    })
+    calls.addTicks(this)
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#waiting.length === 0 ? Infinity : this.#nextRoundMs
+  }
+
+  /** @param tell gets what the members have said after this call */
+  ask(nowMs: number, tell: Tell): void {
+    this.#waiting.push(tell)
+    this.tick(nowMs)
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    const { cluster, health, options } = this.#node
+    const { map } = cluster
+    const callers = this.#waiting
+    this.#waiting = []
+    this.#nextRoundMs = Infinity
+    const awaited = new Set(map && membersToAsk(this.#node, 'members', map))
+    const bytesMax = Math.min(NAMED_CLIENTS_SIZE_BYTES_MAX, Math.floor(ROUND_BYTES_MAX / awaited.size))
+    const replies = new Map<MemberId, readonly NamedClient[]>()
+    const end = (): void => {
+      this.#nextRoundMs = nowMs + ROUND_EVERY_MS
+      const members = (map?.members ?? []).map(({ id, name }) => ({ name, clients: replies.get(id) ?? [] }))
+      for (const tell of callers) tell({ ownName: options.name, members })
+    }
+    this.#question.ask(
+      {
+        deadlineMs: nowMs + ROUND_MS_MAX,
+        awaited,
+        isGivenUp: (member) => !health.isPresent(member) && !health.isHanging(member),
+        attempt: (send) => {
+          for (const member of awaited) if (!send(member, { bytesMax })) awaited.delete(member)
+        },
+        take: (member, { clients }) => replies.set(member, firstOf(clients, bytesMax)),
+        end
+      },
+      nowMs
+    )
+  }
+}
+
+/** As many as fit into `bytesMax`. Their texts are ASCII. */
+function firstOf(clients: Iterable<NamedClient>, bytesMax: number): NamedClient[] {
+  const taken: NamedClient[] = []
+  let bytes = 0
+  for (const client of clients) {
+    const { address, name, user, details } = client
+    bytes += NAMED_CLIENT_OVERHEAD_BYTES + address.length + name.length + user.length + details.length
+    if (bytes > bytesMax) break
+    taken.push(client)
+  }
+  return taken
+}

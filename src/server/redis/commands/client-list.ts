@@ -1,0 +1,69 @@
+/** `CLIENT LIST` and `CLIENT INFO`. */
+import type { Principal } from '../../access/index.js'
+import type { NamedClient } from '../../../../protocols/cluster/index.js'
+import { CommandError, failureReply, wrongArity } from '../errors.js'
+import { TextReply } from '../resp/reply.js'
+import type { Session } from '../session.js'
+import type { Args, Exclusive } from './command.js'
+
+/**
+ * Each node counts its connections from 1. Those of other nodes are shown with a multiple of this number added. With
+ * 512 members that is still a safe integer.
+ */
+const IDS_PER_NODE = 1e12
+
+/** A connection, with or without a name. */
+export function clientOf(session: Session, nowMs = performance.now()): NamedClient {
+  const { id, address, name, sinceMs, inputMs, database, queued, protocol, library, principal } = session
+  const { names, isEmpty, outbox } = session.subscriptions
+  const flags = (isEmpty ? '' : 'P') + (queued === undefined ? '' : 'x')
+  const secondsSince = (ms: number): number => Math.floor((nowMs - ms) / 1000)
+  return {
+    id,
+    address,
+    name,
+    database,
+    user: principal.name,
+    details:
+      `age=${secondsSince(sinceMs)} idle=${secondsSince(inputMs)} flags=${flags === '' ? 'N' : flags} db=${database} ` +
+      `sub=${names.channel.size} psub=${names.pattern.size} ssub=${names.shard.size} ` +
+      `multi=${queued?.entries.length ?? -1} omem=${outbox.unsentBytes} resp=${protocol} lib-name=${library.name} lib-ver=${library.version}`
+  }
+}
+
+/** The fields of a line, without its end. A client without a token is the user `default`. */
+export const fieldsOf = ({ id, address, name, details, user }: NamedClient): string =>
+  `id=${id} addr=${address} name=${name} ${details} user=${user.startsWith('(') ? 'default' : user}`
+
+/**
+ * What a client may see of a connection. Libraries begin a name with the prefix of their keys, so a name counts as a
+ * key in the connection's database. Only administrators learn where other tokens are used.
+ */
+function shownTo(principal: Principal, client: NamedClient): NamedClient | undefined {
+  if (principal.isAdmin || client.user === principal.name) return client
+  const isReadable = client.name !== '' && principal.may('read', client.database, Buffer.from(client.name))
+  return isReadable ? { ...client, address: '?:0', user: '?' } : undefined
+}
+
+/** Lists all connections of this node, and the named ones of the other members. */
+export function listClients(args: Args, command: Exclusive): void {
+  if (args.length > 1) throw new CommandError(wrongArity('client|list'))
+  const { server, session } = command
+  server.node.namedClients(({ ownName, members }) => {
+    session.slot.inTurn(() => {
+      const { principal } = session
+      const lapse = principal.lapse?.()
+      if (lapse !== undefined) return command.done(failureReply(lapse))
+      const nowMs = performance.now()
+      const own = { name: ownName, clients: [...server.sessions].map((each) => clientOf(each, nowMs)) }
+      let text = ''
+      for (const [at, { name, clients }] of [own, ...members].entries()) {
+        for (const client of clients) {
+          const shown = shownTo(principal, { ...client, id: at * IDS_PER_NODE + client.id })
+          if (shown !== undefined) text += `${fieldsOf(shown)} node=${name}\n`
+        }
+      }
+      command.done(new TextReply(text))
+    })
+  })
+}

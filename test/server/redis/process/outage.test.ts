@@ -1,0 +1,32 @@
+import { startCluster } from '../../../../src/testing.js'
+import { expect, suite } from '../../../harness.js'
+import { getKey } from '../../../process/processes.js'
+import { converse } from '../fixture.js'
+import { encoded, RespClient } from '../resp-client.js'
+
+suite('Redis clients of three real nodes', ({ test }) => {
+  test('are listed by every node, and wait longer than HTTP clients while their node is cut off', async () => {
+    const cluster = await startCluster({ port: 0, partitions: 1 })
+    try {
+      const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at] as string).port))
+      const [waiter, other] = [connect(0), connect(1)]
+      await waiter.pipeline(['SELECT 2', 'CLIENT SETNAME worker', 'SET count 1'])
+      expect.match(await other.ask('CLIENT LIST'), /id=\d{13} \S+ name=worker .* db=2 .* node=node0\n/)
+
+      await cluster.cut(0)
+      waiter.send('INCR count')
+      expect.not.match(await other.ask('CLIENT LIST'), /name=worker/)
+      expect.ok((await getKey(cluster.urls[0] as string, 'key')).status >= 503)
+      const leaver = connect(0)
+      leaver.socket.end(encoded('SET key old'))
+      expect.match(await leaver.reply(), /^-TRYAGAIN /)
+      await converse(other, [['SET key new', '+OK']])
+
+      await cluster.heal()
+      expect.is(await waiter.reply(), '2')
+      expect.equal(await other.pipeline(['GET key', 'SELECT 2', 'GET count']), ['"new"', '+OK', '"2"'])
+    } finally {
+      await cluster.close()
+    }
+  })
+})
