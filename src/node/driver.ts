@@ -94,7 +94,6 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.outbox.flush()
     this.parts.overlay.releaseMore()
     this.parts.watches.endTurn(nowMs)
-    this.parts.pubsub.notifications.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(

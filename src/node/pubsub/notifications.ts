@@ -9,8 +9,6 @@ import type { NotifiedKeys } from './notified-keys.js'
 import type { Subscriptions } from './subscriptions.js'
 import type { Entry, Topics } from './topics.js'
 
-/** A subscription is confirmed after this many ms, even if its watch has not begun. */
-const WAIT_MS_MAX = 2000
 /** A watch that has ended is opened again within this many ms. */
 const RETRY_MS = 250
 /** A watch of the longest key counts 2.5 KiB. So with twice that for each topic, half is left for clients' watches. */
@@ -28,13 +26,6 @@ interface Feed {
   hasBegun: boolean
 }
 
-interface Waiter {
-  readonly feeds: readonly Feed[]
-  readonly done: () => void
-  /** Set by the next turn: between turns, the node does not know the time. */
-  deadlineMs: number | undefined
-}
-
 const nameOf = ({ database, kind, key }: WatchTarget): string => `${database} ${kind} ${keyText(key)}`
 
 /** Turns changes of keys into publications for this node's own subscribers (`DESIGN.md`). */
@@ -48,7 +39,6 @@ export class Notifications {
   #namedCount = 0
   readonly #feeds = new Map<string, Feed>()
   #flags: string | undefined
-  #waiters: Waiter[] = []
   #retryAtMs = Infinity
   /** The latest time for the next turn. */
   nextDeadlineMs = Infinity
@@ -100,17 +90,15 @@ export class Notifications {
     this.#serve(entry, keys, hasSubscribers && this.#isOn(keys))
   }
 
-  /** Calls back once the watches of these topics have begun, or after 2 s. Without such a watch, at once. */
-  whenBegun(topics: readonly Topic[], done: () => void): void {
+  /** @returns a test of whether the watches that these topics need have begun */
+  begun(topics: readonly Topic[]): () => boolean {
     const feeds: Feed[] = []
     for (const topic of topics) {
       const keys = this.#keysOf(topic)
       const feed = keys !== undefined && this.#isOn(keys) ? this.#feeds.get(nameOf(keys.target)) : undefined
       if (feed?.hasBegun === false) feeds.push(feed)
     }
-    if (feeds.length === 0) return done()
-    this.#waiters.push({ feeds, done, deadlineMs: undefined })
-    this.#checkSoon()
+    return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
   }
 
   #serve(entry: Entry, { target }: NotifiedKeys, isOn: boolean): void {
@@ -175,22 +163,14 @@ export class Notifications {
     this.#node.scheduler.requestTurn()
   }
 
-  /** To be called in every turn, after the watches. */
-  endTurn(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
+  /** To be called in every turn. @returns whether a watch may have begun */
+  endTurn(nowMs: number): boolean {
+    if (nowMs < this.nextDeadlineMs) return false
     if (nowMs >= this.#retryAtMs) {
       this.#retryAtMs = Infinity
       for (const feed of this.#feeds.values()) if (feed.reader === undefined) this.#open(feed)
     }
-    const [waiting, over]: [Waiter[], Waiter[]] = [[], []]
-    for (const waiter of this.#waiters) {
-      waiter.deadlineMs ??= nowMs + WAIT_MS_MAX
-      const isOver =
-        nowMs >= waiter.deadlineMs || waiter.feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
-      ;(isOver ? over : waiting).push(waiter)
-    }
-    this.#waiters = waiting
-    this.nextDeadlineMs = Math.min(this.#retryAtMs, waiting[0]?.deadlineMs ?? Infinity)
-    for (const { done } of over) done()
+    this.nextDeadlineMs = this.#retryAtMs
+    return true
   }
 }

@@ -81,12 +81,7 @@ export class PubSub implements PubSubApi {
     detail ??= this.notifications.excess(topics) ?? this.#subscriptions.add(subscriber, topics)
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
-    let openCount = 2
-    const step = (): void => {
-      if (--openCount === 0) done(undefined)
-    }
-    this.notifications.whenBegun(topics, step)
-    this.#whenConfirmed(step)
+    this.#whenConfirmed(() => done(undefined), this.notifications.begun(topics))
   }
 
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void {
@@ -94,9 +89,9 @@ export class PubSub implements PubSubApi {
     if (done !== undefined) this.#whenConfirmed(done)
   }
 
-  #whenConfirmed(done: () => void): void {
+  #whenConfirmed(done: () => void, hasBegun = (): boolean => true): void {
     const { version } = this.links
-    const isReady = (): boolean => this.links.isConfirmed(version)
+    const isReady = (): boolean => hasBegun() && this.links.isConfirmed(version)
     if (isReady()) done()
     else this.#wait({ timeoutMs: CONFIRM_MS_MAX, isReady, done })
   }
@@ -125,7 +120,8 @@ export class PubSub implements PubSubApi {
 
   /** To be called in every turn, before its frames are sent. */
   endTurn(nowMs: number): void {
-    const mayHaveChanged = this.links.endTurn(nowMs)
+    const mayHaveBegun = this.notifications.endTurn(nowMs)
+    const mayHaveChanged = this.links.endTurn(nowMs) || mayHaveBegun
     if (this.#waiters.length === 0 || (!mayHaveChanged && nowMs < this.#waitersDueMs)) return
     const waiters = this.#waiters
     const ready: Waiter[] = []
