@@ -9,6 +9,7 @@ import {
   decodeMapCommand,
   decodeMembershipFrame,
   decodeCommandEntry,
+  decodePubSubFrame,
   decodeReplicationFrame,
   decodeSliceCommand,
   decodeSnapshotFrame,
@@ -19,6 +20,7 @@ import {
   encodeMapCommand,
   encodeMembershipFrame,
   encodeCommandEntry,
+  encodePubSubFrame,
   encodeReplicationFrame,
   encodeSliceCommand,
   encodeSnapshotFrame
@@ -37,6 +39,7 @@ import {
   snapshotFrame
 } from './arbitraries.js'
 import { encodeLogEntries } from './log-entries.js'
+import { pubSubFrame } from './pubsub-arbitraries.js'
 import {
   hardStatePlain,
   kvPlain,
@@ -124,6 +127,7 @@ export const codecCases: readonly CodecCase[] = [
     encode: encodeClusterFrame,
     decode: decodeClusterFrame
   }),
+  codecCase('pubsub', 'PubSubFrame', { arbitrary: pubSubFrame, encode: encodePubSubFrame, decode: decodePubSubFrame }),
   codecCase('snapshot', 'SnapshotFrame', {
     arbitrary: snapshotFrame,
     encode: encodeSnapshotFrame,
