@@ -81,6 +81,8 @@ export interface PubSubApi {
   subscriberCount(topic: Topic): number
   /** The topics that have subscribers on this node or a connected one. */
   topics(kind: TopicKind): readonly TopicCount[]
+  /** How many those are, without the cost of listing them. */
+  topicCount(kind: TopicKind): number
   /** Which keyspace notifications this node's subscribers get, in the letters of Redis' `notify-keyspace-events`. */
   notificationFlags(): string
   /**

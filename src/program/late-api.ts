@@ -41,6 +41,7 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
       },
       subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
       topics: (kind) => driver()?.pubsub.topics(kind) ?? [],
+      topicCount: (kind) => driver()?.pubsub.topicCount(kind) ?? 0,
       notificationFlags: () => driver()?.pubsub.notificationFlags() ?? NOTIFICATION_FLAGS_DEFAULT,
       setNotificationFlags: (flags) => {
         const found = driver()

@@ -158,6 +158,10 @@ export class PubSub implements PubSubApi {
     return this.#topics.all(kind).map(({ topic, subscriberCount }) => ({ name: topic.name, subscriberCount }))
   }
 
+  topicCount(kind: TopicKind): number {
+    return this.#topics.countOf(kind)
+  }
+
   notificationFlags(): string {
     return this.notifications.flags
   }

@@ -48,6 +48,10 @@ export class Topics {
     return [...this.#byKind[kind].values()]
   }
 
+  countOf(kind: TopicKind): number {
+    return this.#byKind[kind].size
+  }
+
   get count(): number {
     return Object.values(this.#byKind).reduce((sum, { size }) => sum + size, 0)
   }

@@ -32,6 +32,7 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
     },
     subscriberCount: (topic) => (isReadable(topic) ? pubsub.subscriberCount(topic) : 0),
     topics: (kind) => pubsub.topics(kind).filter(({ name }) => isReadable({ kind, name })),
+    topicCount: (kind) => pubsub.topicCount(kind),
     notificationFlags: () => pubsub.notificationFlags(),
     setNotificationFlags: (flags) =>
       principal.lapse?.() ?? principal.adminProblem() ?? pubsub.setNotificationFlags(flags)

@@ -27,6 +27,7 @@ class LateNode extends GatedNode {
       publish: (publication, options, answer) => real.publish(publication, options, later(answer)),
       unsubscribe: real.unsubscribe.bind(real),
       subscriberCount: real.subscriberCount.bind(real),
+      topicCount: real.topicCount.bind(real),
       topics: real.topics.bind(real),
       notificationFlags: real.notificationFlags.bind(real),
       setNotificationFlags: real.setNotificationFlags.bind(real)
@@ -100,6 +101,18 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
         ['QUIT', '+OK']
       ])
       expect.is(await writer.ask('PUBLISH a 1'), '0')
+    }))
+
+  test('a listing whose pattern would hold up the node is refused', () =>
+    withNode(async ({ connect }) => {
+      const names = Array.from({ length: 40 }, (_, at) => String(at).padStart(1000, 'a'))
+      await connect()
+        .send(['SUBSCRIBE', ...names])
+        .replies(names.length)
+      await converse(connect(), [
+        [`PUBSUB CHANNELS *${'b'.repeat(900)}*`, /^-ERR the pattern would take too long/],
+        ['PUBSUB CHANNELS *b*', '[]']
+      ])
     }))
 
   test('in RESP3, messages pass a command that waits, and none follows the end of its subscription', () =>

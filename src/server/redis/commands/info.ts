@@ -1,7 +1,6 @@
 /** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the figures of `/metrics`. */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
-import type { TopicKind } from '../../../ports/index.js'
 import { TextReply } from '../resp/reply.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
@@ -23,7 +22,7 @@ function defaultSections(
   const rss = process.memoryUsage.rss()
   const { user, system } = process.cpuUsage()
   const { readsPerSecond = 0, writesPerSecond = 0 } = node?.rates() ?? {}
-  const topicCount = (kind: TopicKind): number => server.node.pubsub.topics(kind).length
+  const { pubsub } = server.node
   return {
     Server: {
       redis_version: REDIS_VERSION,
@@ -62,9 +61,9 @@ function defaultSections(
       total_net_repl_output_bytes: peers?.bytesSent ?? 0,
       rejected_connections: server.rejectedCount,
       evicted_keys: 0,
-      pubsub_channels: topicCount('channel'),
-      pubsub_patterns: topicCount('pattern'),
-      pubsubshard_channels: topicCount('shard'),
+      pubsub_channels: pubsub.topicCount('channel'),
+      pubsub_patterns: pubsub.topicCount('pattern'),
+      pubsubshard_channels: pubsub.topicCount('shard'),
       client_output_buffer_limit_disconnections: server.outboxes.cutCount,
       sync_full: peers?.snapshotsSent ?? 0
     },

@@ -2,6 +2,7 @@
 import type { Right } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Publication, TopicKind } from '../../../ports/index.js'
+import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'
 import { copies } from '../resp/copies.js'
 import { Status } from '../resp/reply.js'
@@ -14,6 +15,8 @@ import { globOf } from './glob.js'
 import { anyToken } from './needs.js'
 import type { Need } from './needs.js'
 
+/** A listing may compare this many bytes. The node does nothing else meanwhile, for some 100 ms. */
+const LISTING_STEPS_MAX = 32_000_000
 const ANY_NAME = Buffer.from('*')
 const NOUNS: Readonly<Record<TopicKind, string>> = { channel: 'channel', pattern: 'pattern', shard: 'shardchannel' }
 const PLURALS: Readonly<Record<TopicKind, string>> = {
@@ -71,8 +74,13 @@ const listing = (kind: Publication['kind']): Subcommands[string] => [
   1,
   ([pattern = ANY_NAME], { server }) => {
     const glob = globOf(pattern)
+    const names = server.node.pubsub.topics(kind).map(({ name }) => name)
+    if (glob.searchedLength * names.reduce((sum, { length }) => sum + length, 0) > LISTING_STEPS_MAX)
+      throw new CommandError(
+        'ERR the pattern would take too long to match with all channels; use less text between two *'
+      )
     const list = new EncodedList()
-    list.add(server.node.pubsub.topics(kind).flatMap(({ name }) => (glob.matches(name) ? [name] : [])))
+    list.add(names.filter((name) => glob.matches(name)))
     return list.reply()
   }
 ]
@@ -118,12 +126,12 @@ export const PUBSUB_COMMANDS: readonly Command[] = [
       subcommands('pubsub', {
         channels: listing('channel'),
         numsub: counting('channel'),
-        numpat: [0, 0, (_args, { server }) => server.node.pubsub.topics('pattern').length],
+        numpat: [0, 0, (_args, { server }) => server.node.pubsub.topicCount('pattern')],
         shardchannels: listing('shard'),
         shardnumsub: counting('shard'),
         help: [0, 0, () => HELP]
       })
     ),
-    isCostly: ([subcommand]) => /channels$|numpat/.test(word(subcommand))
+    isCostly: ([subcommand]) => word(subcommand).endsWith('channels')
   }
 ]
