@@ -10,11 +10,11 @@ import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
 import { GUIDE_CHECKS } from './guide.js'
 import { LIMITER_CHECKS } from './limiters.js'
 import { LOCK_CHECKS } from './locks.js'
-import { REDIS_TESTS } from './redis-tests.js'
+import { PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
-const USAGE = `npm run suite -- redis [redis-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
+const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
   Without a name: all. It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
   --kills 3             of masters, in the part "failover"
@@ -26,6 +26,7 @@ const CHECK_LIMIT_MS = 600_000
 function readChecks(options: Options, hasCluster: boolean): Check[] {
   const parts = new Map<string, readonly Check[]>([
     ['redis-tests', REDIS_TESTS],
+    ['pubsub-tests', [PUBSUB_TESTS]],
     ['keyv', [KEYV_CHECK]],
     ['sessions', [SESSION_CHECK]],
     ['clients', CLIENT_CHECKS],

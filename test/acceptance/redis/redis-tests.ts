@@ -42,3 +42,5 @@ function stage(number: number, testCount: number, nodeIndex: number, via: string
 }
 
 export const REDIS_TESTS: readonly Check[] = [stage(1, 161, 1, 'the master'), stage(2, 204, 0, 'a slave')]
+/** `unit/pubsub` and `unit/pubsubshard`. */
+export const PUBSUB_TESTS = stage(3, 25, 0, 'a slave')
