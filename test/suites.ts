@@ -138,6 +138,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('redis/sentinel'),
     'Redis clients in Sentinel mode outlive their node (needs micromamba)'
   ),
+  'socket-io': row(
+    'rest',
+    10,
+    acceptance('socket-io/main'),
+    'Socket.IO servers on three nodes, of which one is killed'
+  ),
   'against-redis': row(
     'rest',
     15,

@@ -3,6 +3,7 @@
  * folder `packages`, and installed into a copy of it.
  */
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { run } from './redis/programs.js'
 
@@ -31,4 +32,12 @@ export function packagesOf(suite: string): Promise<string> {
   const folder = installed.get(suite) ?? install(suite)
   installed.set(suite, folder)
   return folder
+}
+
+/** Imports one of a suite's packages, through the file `import.cjs` among them. */
+export async function importFrom<Module>(suite: string, name: string): Promise<Module> {
+  const importThere = createRequire(join(await packagesOf(suite), 'package.json'))('./import.cjs') as (
+    name: string
+  ) => Promise<Module>
+  return importThere(name)
 }

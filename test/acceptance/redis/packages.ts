@@ -1,6 +1,4 @@
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import { cacheOf, packagesOf } from '../fetched.js'
+import { cacheOf, importFrom, packagesOf } from '../fetched.js'
 
 export const CACHE = cacheOf('redis')
 
@@ -8,9 +6,4 @@ export const CACHE = cacheOf('redis')
 export const packagesFolder = (): Promise<string> => packagesOf('redis')
 
 /** Imports one of the npm clients. */
-export async function load<Module>(name: string): Promise<Module> {
-  const importHere = createRequire(join(await packagesFolder(), 'package.json'))('./import.cjs') as (
-    name: string
-  ) => Promise<Module>
-  return importHere(name)
-}
+export const load = <Module>(name: string): Promise<Module> => importFrom('redis', name)

@@ -1,0 +1,42 @@
+/**
+ * `npm run suite -- socket-io`: three Socket.IO servers with `@socket.io/redis-adapter`, each on another node, for both
+ * adapters and both Redis clients. The last line is `N passed, N failed`.
+ */
+import { eventually } from '../../process/processes.js'
+import { Cluster } from '../store/cluster.js'
+import { Application } from './application.js'
+
+const ALL = [0, 1, 2]
+const VICTIM = 1
+const cluster = await Cluster.start(3, 4)
+const applications: Application[] = []
+for (const adapter of ['plain', 'sharded'] as const)
+  for (const client of ['ioredis', 'node-redis'] as const)
+    applications.push(await Application.start(adapter, client, cluster.urls))
+
+let [passed, failed] = [0, 0]
+
+/** @param isSettled false if a node has just gone or come, which the others have to notice first */
+async function check(when: string, servers: readonly number[], isSettled = true): Promise<void> {
+  for (const application of applications) {
+    const claim = `${application.name}, ${when}`
+    try {
+      if (!isSettled) await eventually('the servers count each other', () => application.isConnected(servers))
+      console.log(`ok      ${claim}: ${await application.check(servers)}`)
+      passed++
+    } catch (error) {
+      const { stack, details = '' } = error as Error & { details?: string }
+      console.log(`FAILED  ${claim}: ${stack}\n${details.slice(0, 2000)}\n${cluster.describe()}`)
+      failed++
+    }
+  }
+}
+
+await check('on three nodes', ALL)
+await cluster.kill(VICTIM)
+await check('after kill -9 of a node, on the other two', ALL.toSpliced(VICTIM, 1), false)
+await cluster.revive(VICTIM)
+await check('after its restart, on all three', ALL, false)
+await cluster.stop()
+console.log(`${passed} passed, ${failed} failed`)
+process.exit(failed === 0 ? 0 : 1)
