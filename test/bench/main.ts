@@ -14,6 +14,7 @@ import { measureOps } from './ops/measure-ops.js'
 import { Options, UsageError } from './options.js'
 import { measureOverload } from './overload/measure-overload.js'
 import { measureOwed } from './owed.js'
+import { measurePubSub } from './pubsub.js'
 import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
@@ -43,6 +44,8 @@ npm run bench -- bulk [load] [backup] [restore] [page] [scan] [delete] [expiry] 
   --anew                                      forgets the figures of earlier runs
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
+npm run bench -- pubsub    messages a second to subscribers on three nodes, beside Redis Cluster
+  --subscribers 100  --pipeline 16  --rounds 5  --seconds 3  --warm-up 3
 npm run bench -- library [import] [open] [sets]    the import beside ioredis, open() beside PGlite, connect() beside fetch and etcd3
   --rounds 7  --seconds 3  --warm-up 8  --via master|other
 npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
@@ -79,6 +82,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   ops: () => measureOps(options, say),
   bulk: () => measureBulk(options, say),
   redis: () => measureRedis(options, say),
+  pubsub: () => measurePubSub(options, say),
   library: () => measureLibrary(options, say),
   tls: () => measureTls(options, say),
   token: () => measureToken(options, say),

@@ -6,7 +6,6 @@ import { redisCli } from '../redis/tools.js'
 import { Servers } from './servers.js'
 
 const MASTER_COUNT = 3
-const NODE_COUNT = 2 * MASTER_COUNT
 
 export interface RedisCluster {
   readonly pids: readonly number[]
@@ -17,13 +16,19 @@ export interface RedisCluster {
 }
 
 /**
- * Three Redis masters with a replica each, and fsync for every write. Needs Redis 7 or later.
+ * Three Redis masters by default with a replica each, and fsync for every write. Needs Redis 7 or later.
  * @param settings further arguments of `redis-server`
+ * @param replicaCount of each master
  */
-export async function startRedisCluster(directory: string, settings: readonly string[] = []): Promise<RedisCluster> {
+export async function startRedisCluster(
+  directory: string,
+  settings: readonly string[] = [],
+  replicaCount = 1
+): Promise<RedisCluster> {
+  const nodeCount = MASTER_COUNT * (1 + replicaCount)
   for (const name of ['redis-server', 'redis-cli', 'redis-benchmark']) requireProgram(name)
-  const first = await freePorts(2 * NODE_COUNT)
-  const ports = Array.from({ length: NODE_COUNT }, (_, index) => first + index)
+  const first = await freePorts(2 * nodeCount)
+  const ports = Array.from({ length: nodeCount }, (_, index) => first + index)
   const servers = new Servers(
     'redis-server',
     ports.map((port) => {
@@ -34,7 +39,7 @@ export async function startRedisCluster(directory: string, settings: readonly st
         port,
         dir: own,
         'cluster-enabled': 'yes',
-        'cluster-port': port + NODE_COUNT, // the default, port + 10000, may be taken
+        'cluster-port': port + nodeCount, // the default, port + 10000, may be taken
         appendonly: 'yes',
         appendfsync: 'always',
         save: '',
@@ -49,14 +54,21 @@ export async function startRedisCluster(directory: string, settings: readonly st
   // Of nodes on one host, redis-cli makes the first ones masters.
   const addresses = ports.map((port) => `127.0.0.1:${port}`)
   await servers.until('Redis has made a cluster', async () => {
-    await redisCli(first, ['--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes'])
+    await redisCli(first, [
+      '--cluster',
+      'create',
+      ...addresses,
+      '--cluster-replicas',
+      String(replicaCount),
+      '--cluster-yes'
+    ])
     return true
   })
   await servers.until(
     'all nodes of Redis serve, and know the replicas, which follow',
     async () =>
       (await allSay(ports, 'cluster info', /cluster_state:ok/)) &&
-      (await allSay(ports, 'cluster nodes', /(slave.*){3}/s)) &&
+      (await allSay(ports, 'cluster nodes', new RegExp(`(slave.*){${nodeCount - MASTER_COUNT}}`, 's'))) &&
       (await allSay(ports.slice(MASTER_COUNT), 'info replication', /master_link_status:up/))
   )
   return {
