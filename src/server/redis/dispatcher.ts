@@ -9,7 +9,16 @@ import { unknownCommand } from './commands/missing.js'
 import { actionProblem, rightsProblem } from './commands/needs.js'
 import { subscriberProblem } from './commands/pubsub.js'
 import { COMMANDS } from './commands/table.js'
-import { ANSWER_LOST, attempt, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
+import {
+  ANSWER_LOST,
+  attempt,
+  CLIENT_LEFT,
+  CommandError,
+  errorOf,
+  failureReply,
+  notAtomic,
+  wrongArity
+} from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
@@ -352,7 +361,8 @@ export class Dispatcher implements Context {
       return undefined
     }
     const begin = (): void => {
-      if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
+      if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
+      else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
     // Commands without keys are carried out when the others are done, and no later command may come before them.

@@ -172,6 +172,19 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       )
     }))
 
+  test('messages are dropped with the writes of a client that has left during an outage', () =>
+    withNode(async ({ connect }, node) => {
+      const [reader, writer] = [connect(), connect()]
+      await reader.ask('SUBSCRIBE a')
+      node.hold()
+      writer.send('SET k v', 'PUBLISH a 1', 'MULTI', 'PUBLISH a 2', 'EXEC', 'PUBLISH a 3').socket.end()
+      const call = await node.nextHeld()
+      await until('the node has noticed the end', () => call.requester?.hasLeft?.() === true)
+      call.fail({ code: 'write_unknown', reason: 'test' })
+      await writer.closed
+      expect.is(await reader.ask('PING'), '["pong", ""]')
+    }))
+
   test('PUBLISH in MULTI takes effect after the commit, and not without one', () =>
     withNode(async ({ connect }, node) => {
       const [reader, writer] = [connect(), connect()]

@@ -1,5 +1,5 @@
 import type { CallOptions, Publication, PublishAnswer } from '../../../ports/index.js'
-import { failureReply } from '../errors.js'
+import { CLIENT_LEFT, failureReply } from '../errors.js'
 import type { PendingCommand, ReplyQueue } from '../reply-queue.js'
 import type { Reply } from '../resp/reply.js'
 import type { ServerState } from '../server-state.js'
@@ -29,7 +29,8 @@ export class Publisher {
   }
 
   add(pending: PendingCommand, publication: Publication): void {
-    if (this.#replies.unansweredCount === this.#begunCount + 1) this.#begin(pending, publication)
+    const isNext = this.#replies.unansweredCount === this.#begunCount + 1
+    if (isNext && !this.#session.presence.isAbandoned) this.#begin(pending, publication)
     else this.#waiting.push({ pending, publication })
   }
 
@@ -42,7 +43,9 @@ export class Publisher {
       if (slice.isOver) return this.#session.slot.awaitSlice(this.proceed, 'wait')
       const sinceMs = performance.now()
       this.#waiting.shift()
-      if (next.pending.reply === undefined) this.#begin(next.pending, next.publication)
+      // A write before it may have been dropped. A stopping node has answered it already.
+      if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
+      else this.#begin(next.pending, next.publication)
       slice.spend(sinceMs)
     }
   }
