@@ -1,5 +1,6 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { PAYLOAD_BYTES_MAX, TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
+import { isSentinelEvent } from '../../ports/index.js'
 import type {
   CallOptions,
   Failed,
@@ -81,6 +82,8 @@ export class PubSub implements PubSubApi {
     detail ??= this.notifications.excess(topics) ?? this.#subscriptions.add(subscriber, topics)
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
+    // A client in Sentinel mode subscribes just when a node has failed, and sends no command until this is answered.
+    if (topics.length > 0 && topics.every(isSentinelEvent)) return done(undefined)
     this.#whenConfirmed(() => done(undefined), this.notifications.begun(topics))
   }
 
