@@ -52,6 +52,11 @@ export class ServerState {
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
   isDraining = false
+  /**
+   * Pending for a moment while the connections that are being closed wait for replies. `SENTINEL` waits too: once
+   * node-redis hears of another master, it drops its connection and repeats the commands under way.
+   */
+  lastReplies = Promise.resolve()
   /** How often `SENTINEL` has named a member that this node cannot reach. */
   guessCount = 0
   /** Since the start. */

@@ -116,13 +116,12 @@ suite('SENTINEL', ({ test }) => {
       redis.drain()
       await until('the idle connection is closed', () => idle.socket.readableEnded)
       const later = connect()
-      await converse(later, [
-        [ADDRESS, '["b.example", "8080"]'],
-        ['INFO persistence', /loading:0/]
-      ])
+      await converse(later, [['INFO persistence', /loading:0/]])
       redis.drain()
+      later.send(ADDRESS)
       held.pass()
       expect.is(await busy.reply(), '1')
+      expect.is(await later.reply(), '["b.example", "8080"]')
       await until('the busy connection is closed', () => busy.socket.readableEnded)
       expect.is(await later.ask('PING'), '+PONG')
     }))

@@ -98,7 +98,7 @@ function sentinel(args: Args, command: Exclusive): void {
   server.gate.limits.shared.ask(
     session.slot,
     'SENTINEL',
-    () => server.outlooks.quick(),
+    () => server.lastReplies.then(() => server.outlooks.quick()),
     (outlook) => {
       command.done(attempt(() => answer(args, command, outlook())))
     }

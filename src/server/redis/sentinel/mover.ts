@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '../../../base/index.js'
 import type { Connection } from '../connection.js'
 import type { ServerState } from '../server-state.js'
@@ -6,6 +7,8 @@ import type { ServerState } from '../server-state.js'
 export const MOVE_CHECK_MS = 1000
 /** For this many ms, a connection is only closed at the end of a pipeline. */
 const PIPELINE_MS = 500
+/** How often it is checked in that time whether the last replies are sent, in ms. */
+const REPLIES_CHECK_MS = 10
 
 /**
  * Closes the connections of a node that no longer serves, if their clients have a better place to go. Each command that
@@ -45,6 +48,7 @@ export class Mover {
     this.#isAsking = false
     this.#elsewhereCount = place === 'here' ? 0 : this.#elsewhereCount + 1
     if (this.#elsewhereCount < (isDraining ? 1 : 2)) return
+    const isFirst = this.#move === undefined
     if (this.#move === undefined) {
       this.#move = { lastId: this.#server.connectionCount, sinceMs: performance.now() }
       this.#log.info('closing the connections of redis clients, so that they move to other nodes', {
@@ -55,6 +59,12 @@ export class Mover {
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
       if (overdueMs >= 0 || connection.isIdle) connection.endAt(overdueMs < PIPELINE_MS ? 'pause' : 'command')
+    if (isFirst && place === 'ready') this.#server.lastReplies = this.#lastReplies()
+  }
+
+  async #lastReplies(): Promise<void> {
+    const endMs = performance.now() + PIPELINE_MS
+    while (performance.now() < endMs && this.#remaining().some(({ isIdle }) => !isIdle)) await sleep(REPLIES_CHECK_MS)
   }
 
   #remaining(): Connection[] {
