@@ -105,6 +105,16 @@ suite('a configuration file', ({ test }) => {
     expect.equal(redisPorts('  port: 8000'), [undefined, undefined, undefined])
   })
 
+  test('takes a client address only with a host and a port that clients can connect to', () => {
+    const read = (text: string): unknown => {
+      const parsed = parseConfig(network(`  client_address: "${text}"`), 'config.yaml')
+      return parsed.ok && parsed.config.clientAddress
+    }
+    expect.equal(read('[fd00::1]:18080'), { host: 'fd00::1', port: 18080 })
+    for (const text of ['db1', 'db1:0', 'db1:65536', '0.0.0.0:80', '/ip4/10.0.0.1/tcp/80', 'http://db1:80'])
+      expect.is(read(text), false, text)
+  })
+
   test('defaults to loopback, one machine and 8080/9080', () => {
     expect.equal(place('cluster: {nodes: 2}'), [
       ['node1', '127.0.0.1', 8080, '/ip4/127.0.0.1/tcp/9080', '/ip4/127.0.0.1/tcp/9080'],
