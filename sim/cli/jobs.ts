@@ -13,6 +13,7 @@ import {
   movingScenario,
   namingScenario,
   onSegments,
+  pubSubScenario,
   relayingScenario,
   revokingScenario,
   scalingScenario,
@@ -46,6 +47,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `no-copies`: members without copies come and go.
  * - `damage`: records are damaged on every node.
  * - `blocks`: clients write blocks while partitions split and merge.
+ * - `pubsub`: publishers and subscribers on all nodes.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
  * - `relays`: nodes behind NAT.
@@ -68,6 +70,7 @@ export type ScenarioKind =
   | 'no-copies'
   | 'damage'
   | 'blocks'
+  | 'pubsub'
   | 'access'
   | 'revocations'
   | 'relays'
@@ -149,6 +152,8 @@ function loadOrDraw(job: Job): Scenario {
       return damagingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'blocks':
       return blocksScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'pubsub':
+      return pubSubScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits':
       return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies':

@@ -147,6 +147,15 @@ export const RUN_PROMISES = {
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
   /** Judged only if no replica moves. This includes a verdict without a majority, and one without damage. */
   'needless-refill': 'a copy is replaced only if it is outvoted or behind, or a repair by value cannot mend it',
+  /** Only with the step `pubsub`, like the next seven. `sim/pubsub` checks them. */
+  'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
+  'pubsub-order': 'the messages of one node arrive in the order in which they were published',
+  'pubsub-once': 'a subscriber gets a message at most once for each of its topics',
+  'pubsub-promise': 'after SUBSCRIBE, every message arrives whose node has confirmed and has stayed connected',
+  'pubsub-needless': 'a message is sent only to nodes that have a subscriber, or just had one',
+  'pubsub-count': 'the reply of PUBLISH and the counts of subscribers cover exactly the connected nodes',
+  'pubsub-answer': 'every call is answered once, SUBSCRIBE and UNSUBSCRIBE within 2 s',
+  'pubsub-forgotten': 'no node keeps a topic that has no subscriber',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',
   'client-contract': 'clients get only answers that the API allows'

@@ -22,6 +22,7 @@ export type MutantArea =
   | 'access'
   | 'damage'
   | 'blocks'
+  | 'pubsub'
 
 /** One change of one source file. */
 export interface Edit {
@@ -65,6 +66,7 @@ export interface Mutant extends Edit {
     | 'no-copies'
     | 'damage'
     | 'blocks'
+    | 'pubsub'
     | 'access'
     | 'revocations'
     | 'relays'

@@ -3,6 +3,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { AVAILABLE_BYTES } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
 import type { Observer } from '../observe/index.js'
+import { PubSubRun } from '../pubsub/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import { namedOrigin } from '../world/identities.js'
@@ -75,6 +76,8 @@ export class Actions {
   readonly access: Access
   readonly damage: Damage
   readonly withoutCopies: WithoutCopies
+  /** Undefined until a step `pubsub`. */
+  pubSub: PubSubRun | undefined
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
   /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
@@ -413,6 +416,10 @@ export class Actions {
         note(`${action.count} members without copies come and go`)
         this.withoutCopies.begin(action, selection.random)
         return
+      case 'pubsub':
+        note('clients publish and subscribe')
+        this.pubSub ??= new PubSubRun(world, selection.random, (...given) => this.#context.violate(...given))
+        return this.#lasting.add(this.pubSub.start(action.operationsPerSecond))
       case 'cold-keys':
         return this.damage.writeColdKeys(action.count, selection.random)
       case 'start-all':

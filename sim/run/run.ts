@@ -24,7 +24,7 @@ import type { RunSink } from './run-watcher.js'
 import { tappedLogger } from './settings-watch.js'
 import { Triggers } from './triggers.js'
 import type { Occurrence } from './triggers.js'
-import { verify } from './verify.js'
+import { isBrief, verify } from './verify.js'
 import type { Linearizations } from './verify.js'
 import { hasZones, SpreadWatch } from './zones.js'
 
@@ -234,6 +234,8 @@ class Run {
       if (!this.#isOver) {
         await this.#store?.close()
         if (scenario.expect.heals) await this.#actions.access.settle()
+        if (scenario.expect.heals) await this.#actions.pubSub?.settle(this.#actions.lost)
+        this.#actions.pubSub?.check()
         if (scenario.expect.heals) await this.#actions.withoutCopies.settle()
         if (scenario.expect.heals) await this.#actions.damage.settle(this.#actions.lost)
       }
@@ -251,7 +253,8 @@ class Run {
             this.#violate(invariant, text, node)
           }
         })
-        if (scenario.expect.heals) await this.#actions.withoutCopies.checkForgotten(this.#actions.lost)
+        if (scenario.expect.heals && !isBrief(scenario))
+          await this.#actions.withoutCopies.checkForgotten(this.#actions.lost)
         this.#store?.checkDisks()
         this.#cutPower()
       }
@@ -289,6 +292,7 @@ class Run {
     const totals = new Totals()
     totals.addAll(this.#store?.totals.counts ?? {})
     totals.addAll(this.#actions.withoutCopies.totals.counts)
+    totals.addAll(this.#actions.pubSub?.totals.counts ?? {})
     totals.addAll(this.#actions.damage.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {

@@ -80,8 +80,9 @@ const RECONNECT_MS = 15_000
 
 const hasBlocks = ({ store }: Scenario): boolean => store?.workloads.includes('blocks') === true
 
-/** Runs with damage or blocks leave out the final checks that only wait. Those would cost more than all else. */
-const isBrief = (scenario: Scenario): boolean => hasDamage(scenario) || hasBlocks(scenario)
+/** These runs leave out the final checks that only wait. Those would cost more than all else. */
+export const isBrief = (scenario: Scenario): boolean =>
+  hasDamage(scenario) || hasBlocks(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
 
 /**
  * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,

@@ -4,7 +4,20 @@ import { NAME_FAULTS } from '../network/name-server.js'
 import { check } from './check-forms.js'
 import { BREAKAGES, FORGERIES } from './faults.js'
 import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
-import { count, duration, listOf, mapped, oneOf, optional, partitionCount, period, ppm, text, yesNo } from './kinds.js'
+import {
+  count,
+  duration,
+  listOf,
+  mapped,
+  oneOf,
+  optional,
+  partitionCount,
+  period,
+  ppm,
+  rate,
+  text,
+  yesNo
+} from './kinds.js'
 import type { Context, Kind, Read } from './kinds.js'
 import type { Action, CrashLoss, DiskFault, NodeSelector } from './actions.js'
 import { nodeName, selector, selectorOrAll } from './selector.js'
@@ -23,7 +36,7 @@ const VALUE_SIZE_MAX = 65_536
 const REQUEST_TIMEOUT_US = 5_000_000
 const INVITE_TTL_US = 600_000_000
 
-const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv']
+const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv', 'pubsub']
 const LOSSES: readonly CrashLoss[] = ['everything', 'tail', 'subset', 'nothing']
 const DIRECTIONS: ReadonlyArray<(Action & { readonly do: 'isolate' })['direction']> = ['both', 'in', 'out']
 const CONSISTENCIES: ReadonlyArray<(Action & { readonly do: 'get' })['consistency']> = ['linearizable', 'local']
@@ -159,6 +172,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
   }),
   'without-copies': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
+  pubsub: form({ operationsPerSecond: required('rate', rate) }, 'rate'),
   strangers: form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
   disk: form({
     node,

@@ -155,6 +155,8 @@ export type Fault =
    * of up to `lifeUs`, each pauses, is cut off, or is replaced by a new one.
    */
   | { readonly do: 'without-copies'; readonly count: number; readonly lifeUs: number }
+  /** Until the faults end, clients on all nodes publish, subscribe and unsubscribe (`sim/pubsub`). */
+  | { readonly do: 'pubsub'; readonly operationsPerSecond: number }
   | {
       readonly do: 'disk'
       readonly node: NodeSelector

@@ -152,6 +152,7 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('lose-frames'), to: node, channel, forUs: periodUs }),
     fc.record({ do: fc.constant('garble'), from: node, to: node, channel }),
     fc.record({ do: fc.constant('without-copies'), count: fc.integer({ min: 1, max: 100 }), lifeUs: periodUs }),
+    fc.record({ do: fc.constant('pubsub'), operationsPerSecond: fc.integer({ min: 1, max: 1000 }) }),
     fc.record({ do: fc.constant('cold-keys'), count: fc.integer({ min: 1, max: 100 }) }),
     fc.record({ do: fc.constant('strangers'), node, count: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
     fc.record({

@@ -1,0 +1,123 @@
+import { lines } from '../mutant.js'
+import type { Mutant } from '../mutant.js'
+
+const KIND = { area: 'pubsub', scenarioKind: 'pubsub', seedsMax: 30 } as const
+const PROMISE = 'after SUBSCRIBE, every message arrives whose node has confirmed and has stayed connected'
+
+/** Bugs in publish/subscribe. */
+export const pubSubMutants: readonly Mutant[] = [
+  {
+    ...KIND,
+    id: 'subscribe-does-not-wait',
+    about: 'SUBSCRIBE is answered when the other nodes have confirmed the change before it.',
+    breaks: PROMISE,
+    file: 'src/node/pubsub/pubsub.ts',
+    find: 'this.links.isConfirmed(version)',
+    replace: 'this.links.isConfirmed(version - 1)'
+  },
+  {
+    ...KIND,
+    id: 'lost-items-skipped',
+    about: 'A link takes the frame behind a gap, and confirms the lost items with it.',
+    breaks: PROMISE,
+    file: 'src/node/pubsub/link.ts',
+    find: lines('this.#lostRound = Math.max(this.#lostRound, frame.round)', '      return []'),
+    replace: 'this.#receivedCount = frame.sentCount',
+    scenario: 'pubsub-lost-frames'
+  },
+  {
+    ...KIND,
+    id: 'table-not-sent-again',
+    about: 'A new link carries only later changes, not the subscriptions that there are.',
+    breaks: 'a node catches up with all subscriptions when it reconnects',
+    file: 'src/node/pubsub/links.ts',
+    find: 'for (const entry of this.#topics.local()) link.push(changeOf(entry))',
+    replace: ''
+  },
+  {
+    ...KIND,
+    id: 'guests-not-passed-on',
+    about: 'A member does not pass frames on between members without copies.',
+    breaks: PROMISE,
+    file: 'src/node/pubsub/links.ts',
+    find: 'if (passed.length <= PUBSUB_FRAME_SIZE_BYTES_MAX)',
+    replace: 'if (passed.length > PUBSUB_FRAME_SIZE_BYTES_MAX)',
+    scenario: 'pubsub-lost-frames'
+  },
+  {
+    ...KIND,
+    id: 'repeated-items-delivered',
+    about: 'A link hands on items that it has already received.',
+    breaks: 'a message arrives at most once',
+    file: 'src/node/pubsub/link.ts',
+    find: lines('this.answer()', '    return items'),
+    replace: lines('this.answer()', '    return frame.items')
+  },
+  {
+    ...KIND,
+    id: 'one-copy-for-each-topic',
+    about: 'A node gets a copy of a message for each of its topics that match.',
+    breaks: 'a message arrives at most once',
+    file: 'src/node/pubsub/links.ts',
+    find: 'entries.length > 1 ? [...new Set(links)] : links',
+    replace: 'links'
+  },
+  {
+    ...KIND,
+    id: 'shard-messages-sent-last',
+    about: 'In a frame, messages to shard channels are put behind those to other channels.',
+    breaks: 'messages arrive in the order of their publisher',
+    file: 'src/node/pubsub/link.ts',
+    find: 'items: this.#items.slice(first, this.#flyingCount)',
+    replace:
+      "items: this.#items.slice(first, this.#flyingCount).sort((a, b) => Number(a.kind === 'shard' && b.kind === 'channel') - Number(a.kind === 'channel' && b.kind === 'shard'))"
+  },
+  {
+    ...KIND,
+    id: 'patterns-match-shard-channels',
+    about: 'A pattern also matches shard channels.',
+    breaks: 'a subscriber gets only what matches its topics',
+    file: 'src/node/pubsub/topics.ts',
+    find: "if (kind === 'channel')",
+    replace: 'if (kind.length > 0)'
+  },
+  {
+    ...KIND,
+    id: 'published-to-all-nodes',
+    about: 'A message with any subscriber is sent to all nodes.',
+    breaks: 'a message goes only to nodes with subscribers',
+    file: 'src/node/pubsub/links.ts',
+    find: 'for (const peer of countByPeer?.keys() ?? [])',
+    replace: 'for (const peer of countByPeer === undefined ? [] : this.#partners.keys())'
+  },
+  {
+    ...KIND,
+    id: 'table-outlives-its-connection',
+    about: "A node keeps a peer's subscriptions when their connection ends.",
+    breaks: 'the counts cover exactly the connected nodes',
+    file: 'src/node/pubsub/links.ts',
+    find: lines('if (this.#own.count > 0) this.#replace(partner)', '    else this.#close(partner)'),
+    replace: ''
+  },
+  {
+    ...KIND,
+    id: 'subscribe-waits-for-the-silent',
+    about: 'SUBSCRIBE waits for 3 s for a node that does not answer.',
+    breaks: 'SUBSCRIBE is answered within 2 s',
+    file: 'src/node/pubsub/pubsub.ts',
+    find: 'const CONFIRM_MS_MAX = 2000',
+    replace: 'const CONFIRM_MS_MAX = 3000',
+    more: [{ file: 'src/node/pubsub/link.ts', find: 'const STUCK_CHECKS = 20', replace: 'const STUCK_CHECKS = 30' }],
+    liveness: true,
+    scenario: 'pubsub-node-away'
+  },
+  {
+    ...KIND,
+    id: 'remote-topics-never-forgotten',
+    about: 'A topic stays in memory when its last subscriber on another node has gone.',
+    breaks: 'no node keeps a topic that has no subscriber',
+    file: 'src/node/pubsub/peer-table.ts',
+    find: 'this.#topics.release(entry)',
+    replace: ''
+  }
+]

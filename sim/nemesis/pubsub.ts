@@ -1,0 +1,77 @@
+import { Prng } from '../../src/base/index.js'
+import { calmLink } from '../network/link-options.js'
+import type { LinkOptions } from '../network/link-options.js'
+import type { Action, Scenario, Step } from '../scenario/index.js'
+import { drawFaults, drawForgottenFlows } from './draw-faults.js'
+import { cheapened, drawScenario, pick } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+
+/** A seed has the faults of at most this many µs, so that thousands can be run. */
+const DURATION_US_MAX = 3_000_000
+/** The clients run alone for this many µs first, so that the faults find subscriptions. */
+const CALM_US = 400_000
+/** With more faults than this, few links would stay connected, and the promise would seldom apply. */
+const FAULTS_MAX = 8
+/** The faults of processes and links. Those of clocks are left out, because the checks use the true time. */
+const KINDS = ['crash', 'crash-mid-turn', 'stop', 'pause', 'slow', 'split', 'cut-one-way', 'bridge', 'flap']
+const LINK_KINDS = ['slow-link', 'lossy-link', 'reset', 'half-open']
+
+/** Publishers and subscribers on all nodes, in a quarter of the seeds also on members without copies. */
+export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/pubsub`)
+  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
+  const nodes = options.nodes ?? pick(random, [2, 2, 2, 2, 3, 3, 3, 4])
+  const base = cheapened(drawScenario(seed, { durationUs, nodes }))
+  const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
+  const kinds = [...KINDS, ...LINK_KINDS].filter(() => random.chance(1, 3))
+  const drawn = drawFaults(random, { names, partitions: 1, durationUs, electionUs: 800_000 }, [...kinds, 'heal']).steps
+  const faults = [
+    ...random.shuffle(drawn.filter(({ when }) => when.kind === 'at')).slice(0, FAULTS_MAX),
+    ...drawForgottenFlows(random, durationUs),
+    ...Array.from({ length: random.below(4) }, () => at(random.below(durationUs), drawFrameFault(random)))
+  ]
+  const steps = [
+    at(0, { do: 'pubsub', operationsPerSecond: options.operationsPerSecond ?? pick(random, [20, 30, 50]) }),
+    ...(random.chance(1, 4)
+      ? [at(0, { do: 'without-copies', count: pick(random, [1, 2, 2]), lifeUs: 5_000_000 })]
+      : []),
+    ...faults.flatMap(({ when, action }) => (when.kind === 'at' ? [at(CALM_US + when.atUs, action)] : []))
+  ]
+  return {
+    ...base,
+    name: `pubsub ${seed}`,
+    about: 'Clients publish and subscribe on all nodes.',
+    partitions: 1,
+    groups: undefined,
+    late: [],
+    network: { ...calmLink, jitterUs: base.network.jitterUs, cutNoticedUs: base.network.cutNoticedUs },
+    clients: undefined,
+    durationUs: CALM_US + durationUs,
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
+}
+
+const at = (atUs: number, action: Action): Omit<Step, 'id'> => ({ when: { kind: 'at', atUs }, action })
+
+/** A fault that leaves the connection open. */
+function drawFrameFault(random: Prng): Action {
+  const forUs = pick(random, [50_000, 300_000, 2_500_000])
+  const often = random.between(2, 10)
+  const link = (set: Partial<LinkOptions>): Action => ({ do: 'link', from: 'any', to: 'all', set, forUs })
+  return pick<Action>(random, [
+    link({ dropOneIn: often }),
+    link({ duplicateOneIn: often }),
+    link({ reorderOneIn: often }),
+    link({ delayUs: random.between(5000, 200_000) }),
+    { do: 'pause', node: 'any running', forUs: random.between(10_000, 300_000) },
+    { do: 'lose-frames', to: 'any running', channel: 'pubsub', forUs },
+    {
+      do: 'replay',
+      from: 'any running',
+      to: 'any running',
+      channel: 'pubsub',
+      forUs,
+      delayUs: random.between(1000, 2_000_000)
+    }
+  ])
+}

@@ -1,0 +1,111 @@
+import type { RUN_PROMISES } from '../invariants/index.js'
+import type { Totals } from '../store/index.js'
+import { matches, messageText, timeText, topicText } from './history.js'
+import type { Call, History, Message, Name, Process, Subscription } from './history.js'
+import { ARRIVAL_US } from './links.js'
+import type { Links } from './links.js'
+
+export type Violate = (promise: keyof typeof RUN_PROMISES, text: string, node?: string) => void
+
+/** A call that is answered within this many µs has not given up on a node that was steady when it began. */
+const CONFIRMED_US_MAX = 1_500_000
+
+/** Why a node must know of a call on another one. */
+type Reason = 'on the same node' | 'confirmed' | 'caught up'
+
+/** Holds the clients' history against what the simulator did to the links and processes. */
+export class Checks {
+  readonly #history: History
+  readonly #links: Links
+  readonly #totals: Totals
+  readonly #violate: Violate
+
+  constructor(history: History, links: Links, totals: Totals, violate: Violate) {
+    this.#history = history
+    this.#links = links
+    this.#totals = totals
+    this.#violate = violate
+  }
+
+  run(): void {
+    const { messages, subscriptions, counts } = this.#history
+    /** For each publisher and receiver, the first arrival of the present message or a later one. */
+    const arrivals = new Map<Process, Map<Process, number>>()
+    for (const message of messages.toReversed()) {
+      const { process, receiverCount } = message
+      const reached = arrivals.get(process) ?? new Map<Process, number>()
+      arrivals.set(process, reached)
+      for (const [to, atUs] of message.arrivals) reached.set(to, atUs)
+      const matching = subscriptions.filter(({ topic }) => matches(topic, message.channel))
+      for (const each of matching) this.#checkPromise(message, each, reached.get(each.process) ?? Infinity)
+      this.#checkReceivers(message, matching)
+      if (receiverCount !== undefined)
+        this.#checkCount(process, message, matching, receiverCount, () => `the reply to ${messageText(message)}`)
+    }
+    for (const { process, topic, atUs, count } of counts) {
+      const same = subscriptions.filter((each) => each.topic === topic)
+      this.#checkCount(process, { calledUs: atUs, answeredUs: atUs }, same, count, () => countText(topic, atUs))
+    }
+  }
+
+  /** Why `at` must know of a call on `of` from `fromUs` to `untilUs`, if it must. */
+  #knows(at: Process, of: Process, call: Call, fromUs: number, untilUs: number): Reason | undefined {
+    const links = this.#links
+    const { calledUs, answeredUs } = call
+    if (at === of)
+      return calledUs < fromUs && untilUs <= (links.seen.get(at)?.runningUs ?? 0) ? 'on the same node' : undefined
+    const connectedUs = links.since('connected', at, of, fromUs, untilUs)
+    const isCaughtUp = (sinceUs: number): boolean => links.caughtUpUs(at, of, Math.max(connectedUs, sinceUs)) <= fromUs
+    if (connectedUs <= calledUs && answeredUs < fromUs && links.caughtUpUs(at, of, calledUs) === calledUs)
+      if (answeredUs - calledUs < CONFIRMED_US_MAX || isCaughtUp(calledUs + ARRIVAL_US)) return 'confirmed'
+    return isCaughtUp(calledUs + ARRIVAL_US) ? 'caught up' : undefined
+  }
+
+  /** Whether `at` may take a subscription into account at some time of a call. */
+  #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, answeredUs }: Call): boolean {
+    if (begin.calledUs > answeredUs) return false
+    if (at !== process && this.#links.since('apart', at, process, calledUs, answeredUs) <= calledUs) return false
+    return end === undefined || this.#knows(at, process, end, calledUs, calledUs) === undefined
+  }
+
+  /** @param overtakenUs when this message or a later one of its publisher reached the subscriber's node */
+  #checkPromise(message: Message, { process, topic, begin, end, got }: Subscription, overtakenUs: number): void {
+    const { calledUs, answeredUs, process: from } = message
+    const links = this.#links
+    const dueUs = Math.min(
+      overtakenUs,
+      from === process ? answeredUs : links.caughtUpUs(from, process, answeredUs + ARRIVAL_US)
+    )
+    if (message.receiverCount === undefined || (end !== undefined && end.calledUs < dueUs)) return
+    const known = this.#knows(from, process, begin, calledUs, dueUs)
+    if (known === undefined) return
+    this.#totals.add(`pubsub deliveries promised: ${known}`)
+    if (from !== process && links.since('steady', from, process, calledUs, dueUs) === Infinity)
+      this.#totals.add('pubsub: promised deliveries that met a fault')
+    if (got.has(message)) return
+    const subscriber = `the subscriber of ${topicText(topic)} since ${timeText(begin.answeredUs)}`
+    this.#violate('pubsub-promise', `${subscriber} (${known}) did not get ${messageText(message)}`, process.node.name)
+  }
+
+  #checkReceivers(message: Message, matching: readonly Subscription[]): void {
+    for (const to of message.sentTo) {
+      this.#totals.add('pubsub: copies sent')
+      if (!matching.some((each) => each.process.transport.self === to && this.#mayKnow(message.process, each, message)))
+        this.#violate('pubsub-needless', `${messageText(message)} was sent to ${to}, which had no subscriber`)
+    }
+  }
+
+  #checkCount(at: Process, call: Call, all: readonly Subscription[], count: number, what: () => string): void {
+    const min = all.filter(
+      ({ process, begin, end }) =>
+        (end === undefined || end.calledUs > call.answeredUs) &&
+        this.#knows(at, process, begin, call.calledUs, call.answeredUs) !== undefined
+    ).length
+    const max = all.filter((each) => this.#mayKnow(at, each, call)).length
+    this.#totals.add(`pubsub counts: ${min === max ? 'exact' : 'within bounds'}`)
+    if (count < min || count > max)
+      this.#violate('pubsub-count', `${what()} is ${count}, but must be from ${min} to ${max}`, at.node.name)
+  }
+}
+
+const countText = (topic: Name, atUs: number): string => `the count of ${topicText(topic)} at ${timeText(atUs)}`

@@ -1,0 +1,245 @@
+import type { Prng } from '../../src/base/index.js'
+import type { PubSubApi, Subscriber, Topic } from '../../src/ports/index.js'
+import { pick } from '../nemesis/draw-scenario.js'
+import type { Totals } from '../store/index.js'
+import type { World } from '../world/world.js'
+import type { Violate } from './checks.js'
+import { CHANNELS, matches, messageText, pauseEndUs, TOPICS, topicText } from './history.js'
+import type { Call, History, Message, Name, Process, Subscription } from './history.js'
+
+/** How long `SUBSCRIBE` and `UNSUBSCRIBE` may take, in µs: 2 s, and two turns of a slow node. */
+const ANSWER_US_MAX = 2_015_000
+const SUBSCRIBERS_PER_PROCESS = 3
+/** A payload begins with this and its message's number, by which it is also found in frames. */
+const MARK = '<message '
+
+interface Client extends Subscriber {
+  readonly process: Process
+  readonly active: Map<Name, Subscription>
+}
+
+const topicOf = ({ kind, name }: Name): Topic => ({ kind, name: Buffer.from(name) })
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+const named = (kind: Topic['kind'], bytes: Uint8Array): Name | undefined =>
+  TOPICS.find((each) => each.kind === kind && each.name === asBuffer(bytes).toString())
+
+/** Publishers and subscribers. They record a history, and check at once what needs no knowledge of the links. */
+export class PubSubClients {
+  readonly history: History = { subscriptions: [], messages: [], counts: [] }
+  readonly #world: World
+  readonly #random: Prng
+  readonly #totals: Totals
+  readonly #violate: Violate
+  readonly #clients = new Map<Process, Client[]>()
+  #lastUs = 0
+
+  constructor(world: World, random: Prng, totals: Totals, violate: Violate) {
+    this.#world = world
+    this.#random = random
+    this.#totals = totals
+    this.#violate = violate
+  }
+
+  /** The virtual time, with a fraction that orders the events of one instant. */
+  #nowUs(): number {
+    return (this.#lastUs = Math.max(this.#world.events.nowUs, this.#lastUs + 2 ** -12))
+  }
+
+  /** Undefined while the process handles no calls. */
+  #api(process: Process): PubSubApi | undefined {
+    const { node, transport } = process
+    return transport.isAlive && node.isOpen && pauseEndUs(process) <= this.#world.events.nowUs
+      ? node.driver?.pubsub
+      : undefined
+  }
+
+  /** Makes one random call. As soon as a subscription has begun or ended, another node is asked about it. */
+  act(processes: () => readonly Process[]): void {
+    const random = this.#random
+    const process = pick(this.#random, processes())
+    const dice = random.below(10)
+    if (dice < 5) {
+      const count = random.chance(1, 4) ? random.between(2, 6) : 1
+      for (let i = 0; i < count; i++) this.publish(process, pick(this.#random, CHANNELS))
+      return
+    }
+    if (dice < 6) return this.count(process, pick(this.#random, TOPICS))
+    const client = pick(this.#random, this.#clientsOf(process))
+    const isLeaving = random.below(4) < client.active.size
+    const topics = Array.from({ length: random.between(1, 2) }, () =>
+      pick(this.#random, isLeaving && random.chance(3, 4) ? [...client.active.keys()] : TOPICS)
+    )
+    const probe = (): void => {
+      this.#world.events.after(0, () => {
+        const [topic] = topics as [Name]
+        const others = processes()
+        if (others.length === 0) return
+        this.count(pick(this.#random, others), topic)
+        this.publish(
+          pick(this.#random, others),
+          pick(
+            this.#random,
+            CHANNELS.filter((channel) => matches(topic, channel))
+          )
+        )
+      })
+    }
+    if (isLeaving) this.#unsubscribe(client, random.chance(1, 4) ? 'all' : topics, probe)
+    else this.#subscribe(client, topics, probe)
+  }
+
+  #clientsOf(process: Process): Client[] {
+    const clients =
+      this.#clients.get(process) ?? Array.from({ length: SUBSCRIBERS_PER_PROCESS }, () => this.#newClient(process))
+    this.#clients.set(process, clients)
+    return clients
+  }
+
+  #newClient(process: Process): Client {
+    const active = new Map<Name, Subscription>()
+    const newest = new Map<Process, Message>()
+    /** Outlives a subscription, so that a repetition is also found after subscribing again. */
+    const got = new Map<Name, Set<Message>>()
+    const deliver: Subscriber['deliver'] = ({ kind, channel, payload }, { kind: topicKind, name }) => {
+      const fail: Violate = (promise, text) => this.#violate(promise, `a subscriber got ${text}`, process.node.name)
+      const [message] = this.messagesIn(payload)
+      if (message === undefined || message.channel !== named(kind, channel) || !message.payload.equals(payload))
+        return fail('pubsub-delivery', 'a message that no client has published')
+      const topic = named(topicKind, name)
+      const subscription = topic && active.get(topic)
+      if (topic === undefined || subscription === undefined || !matches(topic, message.channel))
+        return fail('pubsub-delivery', `${messageText(message)} without a matching subscription`)
+      const all = got.get(topic) ?? new Set()
+      if (all.has(message)) return fail('pubsub-once', `${messageText(message)} twice for ${topicText(topic)}`)
+      const before = newest.get(message.process) ?? message
+      if (before.number > message.number) fail('pubsub-order', `${messageText(message)} after ${messageText(before)}`)
+      newest.set(message.process, message)
+      got.set(topic, all.add(message))
+      subscription.got.add(message)
+      if (!message.arrivals.has(process)) message.arrivals.set(process, this.#nowUs())
+      this.#totals.add('pubsub: deliveries')
+      if (process.node.hasNoCopies) this.#totals.add('pubsub: deliveries on members without copies')
+    }
+    return { process, active, deliver }
+  }
+
+  /** The messages whose payloads these bytes contain. */
+  messagesIn(bytes: Uint8Array): Message[] {
+    const buffer = asBuffer(bytes)
+    const found: Message[] = []
+    for (let at = buffer.indexOf(MARK); at >= 0; at = buffer.indexOf(MARK, at + 1)) {
+      const number = Number(buffer.toString('latin1', at + MARK.length, buffer.indexOf('>', at)))
+      const message = this.history.messages[number]
+      if (message !== undefined) found.push(message)
+    }
+    return found
+  }
+
+  /** Begins a call that must be answered once, and in time. @returns the call, and what to do with its answer */
+  #timed(process: Process, what: string, then: () => void): [Call, () => void] {
+    const { node, transport } = process
+    const { events } = this.#world
+    const call: Call = { calledUs: this.#nowUs(), answeredUs: Infinity }
+    const check = (): void => {
+      if (call.answeredUs < Infinity || !transport.isAlive) return
+      // A pause may have begun before the call's first turn, in which the node starts to count.
+      const leftUs = pauseEndUs(process) + ANSWER_US_MAX - events.nowUs
+      if (leftUs > 0) events.after(leftUs, check)
+      else this.#violate('pubsub-answer', `${what} was not answered within 2 s`, node.name)
+    }
+    events.after(ANSWER_US_MAX, check)
+    this.#totals.add(`pubsub: calls of ${what}`)
+    const answered = (): void => {
+      if (call.answeredUs < Infinity) this.#violate('pubsub-answer', `${what} was answered twice`, node.name)
+      call.answeredUs = this.#nowUs()
+      if (call.answeredUs - call.calledUs > 1_900_000) this.#totals.add('pubsub: answers that took 2 s')
+      then()
+    }
+    return [call, answered]
+  }
+
+  #subscribe(client: Client, topics: readonly Name[], then: () => void): void {
+    const { process, active } = client
+    const api = this.#api(process)
+    if (api === undefined) return
+    const [begin, answered] = this.#timed(process, 'SUBSCRIBE', then)
+    for (const topic of topics) {
+      if (active.has(topic)) continue
+      const subscription: Subscription = { process, topic, begin, end: undefined, got: new Set() }
+      active.set(topic, subscription)
+      this.history.subscriptions.push(subscription)
+    }
+    api.subscribe(client, topics.map(topicOf), (failure) => {
+      if (failure === undefined) return answered()
+      this.#violate('pubsub-answer', `SUBSCRIBE failed: ${JSON.stringify(failure.detail)}`, process.node.name)
+    })
+  }
+
+  #unsubscribe(client: Client, topics: readonly Name[] | 'all', then: () => void): void {
+    const { process, active } = client
+    const api = this.#api(process)
+    if (api === undefined) return
+    const [end, answered] = this.#timed(process, 'UNSUBSCRIBE', then)
+    for (const [topic, subscription] of active) {
+      if (topics !== 'all' && !topics.includes(topic)) continue
+      subscription.end = end
+      active.delete(topic)
+    }
+    api.unsubscribe(client, topics === 'all' ? topics : topics.map(topicOf), answered)
+  }
+
+  /** Gives the process a subscriber of a few more topics. */
+  subscribeSome(process: Process): void {
+    this.#subscribe(
+      pick(this.#random, this.#clientsOf(process)),
+      [pick(this.#random, TOPICS), pick(this.#random, TOPICS)],
+      () => {}
+    )
+  }
+
+  unsubscribeAll(process: Process): void {
+    for (const client of this.#clientsOf(process))
+      if (client.active.size > 0) this.#unsubscribe(client, 'all', () => {})
+  }
+
+  publish(process: Process, channel: Message['channel'], sizeBytes = 0): void {
+    const api = this.#api(process)
+    if (api === undefined) return
+    const { messages } = this.history
+    const payload = Buffer.from(`${MARK}${messages.length}>`.padEnd(sizeBytes, '.'), 'latin1')
+    const message: Message = {
+      number: messages.length,
+      process,
+      channel,
+      payload,
+      calledUs: this.#nowUs(),
+      answeredUs: Infinity,
+      receiverCount: undefined,
+      arrivals: new Map(),
+      sentTo: new Set()
+    }
+    messages.push(message)
+    this.#totals.add('pubsub: calls of PUBLISH')
+    api.publish({ kind: channel.kind, channel: Buffer.from(channel.name), payload }, { timeoutMs: 5000 }, (answer) => {
+      const fail = (text: string): void =>
+        this.#violate('pubsub-answer', `${messageText(message)} ${text}`, process.node.name)
+      if (message.answeredUs < Infinity) fail('was answered twice')
+      message.answeredUs = this.#nowUs()
+      if (message.answeredUs - message.calledUs > 10_000) this.#totals.add('pubsub: publishers held back')
+      if (answer.kind === 'published') message.receiverCount = answer.receiverCount
+      else fail(`failed: ${JSON.stringify(answer.detail)}`)
+    })
+  }
+
+  /** Asks for a topic's count in both ways. */
+  count(process: Process, topic: Name): void {
+    const api = this.#api(process)
+    if (api === undefined) return
+    const count = api.subscriberCount(topicOf(topic))
+    this.history.counts.push({ process, topic, atUs: this.#nowUs(), count })
+    const listed = api.topics(topic.kind).filter(({ name }) => named(topic.kind, name) === topic)
+    const counts = listed.map(({ subscriberCount }) => subscriberCount).join()
+    if (counts !== (count === 0 ? '' : String(count)))
+      this.#violate('pubsub-count', `${topicText(topic)} has the count ${count}, but is listed with [${counts}]`)
+  }
+}

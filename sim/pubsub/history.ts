@@ -1,0 +1,91 @@
+import type { PeerId } from '../../src/base/index.js'
+import type { Publication, Topic } from '../../src/ports/index.js'
+import type { VirtualTransport } from '../network/virtual-network.js'
+import type { VirtualNode } from '../world/world.js'
+
+/** One process of a node. Subscriptions end with it. */
+export interface Process {
+  readonly node: VirtualNode
+  readonly transport: VirtualTransport
+  /** The end of its last pause. Healing resets the node's value, but a turn that was put off stays so. */
+  pausedUntilUs: number
+}
+
+export const pauseEndUs = (process: Process): number =>
+  (process.pausedUntilUs = Math.max(process.pausedUntilUs, process.node.pausedUntilUs))
+
+/** A call of a client. No two events have the same time, and Infinity means that one has not happened. */
+export interface Call {
+  readonly calledUs: number
+  answeredUs: number
+}
+
+export interface Name<Kind = Topic['kind']> {
+  readonly kind: Kind
+  readonly name: string
+}
+
+export interface Subscription {
+  readonly process: Process
+  readonly topic: Name
+  readonly begin: Call
+  end: Call | undefined
+  readonly got: Set<Message>
+}
+
+export interface Message extends Call {
+  /** Rises with the time of the call. */
+  readonly number: number
+  readonly process: Process
+  readonly channel: Name<Publication['kind']>
+  readonly payload: Buffer
+  receiverCount: number | undefined
+  /** When a subscriber of each process first got it. */
+  readonly arrivals: Map<Process, number>
+  /** The peers to which a frame with the payload was sent. */
+  readonly sentTo: Set<PeerId>
+}
+
+/** What a node said about the subscribers of a topic. */
+export interface Count {
+  readonly process: Process
+  readonly topic: Name
+  readonly atUs: number
+  readonly count: number
+}
+
+/** All that the clients did and saw. */
+export interface History {
+  readonly subscriptions: Subscription[]
+  readonly messages: Message[]
+  readonly counts: Count[]
+}
+
+const NAMES = ['a', 'ab', 'b', 'news.a', 'news.b', 'a*']
+/** Each pattern lists the names that it matches, so that the checks do not share the product's matcher. */
+const PATTERNS: Readonly<Record<string, readonly string[]>> = {
+  a: ['a'],
+  'a*': ['a', 'ab', 'a*'],
+  '*b': ['ab', 'b', 'news.b'],
+  'news.[^b]': ['news.a'],
+  'a\\*': ['a*']
+}
+
+export const CHANNELS: ReadonlyArray<Message['channel']> = [
+  ...NAMES.map((name) => ({ kind: 'channel', name }) as const),
+  ...NAMES.slice(0, 3).map((name) => ({ kind: 'shard', name }) as const)
+]
+export const TOPICS: readonly Name[] = [
+  ...CHANNELS,
+  ...Object.keys(PATTERNS).map((name) => ({ kind: 'pattern', name }) as const)
+]
+
+export const matches = (topic: Name, channel: Message['channel']): boolean =>
+  topic.kind === 'pattern'
+    ? channel.kind === 'channel' && PATTERNS[topic.name]?.includes(channel.name) === true
+    : topic === channel
+
+export const topicText = ({ kind, name }: Name): string => `the ${kind} ${name}`
+export const timeText = (us: number): string => `${(us / 1000).toFixed(3)} ms`
+export const messageText = ({ number, channel, process, calledUs }: Message): string =>
+  `message ${number} (to ${topicText(channel)}, through ${process.node.name} at ${timeText(calledUs)})`

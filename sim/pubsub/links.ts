@@ -1,0 +1,183 @@
+import type { PeerId } from '../../src/base/index.js'
+import type { ChannelName } from '../../src/ports/index.js'
+import { answers } from '../network/connection.js'
+import type { VirtualTransport } from '../network/virtual-network.js'
+import type { World } from '../world/world.js'
+import { pauseEndUs } from './history.js'
+import type { Process } from './history.js'
+
+/** A link stays steady through a pause or a delay of this many µs. */
+const STALL_US_MAX = 100_000
+/** On a steady link, a message or a change of subscriptions arrives within this many µs. */
+export const ARRIVAL_US = 5 * STALL_US_MAX
+/** Once a link has been steady for this many µs, all that it had to repeat or to learn has arrived. */
+export const CATCH_UP_US = 1_000_000 + ARRIVAL_US
+/** How often the links are looked at, in µs. A slow node has had a turn by then. */
+export const LOOK_EVERY_US = 20_000
+
+/**
+ * - `connected`: both processes keep the same connection open, whatever happens to them or to their frames.
+ * - `steady`: besides, their frames arrive in order, and no frame or process is held up for over `STALL_US_MAX`.
+ * - `apart`: the first process has no connection to the second, and is not paused.
+ *
+ * Two members without copies have no connection of their own. Their state is the one that both have with all members.
+ */
+const STATES = ['connected', 'steady', 'apart'] as const
+type State = (typeof STATES)[number]
+
+interface Span {
+  /** Changes with each new connection, even if that opens and closes between two looks. */
+  readonly stamp: number
+  readonly fromUs: number
+  untilUs: number
+}
+
+/** One direction between two processes. */
+interface Way {
+  readonly spans: Record<State, Span[]>
+  /** The frames that have not arrived yet, the oldest first. */
+  inFlight: Array<{ readonly payload: Uint8Array; readonly sentUs: number }>
+  /** When a frame was last overtaken, or found to be late. */
+  disturbedUs: number
+}
+
+type Sight = Record<State, boolean> & { readonly stamp: number }
+
+/** The channels on which a lost frame can delay a message: its own, and that of the handshake. */
+const isWatched = (channel: ChannelName): boolean => channel === 'pubsub' || channel === 'cluster'
+
+/** Records when which processes were connected. It looks only at the virtual network and the virtual machines. */
+export class Links {
+  /** The processes that ran at the last look. */
+  readonly running = new Map<VirtualTransport, Process>()
+  /** All processes that there have been: when each was last seen running, and last seen not paused. */
+  readonly seen = new Map<Process, { readonly runningUs: number; readonly awakeUs: number }>()
+  /**
+   * Those that have filled their links. They may give up a peer that is stuck, so they count as connected only while
+   * steady.
+   */
+  readonly flooding = new Set<Process>()
+  lookedUs = -1
+  readonly #world: World
+  readonly #ways = new Map<Process, Map<Process, Way>>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** When the state began, if it lasted from `fromUs` to `untilUs`; otherwise Infinity. */
+  since(state: State, at: Process, of: Process, fromUs: number, untilUs = fromUs): number {
+    const span = this.#way(at, of).spans[state].findLast((each) => each.fromUs <= fromUs)
+    return span !== undefined && untilUs <= span.untilUs ? span.fromUs : Infinity
+  }
+
+  /** The first time from `fromUs` on at which the link had been steady for `CATCH_UP_US`, or Infinity. */
+  caughtUpUs(at: Process, of: Process, fromUs: number): number {
+    for (const span of this.#way(at, of).spans.steady) {
+      const atUs = Math.max(fromUs, span.fromUs + CATCH_UP_US)
+      if (atUs <= span.untilUs) return atUs
+    }
+    return Infinity
+  }
+
+  sent(from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+    const [sender, receiver] = isWatched(channel) ? [this.running.get(from), this.#find(to)] : []
+    if (sender && receiver) this.#way(sender, receiver).inFlight.push({ payload, sentUs: this.#world.events.nowUs })
+  }
+
+  delivered(to: VirtualTransport, from: PeerId, channel: ChannelName, payload: Uint8Array): void {
+    const [sender, receiver] = isWatched(channel) ? [this.#find(from), this.running.get(to)] : []
+    if (sender === undefined || receiver === undefined) return
+    const way = this.#way(sender, receiver)
+    const at = way.inFlight.findIndex((frame) => frame.payload === payload)
+    if (at >= 0) way.inFlight.splice(at, 1)
+    if (at > 0) way.disturbedUs = this.#world.events.nowUs
+  }
+
+  #find(peer: PeerId): Process | undefined {
+    for (const process of this.running.values()) if (process.transport.self === peer) return process
+    return undefined
+  }
+
+  #way(from: Process, to: Process): Way {
+    let ways = this.#ways.get(from)
+    if (ways === undefined) this.#ways.set(from, (ways = new Map<Process, Way>()))
+    let way = ways.get(to)
+    if (way === undefined)
+      ways.set(to, (way = { spans: { connected: [], steady: [], apart: [] }, inFlight: [], disturbedUs: -Infinity }))
+    return way
+  }
+
+  /** To be called every `LOOK_EVERY_US`. */
+  look(): void {
+    const { nodes, withoutCopies, events } = this.#world
+    const { nowUs } = events
+    for (const transport of this.running.keys()) if (!transport.isAlive) this.running.delete(transport)
+    for (const node of [...nodes.values(), ...withoutCopies]) {
+      const { transport } = node
+      if (transport === undefined) continue
+      const process = this.running.get(transport) ?? { node, transport, pausedUntilUs: 0 }
+      this.running.set(transport, process)
+      const awakeUs = pauseEndUs(process) <= Math.max(0, this.lookedUs) ? nowUs : (this.seen.get(process)?.awakeUs ?? 0)
+      this.seen.set(process, { runningUs: nowUs, awakeUs })
+      for (const way of this.#ways.get(process)?.values() ?? []) {
+        if (nowUs - (way.inFlight[0]?.sentUs ?? nowUs) <= STALL_US_MAX) continue
+        way.disturbedUs = nowUs
+        way.inFlight = way.inFlight.filter(({ sentUs }) => nowUs - sentUs <= STALL_US_MAX)
+      }
+    }
+    for (const at of this.running.values()) for (const of of this.seen.keys()) if (of !== at) this.#record(at, of)
+    this.lookedUs = nowUs
+  }
+
+  #record(at: Process, of: Process): void {
+    const { nowUs } = this.#world.events
+    const isIndirect = at.node.hasNoCopies && of.node.hasNoCopies
+    const sight = isIndirect ? this.#seeThroughMembers(at, of) : this.#see(at, of)
+    for (const state of STATES) {
+      if (!sight[state]) continue
+      const spans = this.#way(at, of).spans[state]
+      const last = spans.at(-1)
+      if (last?.untilUs === this.lookedUs && last.stamp === sight.stamp) last.untilUs = nowUs
+      else {
+        const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : LOOK_EVERY_US
+        // Before the first look there are no subscriptions to catch up with.
+        spans.push({ stamp: sight.stamp, fromUs: this.lookedUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
+      }
+    }
+  }
+
+  #see(at: Process, of: Process): Sight {
+    const own = at.transport.peer(of.transport.self)
+    const end = own.ends.find(({ other }) => other.owner === of.transport)
+    const isOpen = end?.other.isOpen === true && own.ends.length === 1 && end.other.peer.ends.length === 1
+    const steady = isOpen && answers(end) && answers(end.other) && this.#isPrompt(at, of) && this.#isPrompt(of, at)
+    return {
+      stamp: own.connectionCount,
+      connected: this.flooding.has(at) || this.flooding.has(of) ? steady : isOpen,
+      steady,
+      apart: end === undefined && this.seen.get(at)?.awakeUs === this.#world.events.nowUs
+    }
+  }
+
+  #isPrompt(from: Process, to: Process): boolean {
+    const pausedUs = this.#world.events.nowUs - (this.seen.get(from)?.awakeUs ?? 0)
+    return pausedUs <= STALL_US_MAX && this.#way(from, to).disturbedUs < this.lookedUs
+  }
+
+  #seeThroughMembers(at: Process, of: Process): Sight {
+    const members = [...this.running.values()].filter(({ node }) => !node.hasNoCopies)
+    const [near, far] = [members.map((each) => this.#see(each, at)), members.map((each) => this.#see(each, of))]
+    const hasAll = members.length === this.#world.nodes.size
+    const all = (sights: readonly Sight[], state: State): boolean => hasAll && sights.every((each) => each[state])
+    const both = [...near, ...far]
+    return {
+      stamp:
+        both.reduce((sum, { stamp }) => sum + stamp, 0) +
+        members.reduce((sum, { node }) => sum + node.processNumber * 2 ** 20, 0),
+      connected: all(both, 'connected'),
+      steady: all(both, 'steady'),
+      apart: all(near, 'steady') && all(far, 'apart')
+    }
+  }
+}

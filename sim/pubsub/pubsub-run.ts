@@ -1,0 +1,160 @@
+import type { Prng } from '../../src/base/index.js'
+import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
+import { pick } from '../nemesis/draw-scenario.js'
+import { Totals } from '../store/index.js'
+import type { World } from '../world/world.js'
+import { Checks } from './checks.js'
+import type { Violate } from './checks.js'
+import { PubSubClients } from './clients.js'
+import { CHANNELS, matches, messageText, pauseEndUs, TOPICS } from './history.js'
+import type { Process } from './history.js'
+import { ARRIVAL_US, Links, LOOK_EVERY_US } from './links.js'
+
+/** How long a healed cluster may take to connect all its nodes, in virtual ms. */
+const SETTLE_MS = 90_000
+/** How long a call of a client may take in a healed cluster, in virtual ms. Its links have no long delays. */
+const CALM_ANSWER_MS = 200
+/**
+ * One in this many calls floods its links, at most once in a run. While a node is paused, that holds publishers back.
+ */
+const [FLOOD_ONE_IN, FLOOD_IN_PAUSE_ONE_IN] = [1000, 20]
+/** More than a link may have unconfirmed. */
+const FLOOD_BYTES = 2_400_000
+
+/** Carries out the step `pubsub`. */
+export class PubSubRun {
+  readonly totals = new Totals()
+  readonly #world: World
+  readonly #violate: Violate
+  readonly #links: Links
+  readonly #clients: PubSubClients
+  readonly #random: Prng
+  #isLooking = true
+
+  constructor(world: World, random: Prng, violate: Violate) {
+    this.#world = world
+    this.#random = random
+    this.#violate = violate
+    this.#links = new Links(world)
+    this.#clients = new PubSubClients(world, random, this.totals, violate)
+    this.#tapFrames()
+    this.#look()
+  }
+
+  #tapFrames(): void {
+    const { network } = this.#world
+    const { onSent, onDelivered } = network
+    network.onSent = (from, to, channel, payload) => {
+      onSent?.(from, to, channel, payload)
+      this.#links.sent(from, to, channel, payload)
+      if (channel !== 'pubsub') return
+      // A member passes on the frames between members without copies.
+      for (const message of this.#clients.messagesIn(payload)) message.sentTo.add(decodePubSubFrame(payload).to ?? to)
+    }
+    network.onDelivered = (to, from, channel, payload) => {
+      onDelivered?.(to, from, channel, payload)
+      this.#links.delivered(to, from, channel, payload)
+    }
+  }
+
+  readonly #look = (): void => {
+    this.#links.look()
+    if (this.#isLooking) this.#world.events.after(LOOK_EVERY_US, this.#look)
+  }
+
+  readonly #running = (): Process[] => [...this.#links.running.values()].filter(({ transport }) => transport.isAlive)
+
+  /** Starts the clients. @returns what stops them */
+  start(operationsPerSecond: number): () => void {
+    let isOver = operationsPerSecond === 0
+    const next = (): void => {
+      if (isOver) return
+      if (this.#running().length > 0) this.#act()
+      this.#world.events.after(this.#random.below(Math.ceil(2_000_000 / operationsPerSecond)), next)
+    }
+    next()
+    return () => {
+      isOver = true
+      this.#running().forEach(pauseEndUs)
+    }
+  }
+
+  #act(): void {
+    const [random, running] = [this.#random, this.#running()]
+    const paused = running.find((each) => pauseEndUs(each) > this.#world.events.nowUs + ARRIVAL_US)
+    const isFlood = random.chance(1, paused === undefined ? FLOOD_ONE_IN : FLOOD_IN_PAUSE_ONE_IN)
+    if (!isFlood || this.#links.flooding.size > 0) return this.#clients.act(this.#running)
+    const [process = pick(random, running)] = random.shuffle(running.filter((each) => each !== paused))
+    const target = this.#clients.history.subscriptions.find((each) => each.process === paused && each.end === undefined)
+    const channel = pick(
+      random,
+      CHANNELS.filter((each) => target === undefined || matches(target.topic, each))
+    )
+    this.#links.flooding.add(process)
+    for (let i = 0; i < 3; i++) this.#clients.publish(process, channel, FLOOD_BYTES / 3)
+  }
+
+  /**
+   * After healing: once all links are steady, each node publishes to every channel and counts every topic, so that all
+   * checks are exact. Then all clients unsubscribe, and nothing may be left.
+   */
+  async settle(lost: ReadonlySet<string>): Promise<void> {
+    const world = this.#world
+    const clients = this.#clients
+    const present = (): Process[] => this.#running().filter(({ node }) => !lost.has(node.name))
+    for (let waitedMs = 0; this.#unsteady(present(), lost) !== undefined; waitedMs += 100) {
+      if (waitedMs >= SETTLE_MS) return this.#violate('liveness', `after healing, ${this.#unsteady(present(), lost)}`)
+      await world.run(100)
+    }
+    const { messages, subscriptions } = clients.history
+    for (const process of present()) clients.subscribeSome(process)
+    await world.run(CALM_ANSWER_MS)
+    for (const { process, begin } of subscriptions)
+      if (process.transport.isAlive && begin.answeredUs === Infinity)
+        this.#violate('pubsub-answer', 'after healing, SUBSCRIBE is not answered at once', process.node.name)
+    for (const process of present()) {
+      for (const channel of CHANNELS) clients.publish(process, channel)
+      for (const topic of TOPICS) clients.count(process, topic)
+    }
+    await world.run(ARRIVAL_US / 1000 + CALM_ANSWER_MS)
+    for (const process of present()) clients.unsubscribeAll(process)
+    await world.run(CALM_ANSWER_MS)
+    for (const message of messages)
+      if (message.process.transport.isAlive && message.answeredUs === Infinity)
+        this.#violate('pubsub-answer', `${messageText(message)} was never answered`, message.process.node.name)
+    for (const process of present()) this.#checkNothingLeft(process)
+  }
+
+  /** Finds two nodes that need not know each other's subscriptions yet, or may still count those of an ended one. */
+  #unsteady(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
+    const links = this.#links
+    const { lookedUs } = links
+    for (const { name } of this.#world.nodes.values())
+      if (!lost.has(name) && !present.some(({ node }) => node.name === name)) return `${name} does not run`
+    for (const at of present) {
+      for (const of of present)
+        if (at !== of && links.caughtUpUs(at, of, lookedUs) > lookedUs)
+          return `${at.node.name} has no steady connection to ${of.node.name}`
+      for (const of of links.seen.keys())
+        if (!of.transport.isAlive && links.since('apart', at, of, lookedUs) > lookedUs)
+          return `${at.node.name} has not noticed that a process of ${of.node.name} has ended`
+    }
+    return undefined
+  }
+
+  #checkNothingLeft({ node: { name, driver } }: Process): void {
+    if (driver === undefined) return
+    const kinds = ['channel', 'pattern', 'shard'] as const
+    const listed = kinds.flatMap((kind) => driver.pubsub.topics(kind)).length
+    const { subscriptions, subscribedTopics, pubsubCalls } = driver.counts().underWay
+    const left = { listed, subscriptions, subscribedTopics, pubsubCalls }
+    if (Object.values(left).some((count) => count !== 0))
+      this.#violate('pubsub-forgotten', `all clients have unsubscribed, but it has ${JSON.stringify(left)}`, name)
+  }
+
+  /** To be called once, at the end. */
+  check(): void {
+    this.#isLooking = false
+    new Checks(this.#clients.history, this.#links, this.totals, this.#violate).run()
+  }
+}
