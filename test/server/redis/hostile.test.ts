@@ -134,7 +134,8 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       const client = connect()
       await converse(client, [[['MSET', ...times(100, (at) => [`${at}`.padStart(1024, 'a'), 1]).flat()], '+OK']])
       node.hold()
-      client.send(['KEYS', `*${'a'.repeat(512)}b`])
+      // Only a run between two stars is tried at every position of a key.
+      client.send(['KEYS', `*${'a'.repeat(512)}b*`])
       const deliver = await (await node.nextHeld()).carryOut()
       node.release()
       deliver()
