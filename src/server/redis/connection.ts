@@ -211,7 +211,8 @@ export class Connection implements ReplyListener {
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
-    this.#session.presence.heldUp()
+    // `FLUSHDB` or `KEYS` may take long in a healthy cluster. That counts only if the client leaves late (`#left`).
+    if (!this.#dispatcher.runsAlone) this.#session.presence.heldUp()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
   }
@@ -252,6 +253,7 @@ export class Connection implements ReplyListener {
   #left(): void {
     this.#session.presence.hasLeft = true
     this.checkWait(performance.now())
+    if (this.#isHeldUp) this.#session.presence.heldUp()
   }
 
   #end(): void {
@@ -302,12 +304,14 @@ export class Connection implements ReplyListener {
 
   /**
    * Whether more commands can be kept, and should be: the client's unread replies are what holds up the others, or the
-   * store does, and a paused socket would not show that the client has left.
+   * store does, and a paused socket would not show when the client has left.
    */
   get #readsAhead(): boolean {
     const { budget, nextOrder } = this.#replies
     return (
-      (this.isDrained ? this.#isHeldUp : budget.hasWaiting || !budget.admits(nextOrder, 0)) &&
+      (this.isDrained
+        ? this.#isHeldUp || this.#dispatcher.runsAlone
+        : budget.hasWaiting || !budget.admits(nextOrder, 0)) &&
       this.#session.principal !== ANONYMOUS &&
       this.#ahead.canGrow
     )

@@ -101,6 +101,13 @@ export class Dispatcher implements Context {
     )
   }
 
+  /** Whether a command that runs alone is under way. An `EXEC` does not count: it is one round, like other writes. */
+  get runsAlone(): boolean {
+    const exclusive = this.#exclusive
+    if (exclusive === undefined || exclusive.begin !== undefined) return false
+    return exclusive.pending.reply === undefined && exclusive.pending.name !== 'exec'
+  }
+
   /**
    * Begins the work that can begin. To be called after the commands that arrived together were taken, and when a
    * command has got its reply.

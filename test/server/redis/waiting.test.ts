@@ -44,6 +44,26 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.is(await connect().ask('GET a'), '"1"')
     }))
 
+  test('has its writes carried out behind a long FLUSHDB, unless it has left because of the wait', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      node.hold()
+      const script = connect().send('FLUSHDB', 'SET a 1')
+      await until('the store is called', () => node.held.length === 1)
+      script.socket.end(encoded('SET b 1'))
+      const impatient = connect().send('FLUSHDB', 'SET c 1')
+      await until('the store is called', () => node.held.length === 2)
+      // The node notices the end of this paused connection only after a second.
+      const clock = connect().send('SET d 1', 'DBSIZE', 'PING')
+      await until('the store is called', () => node.held.length === 3)
+      clock.socket.end(encoded('PING'))
+      await until('a second has passed', () => node.held[2]?.requester?.hasLeft?.() === true)
+      impatient.socket.end()
+      await until('all have left', () => node.held.every(({ requester }) => requester?.hasLeft?.()))
+      node.release()
+      expect.equal(await script.replies(3), ['+OK', '+OK', '+OK'])
+      expect.equal(await impatient.replies(2), ['+OK', DROPPED])
+    }))
+
   test('is taken out of the batch that it shares with others on a hot key', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
