@@ -12,18 +12,25 @@ export interface Topic {
   readonly name: Uint8Array
 }
 
-/** What Redis clients in Sentinel mode subscribe to on a sentinel: ioredis the first, node-redis the others. */
+/**
+ * What Redis clients in Sentinel mode subscribe to on a sentinel (ioredis the first, node-redis the others), and the
+ * channels that those patterns match.
+ */
 const SENTINEL_EVENTS = new Set([
   '+switch-master',
   'switch-master',
   '[-+]sdown',
   '[-+]odown',
+  '+sdown',
+  '-sdown',
+  '+odown',
+  '-odown',
   '+slave',
   '+sentinel',
   '+slave-reconf-done'
 ])
 
-/** Nodes publish nothing there. So any token may subscribe, and no other node's confirmation is waited for. */
+/** Only administrators may publish there. So any token may subscribe, and no other node's confirmation is waited for. */
 export const isSentinelEvent = ({ kind, name }: Topic): boolean =>
   kind !== 'shard' && name.length < 32 && SENTINEL_EVENTS.has(String.fromCharCode(...name))
 

@@ -91,7 +91,10 @@ export class Principal {
    * the right for the keys that they may name.
    */
   topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
-    if (this.isAdmin || (right === 'read' && isSentinelEvent({ kind, name }))) return undefined
+    if (this.isAdmin) return undefined
+    // A client takes its master's address from such an event, and sends its token there.
+    if (isSentinelEvent({ kind, name }))
+      return right === 'read' ? undefined : this.forbidden(`publish to Sentinel's channel ${readableKey(name)}`)
     const text = Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
     const end = kind === 'pattern' ? text.search(/[*?[\\]/) : -1
     const isExact = end < 0

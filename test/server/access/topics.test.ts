@@ -25,7 +25,8 @@ suite('rights for channels', ({ test }) => {
   test("any token may subscribe to Sentinel's events, but not publish there", () => {
     const app = token([], ['chat:*'])
     expect.equal(allowed(app, 'read', 'pattern', '+switch-master [-+]sdown +*'), '+switch-master [-+]sdown')
-    expect.equal(allowed(app, 'write', 'channel', '+switch-master'), '')
+    const channels = '+switch-master switch-master +sdown -odown +other'
+    expect.equal(allowed(token([], ['*']), 'write', 'channel', channels), '+other')
   })
 
   test('a pattern is allowed only if all that it can match is', () => {
