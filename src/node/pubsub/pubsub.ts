@@ -79,7 +79,7 @@ export class PubSub implements PubSubApi {
     let detail = subscriber.requester?.lapse?.()
     for (const { name } of topics) detail ??= nameProblem(name)
     const isFirst = this.#subscriptions.count === 0
-    detail ??= this.notifications.excess(topics) ?? this.#subscriptions.add(subscriber, topics)
+    detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.excess(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
     // A client in Sentinel mode subscribes just when a node has failed, and sends no command until this is answered.

@@ -28,10 +28,19 @@ export class Subscriptions {
     this.#changed = changed
   }
 
-  /** Adds all topics, or none. @returns the limit that was reached */
-  add(subscriber: Subscriber, topics: readonly Topic[]): KvErrorDetail | undefined {
+  /**
+   * Adds all topics, or none.
+   * @param excessOf a further limit. It gets only new topics that fit into the table, which bounds its work.
+   * @returns the limit that was reached
+   */
+  add(
+    subscriber: Subscriber,
+    topics: readonly Topic[],
+    excessOf: (added: readonly Topic[]) => KvErrorDetail | undefined
+  ): KvErrorDetail | undefined {
     const own = this.#entriesOf.get(subscriber) ?? new Set()
     const added: Entry[] = []
+    let problem: KvErrorDetail | undefined
     for (const topic of topics) {
       const entry = this.#topics.open(topic)
       if (own.has(entry)) continue
@@ -39,8 +48,11 @@ export class Subscriptions {
       added.push(entry)
       this.count++
       if (entry.subscribers.add(subscriber).size === 1) this.size.add(entry, 1)
-      const problem = own.size > TOPICS_PER_SUBSCRIBER_MAX ? TOO_MANY_TOPICS : this.#excess
-      if (problem === undefined) continue
+      problem = own.size > TOPICS_PER_SUBSCRIBER_MAX ? TOO_MANY_TOPICS : this.#excess
+      if (problem !== undefined) break
+    }
+    problem ??= excessOf(added.map(({ topic }) => topic))
+    if (problem !== undefined) {
       for (const each of added) this.#delete(subscriber, own, each)
       return problem
     }
