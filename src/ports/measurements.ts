@@ -75,7 +75,7 @@ export interface PubSubMeasurement {
   /** Publications sent to other nodes, once for each node, and received from them. */
   readonly sent: number
   readonly received: number
-  /** How often a connected node was treated as disconnected, because it confirmed nothing. */
+  /** How often the connection to a node was closed, because it confirmed nothing. */
   readonly linksGivenUp: number
   /** What this node's clients subscribe to now: different topics, and pairs of subscriber and topic. */
   readonly topics: number

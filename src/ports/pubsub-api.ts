@@ -30,7 +30,9 @@ const SENTINEL_EVENTS = new Set([
   '+slave-reconf-done'
 ])
 
-/** Only administrators may publish there. So any token may subscribe, and no other node's confirmation is waited for. */
+/**
+ * Only administrators may publish there. So any token may subscribe, and no other node's confirmation is waited for.
+ */
 export const isSentinelEvent = ({ kind, name }: Topic): boolean =>
   kind !== 'shard' && name.length < 32 && SENTINEL_EVENTS.has(String.fromCharCode(...name))
 

@@ -1,3 +1,4 @@
+import { keyText } from '../../base/index.js'
 import { BATCH_ITEM_COUNT_MAX, BATCH_SIZE_BYTES_TARGET, itemSizeBytes } from '../../../protocols/pubsub/index.js'
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 
@@ -7,8 +8,14 @@ export const CHECK_EVERY_MS = 100
 const STUCK_CHECKS = 20
 /** Until then it is asked what it has received after every third check, and from then on after every tenth. */
 const [ASK_CHECKS, STUCK_ASK_CHECKS] = [3, 10]
+/** A full link is given up after this many checks without progress. At 52 KB/s, the largest item takes that long. */
+const GIVE_UP_CHECKS = 200
+/** With this many unconfirmed changes of the table, later ones are merged. */
+const CHANGES_MAX = 1024
 /** How much may be unconfirmed. As large as the transport's largest window. */
 const WINDOW_BYTES = 2 * 1024 * 1024
+
+export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
 
 /** A frame without what only its route decides. */
 export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from'>
@@ -34,6 +41,10 @@ export class Link {
   #confirmedCount = 0
   /** After how many items the peer has which version of this node's table. Only those that are unconfirmed. */
   readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
+  /** The changes that wait until those are confirmed: the last of each topic, and whether the peer lacks that topic. */
+  readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
+  /** The version that they lead to. Undefined while changes are queued one by one. */
+  #mergedVersion: number | undefined
   #round = 1
   #receivedCount = 0
   #lostRound = 0
@@ -55,6 +66,10 @@ export class Link {
     return this.quietChecks >= STUCK_CHECKS
   }
 
+  get isBlocked(): boolean {
+    return this.isFull && this.quietChecks >= GIVE_UP_CHECKS
+  }
+
   get hasUnsent(): boolean {
     return this.#flyingCount < this.#items.length
   }
@@ -69,6 +84,29 @@ export class Link {
     const count = this.#confirmedCount + this.#items.push(item)
     this.queuedBytes += itemSizeBytes(item)
     if (version !== undefined) this.#versions.push({ count, version })
+  }
+
+  /**
+   * Queues a change of this node's table. However fast they come, the queue holds at most two tables' worth.
+   * @param isNew whether the topic had no subscriber before
+   */
+  pushChange(change: TopicChange, isNew: boolean, version: number): void {
+    if (this.#mergedVersion === undefined && this.#versions.length < CHANGES_MAX) return this.push(change, version)
+    this.#mergedVersion = version
+    const key = `${change.space} ${keyText(change.name)}`
+    const merged = { change, isNew: this.#merged.get(key)?.isNew ?? isNew }
+    if (merged.isNew && change.subscriberCount === 0) this.#merged.delete(key)
+    else this.#merged.set(key, merged)
+  }
+
+  #pushMerged(): void {
+    // Removals come first, so that the peer's copy never exceeds the limits of a table.
+    for (const isRemoval of [true, false])
+      for (const { change } of this.#merged.values())
+        if ((change.subscriberCount === 0) === isRemoval) this.push(change)
+    this.push({ kind: 'table-end' }, this.#mergedVersion)
+    this.#merged.clear()
+    this.#mergedVersion = undefined
   }
 
   /** Asks the peer what it has received. Its answer shows a loss. */
@@ -125,6 +163,7 @@ export class Link {
     const open = this.#versions.findIndex((each) => each.count > this.#confirmedCount)
     this.confirmedVersion =
       this.#versions.splice(0, open < 0 ? Infinity : open).at(-1)?.version ?? this.confirmedVersion
+    if (this.#mergedVersion !== undefined && this.#versions.length === 0) this.#pushMerged()
   }
 
   /** @param heartbeatChecks after how many checks with nothing to confirm the link is tested */

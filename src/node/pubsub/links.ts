@@ -5,6 +5,7 @@ import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { CHECK_EVERY_MS, Link } from './link.js'
+import type { TopicChange } from './link.js'
 import { PeerTable } from './peer-table.js'
 import type { Subscriptions } from './subscriptions.js'
 import type { Entry, Topics } from './topics.js'
@@ -26,7 +27,7 @@ interface Partner {
   via: PeerId | undefined
 }
 
-const changeOf = ({ topic, subscribers }: Entry): LinkItem => ({
+const changeOf = ({ topic, subscribers }: Entry): TopicChange => ({
   kind: 'topic',
   space: topic.kind,
   name: topic.name,
@@ -77,8 +78,9 @@ export class Links {
   }
 
   /** A topic of this node has got or lost a subscriber. */
-  changed(entry: Entry): void {
-    this.#tellAll(changeOf(entry), ++this.version)
+  changed(entry: Entry, by: 1 | -1): void {
+    const [change, isNew, version] = [changeOf(entry), entry.subscribers.size === by, ++this.version]
+    this.#tellAll((link) => link.pushChange(change, isNew, version))
   }
 
   /** This node has got its first subscription, so it needs links to all others. */
@@ -206,12 +208,14 @@ export class Links {
     for (const partner of [...this.#partners.values()]) {
       const { link, table, peer } = partner
       link.check(this.#own.count > 0 || table.hasTopics ? everyChecks : Infinity)
-      if (!(link.isStuck && link.isFull) && link.queuedBytes <= 2 * QUEUE_BYTES_MAX) continue
+      if (!link.isBlocked && link.queuedBytes <= 2 * QUEUE_BYTES_MAX) continue
       this.counts.linksGivenUp++
-      this.#node.log.warn('a node does not keep up with publications: its subscribers miss them until it does', {
-        peer,
-        droppedBytes: link.queuedBytes
-      })
+      this.#node.log.warn(
+        'a node does not keep up with publications: closing the connection, and dropping those that wait',
+        { peer, droppedBytes: link.queuedBytes }
+      )
+      // Nodes that stay connected must lose nothing.
+      if (this.#isDirect(peer)) this.#node.effects.ask({ kind: 'hang-up', peer })
       this.#replace(partner)
     }
   }
@@ -294,11 +298,11 @@ export class Links {
     if (this.#guests.has(peer) === isConnected) return
     if (isConnected) this.#guests.add(peer)
     else this.#guests.delete(peer)
-    this.#tellAll({ kind: 'guest', peer, isConnected })
+    this.#tellAll((link) => link.push({ kind: 'guest', peer, isConnected }))
   }
 
-  #tellAll(item: LinkItem, version?: number): void {
-    for (const { link } of this.#partners.values()) if (link.peerSession !== 0) link.push(item, version)
+  #tellAll(tell: (link: Link) => void): void {
+    for (const { link } of this.#partners.values()) if (link.peerSession !== 0) tell(link)
     if (this.#partners.size > 0) this.#touch()
   }
 

@@ -68,7 +68,7 @@ export class PubSub implements PubSubApi {
   constructor(node: ClusterContext, watches: WatchService) {
     this.#node = node
     this.#subscriptions = new Subscriptions(this.#topics, (entry, by) => {
-      this.links.changed(entry)
+      this.links.changed(entry, by)
       if (entry.subscribers.size === Math.max(0, by)) this.notifications.changed(entry, by > 0)
     })
     this.notifications = new Notifications(node, watches, this.#topics, this.#subscriptions)

@@ -105,7 +105,47 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     }
   })
 
-  test('holds a publisher back while a link is full, and gives up a link that stays so', async () => {
+  test('loses nothing on a link that takes seconds for one message', async () => {
+    const world = await grown('slow', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    const client = await subscribe(world, b)
+    world.network.setLink(a.address, b.address, { bandwidth: 300_000 })
+    for (const text of numbers(3)) publish(a, text, 1024 * 1024)
+    await world.until(() => client.got.length === 3, 15_000)
+    expect.equal(client.got, numbers(3))
+  })
+
+  test('loses nothing while clients change their subscriptions faster than a link carries that', async () => {
+    const world = await grown('changes', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    const client = await subscribe(world, b)
+    const [gone, long, last] = [[topicOf('gone')], [topicOf('x'.repeat(1024))], [topicOf('last')]]
+    const restless = await subscribe(world, a, gone)
+    const counts = () => [...gone, ...long, ...last].map((topic) => pubsubOf(b).subscriberCount(topic))
+    for (let i = 0; i < 32_000; i++) {
+      pubsubOf(a).subscribe(restless, long, () => {})
+      pubsubOf(a).unsubscribe(restless, long)
+    }
+    pubsubOf(a).unsubscribe(restless, gone)
+    let confirmed: number[] = []
+    pubsubOf(a).subscribe(restless, last, () => (confirmed = counts()))
+    const answers = publish(a, 'kept')
+    await world.run(500)
+    expect.equal([answers, client.got, confirmed], [reached(1), ['kept'], [0, 0, 1]])
+  })
+
+  test('lets a frozen node hold publishers back for seconds only, with or without copies', async () => {
+    for (const hasCopies of [true, false]) {
+      const world = await grown('held', 'abc', 1)
+      const node = hasCopies ? world.node('b') : await guestOf(world, 'guest-x')
+      await subscribe(world, node)
+      node.pausedUntilUs = (world.nowMs + 60_000) * 1000
+      const answers = numbers(3).map((text) => publish(world.node('a'), text, 1024 * 1024))
+      expect.ok(await world.until(() => answers.flat().length === 3, 2500))
+    }
+  })
+
+  test('holds a publisher back while a link is full, and closes the connection if it stays so', async () => {
     const world = await grown('full', 'abc', 1)
     const [a, b, c] = nodesOf(world)
     const [stuck, healthy] = [await subscribe(world, b), await subscribe(world, c)]
@@ -115,9 +155,12 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     expect.ok(await world.until(() => answers.flat().length === 4 && stuck.got.length === 4, 1000))
 
     world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === b.transport?.self
+    const connectionCount = (): number | undefined => b.transport && a.transport?.peer(b.transport.self).connectionCount
+    const before = connectionCount()
     answers = burst()
-    expect.ok(await world.until(() => answers.flat().length === 4, 2200))
+    expect.ok(await world.until(() => countAt(a) === 1, 22_000))
     expect.equal([a.driver?.measurements().pubsub.linksGivenUp, publish(a, 'next')], [1, reached(1)])
+    expect.ok(await world.until(() => connectionCount() !== before, 3000))
     world.network.isLost = () => false
     expect.ok(await world.until(() => countAt(a) === 2, 3000))
     await world.run(100)
