@@ -52,11 +52,6 @@ export class Links {
   readonly running = new Map<VirtualTransport, Process>()
   /** All processes that there have been: when each was last seen running, and last seen not paused. */
   readonly seen = new Map<Process, { readonly runningUs: number; readonly awakeUs: number }>()
-  /**
-   * Those that have filled their links. They may give up a peer that is stuck, so they count as connected only while
-   * steady.
-   */
-  readonly flooding = new Set<Process>()
   lookedUs = -1
   readonly #world: World
   readonly #ways = new Map<Process, Map<Process, Way>>()
@@ -154,7 +149,7 @@ export class Links {
     const steady = isOpen && answers(end) && answers(end.other) && this.#isPrompt(at, of) && this.#isPrompt(of, at)
     return {
       stamp: own.connectionCount,
-      connected: this.flooding.has(at) || this.flooding.has(of) ? steady : isOpen,
+      connected: isOpen,
       steady,
       apart: end === undefined && this.seen.get(at)?.awakeUs === this.#world.events.nowUs
     }

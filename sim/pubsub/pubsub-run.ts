@@ -30,6 +30,7 @@ export class PubSubRun {
   readonly #clients: PubSubClients
   readonly #random: Prng
   #isLooking = true
+  #hasFlooded = false
 
   constructor(world: World, random: Prng, violate: Violate) {
     this.#world = world
@@ -83,14 +84,14 @@ export class PubSubRun {
     const [random, running] = [this.#random, this.#running()]
     const paused = running.find((each) => pauseEndUs(each) > this.#world.events.nowUs + ARRIVAL_US)
     const isFlood = random.chance(1, paused === undefined ? FLOOD_ONE_IN : FLOOD_IN_PAUSE_ONE_IN)
-    if (!isFlood || this.#links.flooding.size > 0) return this.#clients.act(this.#running)
+    if (!isFlood || this.#hasFlooded) return this.#clients.act(this.#running)
     const [process = pick(random, running)] = random.shuffle(running.filter((each) => each !== paused))
     const target = this.#clients.history.subscriptions.find((each) => each.process === paused && each.end === undefined)
     const channel = pick(
       random,
       CHANNELS.filter((each) => target === undefined || matches(target.topic, each))
     )
-    this.#links.flooding.add(process)
+    this.#hasFlooded = true
     for (let i = 0; i < 3; i++) this.#clients.publish(process, channel, FLOOD_BYTES / 3)
   }
 
