@@ -1,10 +1,11 @@
-import { readFile, readdir, stat } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DecodeError } from '../../base/index.js'
 import { hasCode } from './disk-errors.js'
 import { recordsOf } from './log-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
+import { readWholeFile } from './whole-file.js'
 
 /**
  * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and
@@ -44,7 +45,7 @@ export async function checkReplayedLogs(directory: string): Promise<void> {
   /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */
   let next: bigint | undefined
   for (const name of replayed.map((number) => fileName(number, 'log'))) {
-    const file = await readFile(join(database, name)).catch((error: unknown) => {
+    const file = await readWholeFile(join(database, name)).catch((error: unknown) => {
       if (!hasCode(error, 'ENOENT')) throw error
     })
     if (file === undefined) return

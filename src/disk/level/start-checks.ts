@@ -1,4 +1,4 @@
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { DecodeError } from '../../base/index.js'
@@ -8,6 +8,7 @@ import { writeFileDurably } from './durable-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
 import { checkReplayedLogs } from './replayed-logs.js'
+import { readWholeFile } from './whole-file.js'
 
 /** Files change while they are read, and a checkpoint may end a problem. So it must show this often, with pauses. */
 const TRY_COUNT = 4
@@ -44,7 +45,7 @@ export class StartChecks {
 
   /** From now on, the file is written again if it differs from what it has now. @throws the system's error */
   async keep(path: string): Promise<void> {
-    this.#kept.set(path, await readFile(path))
+    this.#kept.set(path, await readWholeFile(path))
   }
 
   /** Never rejects. @returns why the next start would fail, or undefined if no reason was found */
@@ -76,7 +77,7 @@ export class StartChecks {
       rewritten('format.json')
     }
     for (const [path, contents] of this.#kept) {
-      if ((await readFile(path).catch(unlessMissing))?.equals(contents) === true) continue
+      if ((await readWholeFile(path).catch(unlessMissing))?.equals(contents) === true) continue
       await writeFileDurably(path, contents)
       rewritten(path)
     }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { open, readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextPass, setTimeout as pause } from 'node:timers/promises'
 import { DecodeError } from '../../base/index.js'
@@ -9,6 +9,7 @@ import { damaged, hasCode } from './disk-errors.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
 import { checkTable } from './table-file.js'
+import { readWholeFile } from './whole-file.js'
 
 /** A start checks the newest tables up to this many bytes, which takes less than a second, and leaves the rest. */
 const START_BYTES_MAX = 256 * 1024 * 1024
@@ -58,7 +59,7 @@ export class TableChecks {
   async #check(number: number, sizeBytes: number, isPaced: boolean): Promise<void> {
     const path = join(databaseDirectory(this.#directory), fileName(number, 'ldb'))
     try {
-      const file = await readFile(path)
+      const file = await readWholeFile(path)
       if (file.length !== sizeBytes) throw new DecodeError(`it has ${file.length} bytes instead of ${sizeBytes}`)
       const offsets: number[] = []
       let stepBytes = 0
