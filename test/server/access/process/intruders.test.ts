@@ -322,8 +322,9 @@ suite('intruders on a real cluster', ({ test }) => {
     await converse(reader, [[`AUTH ${tokens['reader']}`, '+OK']])
     for (const command of COMMANDS.values()) {
       if (command.kind !== 'keyed' || command.name === 'eval') continue
-      expect.match(await web.ask(commandLine(command.name, command.arity)), /^-NOPERM/, command.name)
-      const line = command.name === 'getex' ? 'getex x ex 1' : commandLine(command.name, command.arity)
+      const plain = command.name === 'msetex' ? 'msetex 1 x 1' : commandLine(command.name, command.arity)
+      expect.match(await web.ask(plain), /^-NOPERM/, command.name)
+      const line = command.name === 'getex' ? 'getex x ex 1' : plain
       expect.is((await reader.ask(line)).startsWith('-NOPERM'), command.isWrite, line)
     }
     for (const line of [
