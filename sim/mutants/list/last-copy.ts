@@ -1,3 +1,4 @@
+import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 const mutant = (id: string, scenario: string, about: string, file: string, find: string, replace: string): Mutant => ({
@@ -47,14 +48,27 @@ export const lastCopyMutants: readonly Mutant[] = [
     'this.#sent.delete(replica)',
     'this.#sent.has(replica)'
   ),
-  mutant(
-    'late-split-deletes-its-half',
-    'last-copy-in-a-late-split',
-    'A replica applies a split whose right half has been merged back, and deletes that half.',
-    'replicas/split-and-merge',
-    'return !isMergedBack && ',
-    'return (isMergedBack || !isMergedBack) && '
-  ),
+  {
+    ...mutant(
+      'late-split-deletes-its-half',
+      'last-copy-in-a-late-split',
+      'A replica applies a split whose right half has been merged back, and deletes that half.',
+      'replicas/split-and-merge',
+      'return !isMergedBack && ',
+      'return (isMergedBack || !isMergedBack) && '
+    ),
+    more: [
+      {
+        file: 'src/node/replicas/split-and-merge.ts',
+        find: '    if (isPast) {',
+        replace: lines(
+          '    if (replicas.map !== undefined && isMergedAway(replicas.map, right))',
+          '      return retired.retire(right, toLogIndex(0), emptyPartition.group.hardState, range)',
+          '    if (isPast) {'
+        )
+      }
+    ]
+  },
   mutant(
     'damaged-log-removed-at-once',
     'last-copy-has-a-damaged-log',
