@@ -133,6 +133,8 @@ export class PubSubRun {
     for (const { name } of this.#world.nodes.values())
       if (!lost.has(name) && !present.some(({ node }) => node.name === name)) return `${name} does not run`
     for (const at of present) {
+      // A pause that has just begun still counts as steady.
+      if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
       for (const of of present)
         if (at !== of && links.caughtUpUs(at, of, lookedUs) > lookedUs)
           return `${at.node.name} has no steady connection to ${of.node.name}`
