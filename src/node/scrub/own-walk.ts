@@ -33,7 +33,8 @@ export class OwnWalk implements Stepping {
 
   step(done: (cost: number) => void): void {
     const range = this.#ranges[0] as KeyRange
-    const read = { ...range, reverse: false, countMax: STEP_COST / COST.record, bytesMax: STEP_COST, givesDamage: true }
+    // Backwards, or it would never reach the end of a log that grows faster than the scrub reads.
+    const read = { ...range, reverse: true, countMax: STEP_COST / COST.record, bytesMax: STEP_COST, givesDamage: true }
     this.#node.ranges.readRaw(
       () => [read],
       (outcome) => {
@@ -42,7 +43,7 @@ export class OwnWalk implements Stepping {
         const { entries = [], isExhausted = true } = (outcome.kind === 'read' ? outcome.results[0] : undefined) ?? {}
         const last = entries.at(-1)
         if (isExhausted) this.#ranges.shift()
-        else if (last !== undefined) this.#ranges[0] = rangeAfter(range, last.key, false)
+        else if (last !== undefined) this.#ranges[0] = rangeAfter(range, last.key, true)
         let sizeBytes = 0
         for (const entry of entries) {
           sizeBytes += entry.key.length + entry.value.length
