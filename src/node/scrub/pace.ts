@@ -7,6 +7,11 @@ const KIB = 1024
  * entry count as the bytes that take as long.
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
+/**
+ * What each further bucket of a step adds to `COST.read`. Small buckets get an iterator each, which under load passes
+ * over many old versions of their few keys.
+ */
+export const SMALL_BUCKET_COST = 48 * KIB
 /** The work of one step, which is done in one turn. A larger value blocks the main loop for longer. */
 export const STEP_COST = 256 * KIB
 /** The pace as multiples of `NodeTuning.scrubBytesPerSecond`. Hurried work on a node without clients has no limit. */

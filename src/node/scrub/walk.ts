@@ -8,7 +8,7 @@ import type { BucketRead, BucketRecord, BucketResult, FrozenState } from '../per
 import type { KvMachine } from '../replicas/kv-machine.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { finishHash, hashRecords } from './bucket-hash.js'
-import { COST, STEP_COST } from './pace.js'
+import { COST, SMALL_BUCKET_COST, STEP_COST } from './pace.js'
 import type { Stepping } from './pace.js'
 import { MISCOUNTED, NO_VOTE } from './verdict.js'
 
@@ -113,7 +113,7 @@ export class Walk implements Stepping {
 
   step(done: (cost: number) => void): void {
     const reads = this.#nextReads()
-    let cost = this.#owedCost + reads.length * COST.read
+    let cost = this.#owedCost + reads.length * COST.read + (reads.length - 1) * SMALL_BUCKET_COST
     this.#owedCost = 0
     let awaitedCount = 1
     const finishOne = (): void => {
