@@ -2,7 +2,7 @@ import { COMMAND_NAMES, COMMANDS } from '../../src/cli/commands/index.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
 import { formatProblem } from '../../src/config/index.js'
-import { NOBODY } from '../client/http/fake-nodes.js'
+import { UNREACHABLE_URL } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 import { runInProcess } from './in-process.js'
@@ -102,7 +102,9 @@ suite('the node that a command talks to', ({ test }) => {
     answering(
       () => [200, { partitions: [] }],
       async (url) => {
-        const { code, out } = await runInProcess(['partitions', '--json'], { env: { GOKEYDB_URL: `${NOBODY},${url}` } })
+        const { code, out } = await runInProcess(['partitions', '--json'], {
+          env: { GOKEYDB_URL: `${UNREACHABLE_URL},${url}` }
+        })
         expect.equal([code, JSON.parse(out)], [0, { partitions: [] }])
       }
     ))

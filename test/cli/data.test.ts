@@ -6,7 +6,7 @@ import type { DataLine } from '../../src/cli/data/data-command.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
 import { formatProblem } from '../../src/config/index.js'
-import { hangUp, NOBODY, refuse, reply, withFakeNodes } from '../client/http/fake-nodes.js'
+import { hangUp, UNREACHABLE_URL, refuse, reply, withFakeNodes } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
 import { runInProcess } from './in-process.js'
 
@@ -256,10 +256,10 @@ suite('the exit code of a data command', ({ test }) => {
       )
       expect.is((await runInProcess(['get', 'k', '--timeout=200ms', '--url', url])).code, 1)
     })
-    expect.equal(await runInProcess(['set', 'k', 'v', '--url', NOBODY]), {
+    expect.equal(await runInProcess(['set', 'k', 'v', '--url', UNREACHABLE_URL]), {
       code: 1,
       out: '',
-      err: `no answer from ${NOBODY} (ECONNREFUSED); give the HTTP address of a running node with --url or GOKEYDB_URL\n`
+      err: `no answer from ${UNREACHABLE_URL} (ECONNREFUSED); give the HTTP address of a running node with --url or GOKEYDB_URL\n`
     })
   })
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NOBODY } from '../../client/http/fake-nodes.js'
+import { UNREACHABLE_URL } from '../../client/http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { runInProcess } from '../in-process.js'
@@ -20,7 +20,7 @@ const node = new NodeProcess([
   'warn'
 ])
 /** Every command has to fail over. */
-const env = { GOKEYDB_URL: `${NOBODY},${(await node.ready()).http}` }
+const env = { GOKEYDB_URL: `${UNREACHABLE_URL},${(await node.ready()).http}` }
 
 const run = (line: string, surroundings: Surroundings = {}): Promise<Ran> =>
   runInProcess(line.split(' '), { env, ...surroundings })

@@ -3,7 +3,7 @@ import { HttpBackend } from '../../../src/client/http/index.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { range, rejects, take } from '../database/check.js'
-import { hangUp, NOBODY, refuse, reply, withFakeNodes } from './fake-nodes.js'
+import { hangUp, UNREACHABLE_URL, refuse, reply, withFakeNodes } from './fake-nodes.js'
 import type { Reply } from './fake-nodes.js'
 
 const published = (...results: object[]): Reply => reply(200, { results })
@@ -84,6 +84,6 @@ suite('channels of a connected client', ({ test }) => {
       expect.equal([sent.code, sent.out], [0, '3\n'])
       expect.is(received[0]?.body, '{"messages":[{"channel":"c","value":"/w==","encoding":"base64"}]}')
       expect.is((await runInProcess(['publish', 'c', 'm', '--url', url])).code, 5)
-      expect.is((await runInProcess(['publish', 'c', 'm', '--url', NOBODY])).code, 1)
+      expect.is((await runInProcess(['publish', 'c', 'm', '--url', UNREACHABLE_URL])).code, 1)
     }))
 })

@@ -3,7 +3,7 @@ import type { Operation } from '../../../src/client/database/index.js'
 import { HttpBackend, Nodes } from '../../../src/client/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { block } from '../../waiting.js'
-import { answer, hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+import { answer, hangUp, UNREACHABLE_URL, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
 import type { Reply } from './fake-nodes.js'
 import { Client } from './test-client.js'
 
@@ -49,7 +49,7 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('does not wait for ever for its token', async () => {
-    const backend = new HttpBackend({ urls: [NOBODY], token: () => new Promise(() => {}), timeoutMs: 30 })
+    const backend = new HttpBackend({ urls: [UNREACHABLE_URL], token: () => new Promise(() => {}), timeoutMs: 30 })
     const error = (await backend.clear(1, '').catch((thrown: unknown) => thrown)) as GoKeyDbError
     expect.equal([error.code, error.outcome], ['unreachable', 'unchanged'])
   })
@@ -72,7 +72,7 @@ suite('a write of the client', ({ test }) => {
 
   test('that clears is sent again while it has certainly changed nothing', async () => {
     await withFakeNodes(2, [refuse(503, 'no_quorum'), reply(200, { deleted: 1 })], async (urls) => {
-      expect.is(await new Client({ urls: [NOBODY, ...urls] }).clear(1, ''), 1)
+      expect.is(await new Client({ urls: [UNREACHABLE_URL, ...urls] }).clear(1, ''), 1)
     })
   })
 
@@ -100,7 +100,10 @@ suite('a write of the client', ({ test }) => {
     await withFakeNodes(2, [refuse(400, 'bad_request')], async (urls, received) => {
       expect.equal([await outcomeOf(new Client({ urls })), received.length], ['bad_request unchanged', 1])
     })
-    expect.is(await outcomeOf(new Client({ urls: [NOBODY, NOBODY], timeoutMs: 300_000 })), 'unreachable unchanged')
+    expect.is(
+      await outcomeOf(new Client({ urls: [UNREACHABLE_URL, UNREACHABLE_URL], timeoutMs: 300_000 })),
+      'unreachable unchanged'
+    )
   })
 
   test('is not taken for done because some other server says 200', async () => {

@@ -30,7 +30,7 @@ export const hangUp: Reply = (response) => {
 export const staySilent: Reply = () => {}
 
 /** Nothing listens on this port (RFC 6335 reserves it), so a connection is refused. */
-export const NOBODY = 'http://127.0.0.1:1023'
+export const UNREACHABLE_URL = 'http://127.0.0.1:1023'
 
 /** Runs `use` with servers that share one list of replies, which they give in order. The last one is repeated. */
 export async function withFakeNodes(
