@@ -4,6 +4,7 @@ import { messageCodec } from '../table-codec.js'
 import { DecodeError } from '../types/index.js'
 import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
+import { STRING_TAG, VALUE_TYPES } from './stored-value.js'
 
 /** What an applied entry did to one key, or to one database. */
 export interface Change {
@@ -15,12 +16,13 @@ export interface Change {
   readonly key: Uint8Array
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: Revision
-  /** Only for `set`. */
+  /** Only for `set`, which has either a value or the type of a collection. */
   readonly value?: Uint8Array | undefined
+  readonly typeTag?: number | undefined
   readonly expiresAtMs?: number | undefined
   /**
-   * The value before, if the key existed. `omitted`: it did, but the changes of this revision would be too large with
-   * it.
+   * The value before, if the key existed. `omitted`: it did, but it was a collection, or the changes of this revision
+   * would be too large with it.
    */
   readonly previous: Uint8Array | 'omitted' | undefined
 }
@@ -71,6 +73,7 @@ export function writeChangeSpan(writer: Writer, { range, after, upTo, changes }:
     if (previous === 'omitted') writer.bool(9, true)
     else if (previous !== undefined) writer.bytes(8, previous)
     if (change.lastBucket !== change.bucket) writer.uint(10, change.lastBucket)
+    if (change.typeTag !== undefined) writer.uint(11, change.typeTag)
     writer.end(begun)
   }
 }
@@ -115,10 +118,11 @@ function readChange(reader: Reader): Change {
   let lastBucket: number | undefined
   let key: Uint8Array | undefined
   let value: Uint8Array | undefined
+  let typeTag: number | undefined
   let expiresAtMs: number | undefined
   let previous: Change['previous']
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field <= 10) seen = markSeen(seen, field)
+    if (field <= 11) seen = markSeen(seen, field)
     switch (field) {
       case 1:
         bucket = reader.uint()
@@ -150,6 +154,11 @@ function readChange(reader: Reader): Change {
       case 10:
         lastBucket = reader.uint()
         break
+      case 11:
+        typeTag = reader.uint()
+        if (typeTag === STRING_TAG || typeTag >= VALUE_TYPES.length)
+          throw new DecodeError(`a change of type ${typeTag}`)
+        break
       default:
         reader.skip()
     }
@@ -159,7 +168,10 @@ function readChange(reader: Reader): Change {
   // A change is never skipped, not even one of a newer version: its span would claim to be complete without it.
   if (kind === undefined || key === undefined || database > DATABASE_MAX)
     throw new DecodeError(`a change of kind ${kindNumber} in database ${database}`)
-  if ((kind === 'set') !== (value !== undefined) || (kind === 'cleared') !== (key.length === 0))
+  if (
+    Number(kind === 'set') !== Number(value !== undefined) + Number(typeTag !== undefined) ||
+    (kind === 'cleared') !== (key.length === 0)
+  )
     throw new DecodeError(`a change "${kind}" with the wrong fields`)
   return {
     bucket: bucketFrom(bucket),
@@ -170,6 +182,7 @@ function readChange(reader: Reader): Change {
     revision: revisionFrom(revision),
     value,
     expiresAtMs,
-    previous
+    previous,
+    ...(typeTag !== undefined && { typeTag })
   }
 }

@@ -1,6 +1,6 @@
 // Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
-import { BUCKET_COUNT } from '../types/index.js'
 import type {
+  AwaitedKey,
   CopyPosition,
   CountQuery,
   CountResult,
@@ -31,9 +31,12 @@ import type {
   SliceCommand,
   SliceSeal,
   SliceSplit,
+  WaitQuery,
+  WaitResult,
   WantedRecord,
   WatchedRange
 } from './types.generated.js'
+import { BUCKET_COUNT } from '../types/index.js'
 import {
   DATABASE_MAX,
   HELD_CURSOR_BYTES_MAX,
@@ -43,10 +46,11 @@ import {
   RECORD_KEY_SIZE_BYTES_MAX,
   RECORD_SIZE_BYTES_MAX,
   REPAIR_RECORD_COUNT_MAX,
-  SCAN_BYTES_MAX
+  SCAN_BYTES_MAX,
+  WAIT_KEY_COUNT_MAX
 } from './limits.js'
 import { FORMATS } from '../formats.js'
-import { bool, bytes, checked, converted, enumeration, message, oneof, uint } from '../table-codec.js'
+import { bool, bytes, checked, converted, enumeration, message, oneof, text, uint } from '../table-codec.js'
 import { changeSpanCodec } from './changes.js'
 import { holdResultConversion, neighbourProblem, pullProblem } from './rules.js'
 
@@ -221,12 +225,31 @@ export const heldQueryCodec = message<HeldQuery>('held query', {
   ]
 })
 
+export const awaitedKeyCodec = message<AwaitedKey>('awaited key', {
+  fields: [{ number: 1, name: 'key', codec: bytes({ min: 1, max: KEY_SIZE_BYTES_MAX }) }]
+})
+
+export const waitQueryCodec = message<WaitQuery>('wait query', {
+  kind: 'wait',
+  fields: [
+    { number: 1, name: 'database', codec: uint({ max: DATABASE_MAX }) },
+    { number: 2, name: 'keys', codec: awaitedKeyCodec, list: 'repeated', countMax: WAIT_KEY_COUNT_MAX },
+    { number: 3, name: 'typeTag', codec: uint() },
+    { number: 4, name: 'after', codec: uint(), absent: 'undefined' },
+    { number: 5, name: 'peer', codec: text(FORMATS.PeerId) },
+    { number: 6, name: 'ticket', codec: uint() },
+    { number: 7, name: 'arrivedBeforeMs', codec: uint() },
+    { number: 8, name: 'endsBeforeMs', codec: uint() }
+  ]
+})
+
 export const infrequentQueryCodec = oneof<InfrequentQuery>('infrequent query', [
   { number: 3, kind: 'count', codec: countQueryCodec },
   { number: 4, kind: 'place', codec: placeQueryCodec },
   { number: 5, kind: 'head', codec: headQueryCodec },
   { number: 6, kind: 'hold', codec: holdQueryCodec },
-  { number: 7, kind: 'held', codec: heldQueryCodec }
+  { number: 7, kind: 'held', codec: heldQueryCodec },
+  { number: 8, kind: 'wait', codec: waitQueryCodec }
 ])
 
 export const countResultCodec = message<CountResult>('count result', {
@@ -284,12 +307,18 @@ export const heldResultCodec = message<HeldResult>('held result', {
   ]
 })
 
+export const waitResultCodec = message<WaitResult>('wait result', {
+  kind: 'wait',
+  fields: [{ number: 1, name: 'isReady', codec: bool }]
+})
+
 export const infrequentQueryResultCodec = oneof<InfrequentQueryResult>('infrequent query result', [
   { number: 3, kind: 'count', codec: countResultCodec },
   { number: 4, kind: 'place', codec: placeResultCodec },
   { number: 5, kind: 'head', codec: headResultCodec },
   { number: 6, kind: 'hold', codec: holdResultCodec },
-  { number: 7, kind: 'held', codec: heldResultCodec }
+  { number: 7, kind: 'held', codec: heldResultCodec },
+  { number: 8, kind: 'wait', codec: waitResultCodec }
 ])
 
 export const sliceSplitCodec = checked(

@@ -12,6 +12,9 @@ import {
   ORIGIN_OVERHEAD_SIZE_BYTES_MAX,
   RECORD_KEY_SIZE_BYTES_MAX
 } from './limits.js'
+import { readEffects, readProgram, writeEffects, writeProgram } from './program-codec.js'
+import { effectsBytes, programBytes } from './programs.js'
+import type { Effects, Program } from './programs.js'
 import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
 import { transactionBytes } from './transaction.js'
 import type { Transaction } from './transaction.js'
@@ -29,6 +32,10 @@ export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
   | { readonly op: 'block'; readonly block: Block }
+  /** Only in a request. The master runs the program, and logs its `effects`. */
+  | { readonly op: 'program'; readonly program: Program }
+  /** Only in a log. */
+  | { readonly op: 'effects'; readonly effects: Effects }
   /**
    * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that
    * partition has. The result says where it ended, so that the rest can be cleared by another command.
@@ -105,16 +112,23 @@ export interface Comparing {
   readonly isHurried: boolean
 }
 
-const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5, block: 6 } as const satisfies Record<
-  LoggedWrite['op'],
-  number
->
+const numberByOp = {
+  set: 1,
+  delete: 2,
+  transaction: 3,
+  clear: 4,
+  time: 5,
+  block: 6,
+  program: 7,
+  effects: 8
+} as const satisfies Record<LoggedWrite['op'], number>
 const opByNumber = namesByNumber<LoggedWrite['op']>(numberByOp)
 
 /** The bytes of the values that a write carries. For a transaction or a block, its keys are counted too. */
 export function writeValueBytes(write: LoggedWrite): number {
   if (write.op === 'set') return write.value.length
   if (write.op === 'block') return write.block.keys.length
+  if (write.op === 'program') return programBytes(write.program)
   return write.op === 'transaction' ? transactionBytes(write.transaction) : 0
 }
 
@@ -135,6 +149,10 @@ function writeSizeGuess(write: LoggedWrite): number {
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + transactionSizeGuess(write.transaction)
     case 'block':
       return COMMAND_OVERHEAD_SIZE_BYTES_MAX + blockSizeGuess(write.block)
+    case 'program':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + programBytes(write.program)
+    case 'effects':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + effectsBytes(write.effects)
     default:
       return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
   }
@@ -165,6 +183,18 @@ export function writeCommand(writer: Writer, field: number, command: Command): v
       writer.end(inner)
       break
     }
+    case 'program': {
+      const inner = writer.begin(11, size)
+      writeProgram(writer, write.program)
+      writer.end(inner)
+      break
+    }
+    case 'effects': {
+      const inner = writer.begin(12, size)
+      writeEffects(writer, write.effects)
+      writer.end(inner)
+      break
+    }
     case 'clear':
       writer.uint(6, write.buckets.first).uint(7, write.buckets.last)
       if (write.database !== 'all') writer.uint(8, write.database)
@@ -191,6 +221,8 @@ export function readCommand(reader: Reader): Command | undefined {
   let value: Uint8Array | undefined
   let transaction: Transaction | undefined
   let block: Block | undefined
+  let program: Program | undefined
+  let effects: Effects | undefined
   let first: Bucket | undefined
   let last: Bucket | undefined
   let database: number | 'all' = 'all'
@@ -228,6 +260,12 @@ export function readCommand(reader: Reader): Command | undefined {
       case 10:
         block = readBlock(reader.message())
         break
+      case 11:
+        program = readProgram(reader.message())
+        break
+      case 12:
+        effects = readEffects(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -240,6 +278,8 @@ export function readCommand(reader: Reader): Command | undefined {
   if (op === 'set' || op === 'delete') write = plainWriteOf(op, key, value)
   else if (op === 'transaction' && transaction !== undefined) write = { op, transaction }
   else if (op === 'block' && block !== undefined) write = { op, block }
+  else if (op === 'program' && program !== undefined) write = { op, program }
+  else if (op === 'effects' && effects !== undefined) write = { op, effects }
   else if (op === 'time' && first !== undefined) write = { op, bucket: first }
   else if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
     write = { op, database, buckets: { first, last } }
@@ -419,7 +459,8 @@ function readOrigin(reader: Reader, commandCountMax: number): OriginCommands {
       case 4: {
         if (commands.length === commandCountMax) throw new DecodeError('too many commands in a log entry')
         const command = readCommand(reader.message())
-        if (command === undefined) throw new DecodeError('unknown operation in a log entry')
+        if (command === undefined || command.write.op === 'program')
+          throw new DecodeError('unknown operation in a log entry')
         commands.push(command)
         continue
       }

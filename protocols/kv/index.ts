@@ -22,6 +22,8 @@ export type {
 export * from './limits.js'
 export * from './messages.js'
 export * from './operations.js'
+export { decodeProgramOutput, encodeProgramOutput } from './program-codec.js'
+export * from './programs.js'
 export { querySizeGuess, queryResultSizeGuess, type Query, type QueryResult } from './queries.js'
 export { decodeStoreResult, encodeStoreResult, resultValueBytes } from './result-codec.js'
 export * from './saved-keys.js'

@@ -53,6 +53,17 @@ export const DATABASE_MAX = 0xffff
 export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
+/** Maximum bytes of one step of a program: a command, or a `MULTI`. So many bytes may also be logged for a step. */
+export const STEP_SIZE_BYTES_MAX = 4 * MIB + 64 * 1024
+/** Maximum bytes of a program, with the texts of its scripts. */
+export const PROGRAM_SIZE_BYTES_MAX = 7 * MIB
+/** Maximum bytes of a step's reply and messages. Those of a program that writes are logged, and kept in its session. */
+export const STEP_OUTPUT_BYTES_MAX = { read: 6 * MIB, write: 2 * MIB + 64 * 1024 } as const
+/** Maximum bytes of one element of a collection, with its field or fields. */
+export const TREE_RECORD_SIZE_BYTES_MAX = MIB + 32 * 1024
+export const TREE_ID_SIZE_BYTES_MAX = 10
+/** The most keys for which one blocking command waits. */
+export const WAIT_KEY_COUNT_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
 /**
  * The most keys that a scan query asks for: a client's largest page, and one key more, which shows whether that page is

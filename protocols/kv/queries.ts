@@ -5,6 +5,9 @@
 import type { Reader, Writer } from '../types/index.js'
 import { decodeOneof } from '../frames.js'
 import { infrequentQueryCodec, infrequentQueryResultCodec } from './codecs.generated.js'
+import { readProgram, writeProgram } from './program-codec.js'
+import { programBytes } from './programs.js'
+import type { Program } from './programs.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
 import {
   readScanQuery,
@@ -22,16 +25,21 @@ import type { InfrequentQuery, InfrequentQueryResult } from './types.generated.j
 
 export type Query =
   /** A transaction that only reads. */
-  { readonly kind: 'transaction'; readonly transaction: Transaction } | ScanQuery | InfrequentQuery
+  | { readonly kind: 'transaction'; readonly transaction: Transaction }
+  /** A program that only reads. */
+  | { readonly kind: 'program'; readonly program: Program }
+  | ScanQuery
+  | InfrequentQuery
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
+  | { readonly kind: 'program'; readonly result: StoreResult }
   | ScanResult
   | InfrequentQueryResult
 
-const TRANSACTION = 1
-const SCAN = 2
+/** The fields of the kinds whose codecs are written by hand. */
+const FIELD = { transaction: 1, scan: 2, program: 9 } as const
 /** An upper bound on the encoded bytes of a backup's queries and results, without their fields of bytes. */
 const HELD_OVERHEAD_BYTES_MAX = 128
 
@@ -40,6 +48,10 @@ export function querySizeGuess(query: Query): number {
   switch (query.kind) {
     case 'transaction':
       return 8 + transactionSizeGuess(query.transaction)
+    case 'program':
+      return 8 + programBytes(query.program)
+    case 'wait':
+      return query.keys.reduce((sum, { key }) => sum + 8 + key.length, 64 + query.peer.length)
     case 'scan':
       return scanQuerySizeGuess(query)
     case 'count':
@@ -56,6 +68,7 @@ export function querySizeGuess(query: Query): number {
 export function queryResultSizeGuess(result: QueryResult): number {
   switch (result.kind) {
     case 'transaction':
+    case 'program':
       return 8 + resultSizeGuess(result.result)
     case 'scan':
       return scanResultSizeGuess(result)
@@ -64,6 +77,7 @@ export function queryResultSizeGuess(result: QueryResult): number {
     case 'place':
       return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
     case 'head':
+    case 'wait':
       return 24
     case 'hold':
       return HELD_OVERHEAD_BYTES_MAX + 2 * result.databases.length
@@ -75,9 +89,10 @@ export function queryResultSizeGuess(result: QueryResult): number {
 export function writeQuery(writer: Writer, field: number, query: Query): void {
   const size = querySizeGuess(query)
   const outer = writer.begin(field, size)
-  if (query.kind === 'transaction' || query.kind === 'scan') {
-    const inner = writer.begin(query.kind === 'scan' ? SCAN : TRANSACTION, size)
+  if (query.kind === 'transaction' || query.kind === 'scan' || query.kind === 'program') {
+    const inner = writer.begin(FIELD[query.kind], size)
     if (query.kind === 'scan') writeScanQuery(writer, query)
+    else if (query.kind === 'program') writeProgram(writer, query.program)
     else writeTransaction(writer, query.transaction)
     writer.end(inner)
   } else infrequentQueryCodec.writeFields(writer, query)
@@ -87,8 +102,8 @@ export function writeQuery(writer: Writer, field: number, query: Query): void {
 export function writeQueryResult(writer: Writer, field: number, result: QueryResult): void {
   const size = queryResultSizeGuess(result)
   const outer = writer.begin(field, size)
-  if (result.kind === 'transaction' || result.kind === 'scan') {
-    const inner = writer.begin(result.kind === 'scan' ? SCAN : TRANSACTION, size)
+  if (result.kind === 'transaction' || result.kind === 'scan' || result.kind === 'program') {
+    const inner = writer.begin(FIELD[result.kind], size)
     if (result.kind === 'scan') writeScanResult(writer, result)
     else writeStoreResult(writer, result.result)
     writer.end(inner)
@@ -101,13 +116,15 @@ const queryDecoders = [
   undefined,
   (reader: Reader): Query => ({ kind: 'transaction', transaction: readTransaction(reader) }),
   readScanQuery,
-  ...infrequentQueryCodec.kinds.decoders.slice(SCAN + 1)
+  ...infrequentQueryCodec.kinds.decoders.slice(FIELD.scan + 1, FIELD.program),
+  (reader: Reader): Query => ({ kind: 'program', program: readProgram(reader) })
 ]
 const resultDecoders = [
   undefined,
   (reader: Reader): QueryResult => ({ kind: 'transaction', result: readStoreResult(reader) }),
   readScanResult,
-  ...infrequentQueryResultCodec.kinds.decoders.slice(SCAN + 1)
+  ...infrequentQueryResultCodec.kinds.decoders.slice(FIELD.scan + 1, FIELD.program),
+  (reader: Reader): QueryResult => ({ kind: 'program', result: readStoreResult(reader) })
 ]
 
 /** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */

@@ -178,6 +178,7 @@ export function readWrite(reader: Reader): KvMessage | undefined {
       case 0: {
         requireFields('write', seen, WRITE_REQUIRED)
         if (command === undefined) return undefined
+        if (command.write.op === 'effects') throw new DecodeError("a request with a program's effects")
         const request = {
           id,
           partition: partitionFrom(partition),

@@ -18,7 +18,8 @@ const numberByKind = {
   cleared: 5,
   'time-logged': 6,
   block: 7,
-  untimely: 8
+  untimely: 8,
+  program: 9
 } as const satisfies Record<StoreResult['kind'], number>
 const kindByNumber = namesByNumber<StoreResult['kind']>(numberByKind)
 const numberByOperation = {
@@ -38,7 +39,7 @@ const refusalByNumber = namesByNumber(numberByRefusal)
 
 /** The bytes of the values in a result. */
 export function resultValueBytes(result: StoreResult): number {
-  let bytes = 0
+  let bytes = result.kind === 'program' ? (result.output?.length ?? 0) : 0
   if (result.kind === 'committed')
     for (const each of result.results ?? []) if (each.kind === 'value') bytes += each.value.length
   return bytes
@@ -75,6 +76,10 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
       return
     case 'untimely':
       writer.uint(3, result.timeMs)
+      return
+    case 'program':
+      writer.uint(2, result.revision).bool(3, result.hasOffers)
+      if (result.output !== undefined) writer.bytes(8, result.output)
       return
     case 'time-logged':
   }
@@ -122,12 +127,14 @@ export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreRe
 export function readStoreResult(reader: Reader): StoreResult {
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0]
   const results: OperationResult[] = []
+  let output: Uint8Array | undefined
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field < numbers.length && field !== 5) {
       numbers[field] = reader.uint()
       seen = markSeen(seen, field)
-    } else if (field !== 5) reader.skip()
+    } else if (field === 8) output = reader.bytes()
+    else if (field !== 5) reader.skip()
     else if (results.push(readOperationResult(reader.message())) > TRANSACTION_OPERATION_COUNT_MAX)
       throw new DecodeError('too many results of operations')
   }
@@ -152,6 +159,8 @@ export function readStoreResult(reader: Reader): StoreResult {
       return { kind: 'block', revision, written: third, kept: fourth, expired, deleted }
     case 'untimely':
       return { kind: 'untimely', timeMs: third }
+    case 'program':
+      return { kind: 'program', revision, output, hasOffers: third !== 0 }
     case 'time-logged':
       return { kind: 'time-logged' }
   }

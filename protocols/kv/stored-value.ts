@@ -4,9 +4,19 @@ import type { Revision } from '../types/index.js'
  * The types of values. A type's index is its tag, which is stored in four bits (`src/core/disk-format/value-record.ts`)
  * and never changes.
  */
-export const VALUE_TYPES: readonly string[] = ['string']
+export const VALUE_TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const
+export type ValueType = (typeof VALUE_TYPES)[number]
+export type CollectionType = Exclude<ValueType, 'string'>
 /** The tag of a plain value. */
 export const STRING_TAG = 0
+
+export const typeOfTag = (typeTag = STRING_TAG): ValueType => VALUE_TYPES[typeTag] as ValueType
+
+/**
+ * The value of a collection is the root of its trees. This bit of its last byte is set if they may have records of
+ * their own. Replicas need to know nothing else about these bytes.
+ */
+export const HAS_TREE_RECORDS = 1
 
 /** A key's value, as a replica keeps it. */
 export interface StoredValue {

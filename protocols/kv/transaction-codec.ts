@@ -61,7 +61,7 @@ export function encodeTransaction(transaction: Transaction): Buffer {
   return writer.finish()
 }
 
-function writeCheck(writer: Writer, check: Check): void {
+export function writeCheck(writer: Writer, check: Check): void {
   const begun = writer.begin(2, check.key.length + (check.kind === 'value' ? check.value.length : 0))
   writer.uint(1, numberByCheck[check.kind])
   writeKey(writer, 2, check.key)
@@ -148,7 +148,7 @@ function pushStep<Step>(steps: Step[], step: Step): void {
 
 const KIND_AND_KEY = fieldSet(1, 2)
 
-function readCheck(reader: Reader): Check {
+export function readCheck(reader: Reader): Check {
   let seen = 0
   let kind: Check['kind'] | undefined
   let key: Uint8Array | undefined

@@ -6,6 +6,7 @@ import type { Bucket, Revision } from '../types/index.js'
 import type { BlockResult } from './blocks.js'
 import { givenValueBytes, isWriting } from './operations.js'
 import type { InvalidReason, Operation, OperationResult } from './operations.js'
+import type { ProgramResult } from './programs.js'
 
 /** A condition of a transaction. A key that has ended counts as absent. */
 export type Check =
@@ -74,6 +75,7 @@ export type TransactionResult =
 export type StoreResult =
   | TransactionResult
   | BlockResult
+  | ProgramResult
   /** `keyCount` keys were cleared, in the buckets up to `last`. */
   | { readonly kind: 'cleared'; readonly revision: Revision; readonly keyCount: number; readonly last: Bucket }
   | { readonly kind: 'time-logged' }

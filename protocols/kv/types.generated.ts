@@ -1,5 +1,15 @@
 // Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
-import type { Bucket, BucketRange, Epoch, LogIndex, MemberId, PartitionId, Revision, Term } from '../types/index.js'
+import type {
+  Bucket,
+  BucketRange,
+  Epoch,
+  LogIndex,
+  MemberId,
+  PartitionId,
+  PeerId,
+  Revision,
+  Term
+} from '../types/index.js'
 import type { ChangeSpan } from './changes.js'
 
 /**
@@ -187,8 +197,37 @@ export interface HeldQuery {
   readonly buckets: BucketRange
 }
 
+export interface AwaitedKey {
+  readonly key: Uint8Array
+}
+
+/**
+ * A blocking command waits at the master until one of its keys has something for it. It replaces an earlier query with
+ * the same `peer` and `ticket`.
+ */
+export interface WaitQuery {
+  readonly kind: 'wait'
+  readonly database: number
+  /** If there are none, the command has stopped waiting. */
+  readonly keys: readonly AwaitedKey[]
+  /** The type that the command reads. */
+  readonly typeTag: number
+  /** For a command that takes nothing away: it waits for a key with a higher revision. */
+  readonly after: Revision | undefined
+  /** The node that has the command. */
+  readonly peer: PeerId
+  /** See `Program.ticket`. */
+  readonly ticket: number
+  /**
+   * How many ms before the request's deadline the command arrived at that node, and how many ms before it the wait
+   * ends.
+   */
+  readonly arrivedBeforeMs: number
+  readonly endsBeforeMs: number
+}
+
 /** Some kinds of `Query`. */
-export type InfrequentQuery = CountQuery | PlaceQuery | HeadQuery | HoldQuery | HeldQuery
+export type InfrequentQuery = CountQuery | PlaceQuery | HeadQuery | HoldQuery | HeldQuery | WaitQuery
 
 /** The keys of the database in the buckets up to `last`, and the bytes of these keys and their values. */
 export interface CountResult {
@@ -256,8 +295,16 @@ export interface HeldResult {
   readonly cursor: Uint8Array | undefined
 }
 
+export interface WaitResult {
+  readonly kind: 'wait'
+  /**
+   * Whether the command should be tried now. If not, the wait has ended, and a linearizable read has found nothing.
+   */
+  readonly isReady: boolean
+}
+
 /** Some kinds of `QueryResult`. */
-export type InfrequentQueryResult = CountResult | PlaceResult | HeadResult | HoldResult | HeldResult
+export type InfrequentQueryResult = CountResult | PlaceResult | HeadResult | HoldResult | HeldResult | WaitResult
 
 /**
  * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions

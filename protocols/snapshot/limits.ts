@@ -16,12 +16,12 @@ export const SNAPSHOT_KEY_SIZE_BYTES_MAX = 2 * KIB
  * its revision and a checksum. The limit also applies to the cluster map and to sessions (the results of recent
  * writes).
  */
-export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = MIB + 64 * KIB
+export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = 3.75 * MIB
 /**
  * The maximum size of a frame: enough for 256 KiB of records plus one record of the maximum size. Senders end a frame
  * after about 48 KiB.
  */
-export const SNAPSHOT_FRAME_SIZE_BYTES_MAX = 1.5 * MIB
+export const SNAPSHOT_FRAME_SIZE_BYTES_MAX = 4.25 * MIB
 /**
  * The maximum number of records in a frame. Senders stay far below it: even the smallest records have 16 bytes (prefix,
  * key, checksum, revision), so a frame would need at least 1 MiB of records to reach this limit.

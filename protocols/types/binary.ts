@@ -155,6 +155,15 @@ export class Writer {
     return this
   }
 
+  /** A length-delimited field of bytes, from a string with one character for each. */
+  latin1(field: number, value: string): this {
+    this.#tag(field, WIRE_BYTES)
+    this.varint(value.length)
+    this.#reserve(value.length)
+    this.#length += this.#buffer.write(value, this.#length, 'latin1')
+    return this
+  }
+
   /** A length-delimited sub-message, written by `write`. */
   message(field: number, write: (writer: Writer) => void): this {
     const begun = this.begin(field)
@@ -330,6 +339,17 @@ export class Reader {
   /** @throws {DecodeError} if the text is not valid UTF-8 */
   string(sizeMax: number): string {
     return decodeUtf8(this.bytes(sizeMax))
+  }
+
+  /** Bytes as a string with one character for each. */
+  latin1(): string {
+    const start = this.#span(Number.MAX_SAFE_INTEGER)
+    const bytes = this.#bytes
+    return (Buffer.isBuffer(bytes) ? bytes : viewOf(bytes.buffer, bytes.byteOffset, bytes.length)).toString(
+      'latin1',
+      start,
+      this.#at
+    )
   }
 
   /** A reader for the sub-message. */

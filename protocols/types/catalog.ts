@@ -23,8 +23,18 @@ export interface BucketCounts {
   readonly idempotencyBytes: number
 }
 
+/** What one bucket holds of one database's collections besides their keys' own records. */
+export interface TreeCounts {
+  readonly bucket: Bucket
+  readonly database: number
+  /** The records of trees, also of deleted ones that are still on the disk. Never 0. */
+  readonly treeBytes: number
+  /** How many records say where such deleted trees are. */
+  readonly garbageCount: number
+}
+
 /**
- * A partition's logged time, and the counts of everything beyond plain keys. Both lists are sorted by bucket, and leave
+ * A partition's logged time, and the counts of everything beyond plain keys. The lists are sorted by bucket, and leave
  * out what is all 0. Generation 0 of database 0 has no entry: its keys are what the other entries leave of the
  * partition's keys.
  */
@@ -33,18 +43,22 @@ export interface Catalog {
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]
+  /** Absent if it would be empty. */
+  readonly trees?: readonly TreeCounts[]
   /** The highest `CommandEntry.forgetMs` so far. Absent if there was none. */
   readonly forgottenMs?: number
 }
 
 /** Stands in place of a bucket if `forgottenMs` follows. */
 const END_OF_BUCKETS = BUCKET_COUNT
+/** Stands in place of a bucket if `TreeCounts` follow. */
+const TREE_COUNTS = BUCKET_COUNT + 1
 
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */
 export function writeCatalog(
   writer: Writer,
   field: number,
-  { timeMs, databases, buckets, forgottenMs }: Catalog
+  { timeMs, databases, buckets, trees = [], forgottenMs }: Catalog
 ): void {
   const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
@@ -59,6 +73,13 @@ export function writeCatalog(
       .varint(each.clearedBytes)
   }
   for (const each of buckets) writer.varint(each.bucket).varint(each.expiryBytes).varint(each.idempotencyBytes)
+  for (const each of trees)
+    writer
+      .varint(TREE_COUNTS)
+      .varint(each.bucket)
+      .varint(each.database)
+      .varint(each.treeBytes)
+      .varint(each.garbageCount)
   if (forgottenMs !== undefined) writer.varint(END_OF_BUCKETS).varint(forgottenMs)
   writer.end(begun)
 }
@@ -84,18 +105,29 @@ export function readCatalog(reader: Reader): Catalog {
     })
   }
   const buckets: BucketCounts[] = []
+  const catalog: Catalog & { trees?: TreeCounts[] } = { timeMs, databases, buckets }
   while (reader.remaining > 0) {
-    const bucket = upTo(END_OF_BUCKETS)
-    if (bucket === END_OF_BUCKETS) return { timeMs, databases, buckets, forgottenMs: upTo(2 ** 47 - 1) }
+    const bucket = upTo(TREE_COUNTS)
+    if (bucket === END_OF_BUCKETS) return { ...catalog, forgottenMs: upTo(2 ** 47 - 1) }
+    if (bucket === TREE_COUNTS) {
+      const count = (catalog.trees ??= []).push({
+        bucket: toBucket(upTo(BUCKET_COUNT - 1)),
+        database: upTo(0xffff),
+        treeBytes: reader.varint(),
+        garbageCount: reader.varint()
+      })
+      if (count > BUCKET_COUNT + 0xffff) throw new DecodeError('a catalog with more trees than there are databases')
+      continue
+    }
     if (buckets.length === BUCKET_COUNT) throw new DecodeError('a catalog with more entries than there are buckets')
     buckets.push({ bucket: toBucket(bucket), expiryBytes: reader.varint(), idempotencyBytes: reader.varint() })
   }
-  return { timeMs, databases, buckets }
+  return catalog
 }
 
 /** @throws {DecodeError} if the catalog counts something outside these buckets */
-export function checkCatalog({ databases, buckets }: Catalog, { first, last }: BucketRange): void {
-  for (const { bucket } of [...databases, ...buckets]) {
+export function checkCatalog({ databases, buckets, trees = [] }: Catalog, { first, last }: BucketRange): void {
+  for (const { bucket } of [...databases, ...buckets, ...trees]) {
     if (bucket < first || bucket > last)
       throw new DecodeError(`the catalog of buckets ${first} to ${last} counts bucket ${bucket}`)
   }

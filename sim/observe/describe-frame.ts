@@ -124,6 +124,10 @@ function describeWrite(write: LoggedWrite): string {
       return `database ${write.database} in buckets ${write.buckets.first} to ${write.buckets.last}`
     case 'block':
       return `of ${write.block.keys.length} bytes, ${write.block.mode}, number ${write.block.sequence} of its slot`
+    case 'program':
+      return `of ${write.program.steps.length} steps in database ${write.program.database}`
+    case 'effects':
+      return `on ${write.effects.keys.map(({ key }) => keyText(key)).join(', ')}`
     case 'time':
       return `of bucket ${write.bucket}`
   }

@@ -410,6 +410,10 @@ export class VirtualNode implements Machine {
       transact: (transaction, options, answer) => {
         store.transact(transaction, options, this.#answering(running, answer))
       },
+      run: (request, options, answer) => {
+        store.run(request, options, this.#answering(running, answer))
+      },
+      runBlocking: (request, options, answer) => store.runBlocking(request, options, this.#answering(running, answer)),
       scan: (request, options, answer) => {
         store.scan(request, options, this.#answering(running, answer))
       },

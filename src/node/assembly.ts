@@ -2,6 +2,7 @@ import { Prng } from '../base/index.js'
 import type { Logger, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { ValueOverlay } from '../core/kv/index.js'
+import type { Host } from '../core/programs/index.js'
 import type { DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
 import { Calls, FROM_MEMBERS } from './calls/calls.js'
 import type { Admissions } from './cluster/admitter.js'
@@ -23,6 +24,7 @@ import { Surveys } from './status/survey.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
 import { ExpiryReader } from './operations/expiry-reader.js'
+import { GarbageCollector } from './operations/garbage.js'
 import { HeldExports } from './operations/held-exports.js'
 import { ListingCache } from './operations/listing-cache.js'
 import { Listings } from './operations/listings.js'
@@ -75,6 +77,7 @@ export class NodeParts implements StoreContext {
   readonly memory: MemoryGauge | undefined
   readonly signatures: Signatures
   readonly newHasher: NodePorts['newHasher']
+  readonly programHost: Host
   readonly turn: Turn
   readonly events: PartListener
   readonly fitnessMonitor: FitnessMonitor
@@ -139,6 +142,7 @@ export class NodeParts implements StoreContext {
     this.memory = ports.memory
     this.signatures = ports.signatures
     this.newHasher = ports.newHasher
+    this.programHost = { random: new Prng(`${options.seed}/programs`), scripts: ports.scripts }
     this.turn = turn
     this.events = listenerOf(this)
 
@@ -197,7 +201,7 @@ export class NodeParts implements StoreContext {
     this.places = new NumberedPlaces(this, this.calls, this.gateway)
     const held = new HeldExports(this)
     this.exportCalls = new ExportCalls(this, this.calls, this.gateway, held)
-    this.queries = new Queries(this, listingCache, held)
+    this.queries = new Queries(this, listingCache, held, this.programHost)
     this.listings = new Listings(this.cluster)
     this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
     this.store = new StoreCalls(this)
@@ -226,6 +230,7 @@ export class NodeParts implements StoreContext {
       this.exportCalls.fetching,
       this.scrubber,
       new ExpiryReader(this),
+      new GarbageCollector(this),
       new Reaper(this, new WatchedKeysQuestion(this, this.calls, this.watches))
     ])
   }

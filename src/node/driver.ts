@@ -204,6 +204,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.replicas.handOver(nowMs)
         return
       case 'announce-stop':
+        this.parts.store.blocked.cancelAll()
         this.parts.gateway.close()
         this.parts.peerManager.leave(nowMs)
         this.parts.replicas.store()

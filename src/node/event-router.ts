@@ -2,6 +2,7 @@ import { assert, describeKvError } from '../base/index.js'
 import type { Bucket, Epoch, MemberId, PartitionId, PeerId } from '../base/index.js'
 import { isDataKey, parseDataKey } from '../core/disk-format/index.js'
 import type { AppliedCommand } from '../core/kv/index.js'
+import type { Host } from '../core/programs/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { Comparing, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
@@ -46,6 +47,10 @@ export class EventRouter implements PartListener {
 
   get time(): TimeEstimate {
     return this.#parts.time
+  }
+
+  get programHost(): Host {
+    return this.#parts.programHost
   }
 
   get nowMs(): number {

@@ -1,16 +1,21 @@
 /**
- * The store as its clients see it: transactions, scans, clears, counts and watches. HTTP and the simulator's clients
- * use only this, and add no meaning of their own. Every method checks its arguments, so bad input gets a `failed`
- * answer. Callbacks are called exactly once, possibly before the call returns.
+ * The store as its clients see it: transactions, programs, scans, clears, counts and watches. HTTP and the simulator's
+ * clients use only this, and add no meaning of their own. Every method checks its arguments, so bad input gets a
+ * `failed` answer. Callbacks are called exactly once, possibly before the call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type {
   Block,
   BlockResult,
+  ByteString,
+  CollectionType,
   Consistency,
   HeldQuery,
   HeldResult,
   HoldResult,
+  Program,
+  ProgramOutput,
+  ProgramStep,
   Transaction,
   TransactionResult
 } from '../../protocols/kv/index.js'
@@ -77,6 +82,30 @@ export type BlockAnswer =
   | (BlockResult & { readonly kind: 'block' })
   | { readonly kind: 'late'; readonly timeMs: number }
   | Failed
+
+/** Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps must have the same bucket. */
+export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights'> {
+  /** All scripts that the steps name, each with its text. */
+  readonly scripts?: Program['scripts']
+  /** Runs it at the master even if it only reads, so that it comes after the blocked commands that were just woken. */
+  readonly isOrdered?: boolean
+}
+
+/** `revision` is that of all keys that the program has changed, or else the partition's newest. */
+export type ProgramAnswer =
+  | (ProgramOutput & { readonly kind: 'ran'; readonly revision: Revision; readonly hasOffers: boolean })
+  | Failed
+
+/**
+ * One blocking command. `keys`, `type` and `waitMs` are what its row says (`Command.blocking` of src/core/programs).
+ */
+export interface BlockingRequest extends Pick<Program, 'database' | 'protocol'> {
+  readonly step: ProgramStep
+  readonly keys: readonly ByteString[]
+  readonly type: CollectionType
+  /** Infinity for no limit. */
+  readonly waitMs: number
+}
 
 /** One end of a range of keys. */
 export interface KeyBound {
@@ -262,6 +291,17 @@ export interface WatchHandle {
 export interface StoreApi {
   /** A transaction that only reads is one read, and is not logged. */
   transact(transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
+  /**
+   * Runs a program's steps, or the first ones: atomically, linearizably and at most once. A program that only reads is
+   * not logged.
+   */
+  run(request: ProgramRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void
+  /**
+   * Runs a blocking command once it has something to return, or replies null after `waitMs`. The timeout holds for each
+   * try, and for finding a master at the end of the wait. Each call needs a `request` of its own.
+   * @returns cancels the command. It then fails with `stopping`, unless it has just taken an element
+   */
+  runBlocking(request: BlockingRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): () => void
   /** Atomic, with one revision. A repetition through any node gets the first result, or is `late`. */
   writeBlock(block: Block, options: StoreOptions, answer: (answer: BlockAnswer) => void): void
   /** A key that exists throughout a scan is in exactly one of its pages. */
@@ -282,6 +322,19 @@ export type StoreCall =
       readonly options: StoreOptions
       readonly answer: (answer: TransactionAnswer) => void
     }
+  | {
+      readonly call: 'run'
+      readonly request: ProgramRequest
+      readonly options: StoreOptions
+      readonly answer: (answer: ProgramAnswer) => void
+    }
+  | {
+      readonly call: 'run-blocking'
+      readonly request: BlockingRequest
+      readonly options: StoreOptions
+      readonly answer: (answer: ProgramAnswer) => void
+    }
+  | { readonly call: 'cancel-blocking'; readonly request: BlockingRequest }
   | {
       readonly call: 'block'
       readonly block: Block
@@ -323,6 +376,13 @@ export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
   return {
     transact: (transaction, options, answer) => {
       take({ call: 'transact', transaction, options, answer })
+    },
+    run: (request, options, answer) => {
+      take({ call: 'run', request, options, answer })
+    },
+    runBlocking: (request, options, answer) => {
+      take({ call: 'run-blocking', request, options, answer })
+      return () => take({ call: 'cancel-blocking', request })
     },
     writeBlock: (block, options, answer) => {
       take({ call: 'block', block, options, answer })

@@ -18,6 +18,7 @@ const CORES = [
   'core/replication',
   'core/cluster-map',
   'core/kv',
+  'core/programs',
   'core/disk-format'
 ]
 /** Modules of Node.js that only compute, without I/O. */

@@ -1,3 +1,4 @@
+import { Prng } from '../../src/base/index.js'
 import type { QueueServices } from '../../src/node/replicas/pending-request.js'
 
 const unexpected = (): never => {
@@ -8,6 +9,7 @@ const unexpected = (): never => {
 export const noQueueServices: QueueServices & { readonly changes: undefined } = {
   changes: undefined,
   time: { isKnown: false, timeMs: unexpected },
+  programHost: { random: new Prng(0), scripts: undefined },
   nowMs: 0,
   revokedEpoch: 0,
   logTime: unexpected,

@@ -229,7 +229,7 @@ export class Model {
 
   /** @returns false if the write is not for this partition */
   #write(partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
-    if (write.op === 'time') return false
+    if (write.op === 'time' || write.op === 'program' || write.op === 'effects') return false
     if (write.op === 'block') return this.#block(partition, peer, write.block, aheadMs)
     if (write.op === 'clear') {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)

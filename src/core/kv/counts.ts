@@ -1,5 +1,5 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
-import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice } from '../../base/index.js'
+import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice, TreeCounts } from '../../base/index.js'
 import { ExpiredKeys } from './expired-keys.js'
 import type { Amount } from './types.js'
 
@@ -29,6 +29,7 @@ export class Counts {
   #sizeBytes: number
   readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
   readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
+  readonly #trees = new Map<number, TreeCounts>()
   /**
    * The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted.
    */
@@ -49,7 +50,8 @@ export class Counts {
     if (catalog !== undefined) this.#enter(catalog)
   }
 
-  #enter({ databases, buckets }: Pick<Catalog, 'databases' | 'buckets'>): void {
+  #enter({ databases, buckets, trees = [] }: Pick<Catalog, 'databases' | 'buckets' | 'trees'>): void {
+    for (const each of trees) this.#trees.set(idOf(each.bucket, each.database), each)
     for (const each of databases) {
       this.#databases.set(idOf(each.bucket, each.database), { ...each })
       this.#clearedCount += each.clearedCount
@@ -103,11 +105,29 @@ export class Counts {
       keyCounts: this.#keyCounts,
       sizeBytes: this.#sizeBytes
     }
-    const { forgottenMs } = this
-    if (forgottenMs > 0) return { ...counted, catalog: { forgottenMs, timeMs: this.timeMs, ...this.entries } }
-    return this.timeMs === 0 && this.#databases.size === 0 && this.#buckets.size === 0
-      ? counted
-      : { ...counted, catalog: { timeMs: this.timeMs, ...this.entries } }
+    const { forgottenMs, timeMs, trees } = this
+    if (forgottenMs + timeMs + this.#databases.size + this.#buckets.size + trees.length === 0) return counted
+    return {
+      ...counted,
+      catalog: { ...(forgottenMs > 0 && { forgottenMs }), timeMs, ...this.entries, ...(trees.length > 0 && { trees }) }
+    }
+  }
+
+  /** In the catalog's order. */
+  get trees(): TreeCounts[] {
+    return [...this.#trees.values()].sort((left, right) => left.bucket - right.bucket || left.database - right.database)
+  }
+
+  treesOf(bucket: Bucket, database: number): TreeCounts {
+    return this.#trees.get(idOf(bucket, database)) ?? { bucket, database, treeBytes: 0, garbageCount: 0 }
+  }
+
+  /** Replaces what `treesOf` returns. Trees count towards `sizeBytes`. */
+  countTrees(after: TreeCounts): void {
+    const { bucket, database, treeBytes } = after
+    this.#sizeBytes = Math.max(0, this.#sizeBytes + treeBytes - this.treesOf(bucket, database).treeBytes)
+    if (treeBytes + after.garbageCount === 0) this.#trees.delete(idOf(bucket, database))
+    else this.#trees.set(idOf(bucket, database), after)
   }
 
   get entries(): Pick<Catalog, 'databases' | 'buckets'> {
@@ -216,19 +236,20 @@ export class Counts {
       keyCount -= each.keyCount + each.clearedCount
       sizeBytes -= each.sizeBytes + each.clearedBytes
     }
+    for (const { treeBytes } of this.#trees.values()) sizeBytes -= treeBytes
     return { keyCounts, bytesPerKey: keyCount <= 0 ? 0 : Math.max(0, sizeBytes) / keyCount }
   }
 
   /**
-   * The keys of a database in those of these buckets that the partition has. Keys that have ended are counted until
-   * they are removed.
+   * The keys of a database in those of these buckets that the partition has. Keys that have ended, and the trees of
+   * deleted collections, are counted until they are removed.
    */
   amountOf(database: number, { first, last }: BucketRange): Amount {
     if (database !== 0) {
       const entry = this.#databases.get(BUCKET_COUNT + database)
       return entry === undefined || entry.bucket < first || entry.bucket > last
         ? { keyCount: 0, sizeBytes: 0 }
-        : { keyCount: entry.keyCount, sizeBytes: entry.sizeBytes }
+        : { keyCount: entry.keyCount, sizeBytes: entry.sizeBytes + this.treesOf(entry.bucket, database).treeBytes }
     }
     const plain = this.#plain()
     let keyCount = 0
@@ -237,7 +258,7 @@ export class Counts {
       const entry = this.#databases.get(bucket)
       const count = entry?.keyCount ?? plain.keyCounts[bucket - this.first] ?? 0
       keyCount += count
-      sizeBytes += entry?.sizeBytes ?? count * plain.bytesPerKey
+      sizeBytes += (entry?.sizeBytes ?? count * plain.bytesPerKey) + (this.#trees.get(bucket)?.treeBytes ?? 0)
     }
     return { keyCount, sizeBytes: Math.round(sizeBytes) }
   }
@@ -290,13 +311,18 @@ export class Counts {
     // Without databases the bytes are divided exactly as by versions that know none, which may hold other replicas of
     // this partition.
     let sizeBytes =
-      this.#databases.size > 0
+      this.#databases.size + this.#trees.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)
         : Math.floor(this.#sizeBytes * (plainCount / Math.max(1, this.#keyCount)))
     for (const each of databases) {
       sizeBytes += each.sizeBytes + each.clearedBytes
       this.#clearedCount -= each.clearedCount
       this.#databases.delete(idOf(each.bucket, each.database))
+    }
+    const trees = this.trees.filter(({ bucket }) => bucket >= at)
+    for (const each of trees) {
+      sizeBytes += each.treeBytes
+      this.#trees.delete(idOf(each.bucket, each.database))
     }
     for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
       this.countOthers(bucket, -expiryBytes, -idempotencyBytes)
@@ -305,7 +331,7 @@ export class Counts {
     this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
     this.expired.reset()
-    const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets }
+    const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets, trees }
     return new Counts({ range, keyCounts, sizeBytes, catalog }).slice
   }
 
@@ -320,7 +346,7 @@ export class Counts {
     this.#sizeBytes += right.#sizeBytes
     this.timeMs = Math.max(this.timeMs, right.timeMs)
     this.forgottenMs = Math.max(this.forgottenMs, right.forgottenMs)
-    this.#enter(right.entries)
+    this.#enter({ ...right.entries, trees: right.trees })
   }
 
   /** Adds empty buckets up to the one before `end`. */

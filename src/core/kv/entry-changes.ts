@@ -1,9 +1,10 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { BLOCK_DEADLINE_MS_MAX, SavedKeyCursor, withExpiry } from '../../../protocols/kv/index.js'
+import { BLOCK_DEADLINE_MS_MAX, SavedKeyCursor, storedValue, withExpiry } from '../../../protocols/kv/index.js'
 import type {
   Block,
   CommandResult,
+  Effects,
   LoggedWrite,
   Removal,
   StoreResult,
@@ -14,7 +15,7 @@ import type { Counts } from './counts.js'
 import { Evaluation } from './evaluation.js'
 import { encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
 import { isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
-import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
+import { hasEnded, patched, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
 import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
@@ -82,6 +83,10 @@ export class EntryChanges {
         return this.#runOnce(write.transaction, bucket)
       case 'block':
         return this.#runBlockOnce(write.block, bucket)
+      case 'effects':
+        return this.#takeEffects(write.effects)
+      case 'program':
+        throw new DecodeError('a program in a log')
       case 'clear':
         return this.#clear(write)
       case 'time':
@@ -107,6 +112,25 @@ export class EntryChanges {
     const revision = this.#nextRevision()
     this.#change(place, stored, undefined)
     return { kind: 'delete', deleted: !hasEnded(stored, this.#counts.timeMs), revision }
+  }
+
+  /** The master has made these for exactly this state, and has dealt with the trees of the keys that they replace. */
+  #takeEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result }: Effects): StoreResult {
+    const { revision } = result
+    if (revision < this.revision + Number(keys.some(({ keepsRevision }) => !keepsRevision)))
+      throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
+    this.revision = revision
+    for (const { key, patch, typeTag, expiresAtMs, keepsRevision } of keys) {
+      const place = placeOf(this.#counts, bucket, database, key)
+      const stored = this.#records.read(bucket, place.record, place.text)
+      const kept = keepsRevision ? stored?.revision : undefined
+      const after = patch && storedValue(patched(stored, patch), kept ?? revision, expiresAtMs, typeTag)
+      if (this.changes !== undefined && !keepsRevision) this.#list(this.changes, place, stored, after)
+      this.#records.replace(place, stored, after)
+    }
+    for (const { id, patch } of trees) this.#records.patchTree(bucket, database, id, patch, revision)
+    this.#counts.countTrees({ bucket, database, treeBytes, garbageCount })
+    return result
   }
 
   /**
@@ -182,6 +206,7 @@ export class EntryChanges {
       if (exists ? mode === 'keep' : after === undefined) continue
       if (this.revision !== revision) this.#nextRevision()
       if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+      this.#records.dropTrees(place, stored)
       this.#records.replaceInBlock(block, at, place, stored, after)
     }
     if (block.keyCount > 0) this.#records.blocks.push(block)
@@ -211,6 +236,7 @@ export class EntryChanges {
   /** Changes a key at the newest revision. If it had ended, watchers are told that first. */
   #change(place: Place, stored: StoredValue | undefined, after: StoredValue | undefined): void {
     if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+    this.#records.dropTrees(place, stored)
     this.#records.replace(place, stored, after)
   }
 
@@ -231,7 +257,9 @@ export class EntryChanges {
     if (after !== undefined)
       changes.push(
         withExpiry(
-          { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value },
+          after.typeTag === undefined
+            ? { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value }
+            : { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, typeTag: after.typeTag },
           after.expiresAtMs
         )
       )
@@ -285,8 +313,10 @@ export class EntryChanges {
     }
     const { database, generation, key } = parsed
     const place = { bucket, database, generation, key, record, text }
-    if (generation !== this.#counts.generation(bucket, database)) this.#records.replace(place, stored, undefined)
-    else if (isEnded) {
+    if (generation !== this.#counts.generation(bucket, database)) {
+      this.#records.dropTrees(place, stored)
+      this.#records.replace(place, stored, undefined)
+    } else if (isEnded) {
       this.#nextRevision()
       this.#change(place, stored, undefined)
     }
@@ -303,7 +333,7 @@ export class EntryChanges {
 /** A damaged value must not keep its key from being replaced or deleted just because someone watches it. */
 function previousOf(stored: StoredValue | undefined): KvChange['previous'] {
   try {
-    return stored?.value
+    return stored?.typeTag === undefined ? stored?.value : 'omitted'
   } catch {
     return 'omitted'
   }

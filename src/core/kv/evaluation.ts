@@ -148,7 +148,11 @@ export class Evaluation {
       // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of
       // every replica at once.
       this.#totals.touchedBytes += valueBytesOf(stored)
-      if (stored !== undefined && this.#totals.touchedBytes > TRANSACTION_SIZE_BYTES_MAX)
+      if (
+        stored !== undefined &&
+        stored.typeTag === undefined &&
+        this.#totals.touchedBytes > TRANSACTION_SIZE_BYTES_MAX
+      )
         stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
       touched = new TouchedKey(place, stored, this.#situation, this.#totals)
       this.#keys.set(place.text, touched)

@@ -19,6 +19,7 @@ export {
   orderedValueBytes,
   parseRecordKey,
   recordText,
+  treeRecordKey,
   valueRecordKey,
   valueRecordRange,
   VALUE_RECORDS_END,

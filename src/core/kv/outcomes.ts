@@ -8,6 +8,11 @@ import { withoutResults } from './idempotency.js'
  * were committed.
  */
 const RESULT_BYTES_MAX = 64 * 1024
+/**
+ * It keeps this many bytes of programs' outputs, so that its record fits into a snapshot. Masters run no programs that
+ * could exceed that. Only a merge can.
+ */
+const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
 /**
  * The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. Other commands
@@ -19,15 +24,21 @@ export type OutcomeKind = 0 | 1 | 2
 export interface Answer {
   readonly bytes: Uint8Array
   /**
-   * Whether it has the results of a committed transaction's operations. Only those can be dropped: all other answers
-   * take a few bytes.
+   * What can be dropped of it: the results of a committed transaction's operations, or a program's output. All other
+   * answers take a few bytes.
    */
-  readonly hasResults: boolean
+  readonly holds: 'results' | 'output' | undefined
 }
 
-export const answerOf = (bytes: Uint8Array, result = decodeStoreResult(bytes)): Answer =>
-  // a copy of exactly this size, which keeps no larger buffer alive
-  ({ bytes: new Uint8Array(bytes), hasResults: result.kind === 'committed' && result.results !== undefined })
+export const answerOf = (bytes: Uint8Array, result = decodeStoreResult(bytes)): Answer => ({
+  bytes: new Uint8Array(bytes), // a copy of exactly this size, which keeps no larger buffer alive
+  holds:
+    result.kind === 'committed' && result.results !== undefined
+      ? 'results'
+      : result.kind === 'program' && result.output !== undefined
+        ? 'output'
+        : undefined
+})
 
 /** A result that can be stored. `expired` is never stored: it means that the result was dropped. */
 export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
@@ -44,8 +55,8 @@ export class Outcomes {
   readonly #kinds: OutcomeKind[] = []
   /** By sequence number. In the arrays, these commands have the kind 0 and the revision 0. */
   readonly #answers = new Map<number, Answer>()
-  /** The bytes of the answers that have results. */
-  #resultBytes = 0
+  /** The bytes of the answers that hold results, and of those that hold an output. */
+  readonly #heldBytes = { results: 0, output: 0 }
 
   clone(): Outcomes {
     const copy = new Outcomes()
@@ -98,20 +109,41 @@ export class Outcomes {
   /** Sets or removes the answer of a command that was added. */
   setAnswer(sequence: number, answer: Answer | undefined): void {
     const before = this.answer(sequence)
-    if (before?.hasResults === true) this.#resultBytes -= before.bytes.length
-    if (answer?.hasResults === true) this.#resultBytes += answer.bytes.length
+    if (before?.holds !== undefined) this.#heldBytes[before.holds] -= before.bytes.length
+    if (answer?.holds !== undefined) this.#heldBytes[answer.holds] += answer.bytes.length
     if (answer === undefined) this.#answers.delete(sequence)
     else this.#answers.set(sequence, answer)
   }
 
-  /** Drops the results of the oldest committed transactions until the others fit into `RESULT_BYTES_MAX`. */
+  /** Drops the oldest results and outputs until the others fit into their limits. */
   trimAnswers(): void {
-    for (let position = 0; this.#resultBytes > RESULT_BYTES_MAX; position++) {
-      const sequence = this.sequenceAt(position)
-      const answer = this.answer(sequence)
-      if (answer?.hasResults === true)
-        this.setAnswer(sequence, answerOf(encodeStoreResult(withoutResults(decodeStoreResult(answer.bytes)))))
+    const held = this.#heldBytes
+    for (let position = 0; held.results > RESULT_BYTES_MAX; position++)
+      this.#empty(this.sequenceAt(position), 'results')
+    for (let position = 0; held.output > OUTPUT_BYTES_MAX; position++) this.#empty(this.sequenceAt(position), 'output')
+  }
+
+  /** Drops the output of a program, because its origin has it. */
+  release(sequence: number): void {
+    this.#empty(sequence, 'output')
+  }
+
+  #empty(sequence: number, holds: NonNullable<Answer['holds']>): void {
+    const answer = this.answer(sequence)
+    if (answer?.holds !== holds) return
+    const result = decodeStoreResult(answer.bytes)
+    const rest = result.kind === 'program' ? { ...result, output: undefined } : withoutResults(result)
+    this.setAnswer(sequence, answerOf(encodeStoreResult(rest), rest))
+  }
+
+  /** Whether the outputs from this sequence number upwards have more than so many bytes. */
+  keepsMoreOutputThan(bytes: number, floor: number): boolean {
+    let keptBytes = this.#heldBytes.output
+    for (let at = 0; keptBytes > bytes && this.sequenceAt(at) < floor; at++) {
+      const answer = this.answer(this.sequenceAt(at))
+      if (answer?.holds === 'output') keptBytes -= answer.bytes.length
     }
+    return keptBytes > bytes
   }
 
   /** @param sequence must not have a result yet */
@@ -120,7 +152,8 @@ export class Outcomes {
       this.add(sequence, result.kind === 'set' ? 0 : result.deleted ? 1 : 2, result.revision)
       return
     }
-    const kept = resultValueBytes(result) > RESULT_BYTES_MAX ? withoutResults(result) : result
+    const kept =
+      result.kind === 'committed' && resultValueBytes(result) > RESULT_BYTES_MAX ? withoutResults(result) : result
     this.add(sequence, 0, 0)
     this.setAnswer(sequence, answerOf(encodeStoreResult(kept), kept))
   }

@@ -1,7 +1,7 @@
 import { assert, keyText, type BatchNumber, type Bucket, type BucketRange } from '../../base/index.js'
 import { findInBlocks, type AppliedBlock } from './applied-block.js'
 import { KeyFilter } from './key-filter.js'
-import { isExpiryText, isValueRecord, recordText } from './record-keys.js'
+import { isExpiryText, isValueRecord, isValueText, recordText } from './record-keys.js'
 import { SizeCache } from './size-cache.js'
 import type { KvWrite, SizeReader, StoredValue } from './types.js'
 import { UnflushedWrite } from './unflushed-write.js'
@@ -91,7 +91,8 @@ export class ValueOverlay {
     const { text, value } = given
     this.#writtenBytes += value?.value.length ?? 0
     this.#observer?.written(given)
-    if (!isExpiryText(text)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
+    const isPlain = value?.expiresAtMs === undefined && value?.typeTag === undefined
+    if (isValueText(text)) this.#sizes.put(text, isPlain ? value?.value.length : undefined)
     if (this.#filter !== undefined && ++this.#filterIdleCount > FILTER_IDLE_COUNT) this.#filter = undefined
     this.#filter?.add(given.bucket, text)
     return this.#enter(given)

@@ -9,12 +9,13 @@
  *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
  *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of a slot
+ *     FF 05 ‖ database(2) ‖ id                 a record of a collection's tree, or of the stack of garbage
  */
 import { DecodeError, keyText, toRevision, type Bucket } from '../../base/index.js'
 import type { KeySpan, StoredValue } from '../../../protocols/kv/index.js'
 
 const ESCAPE = 0xff
-const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4 } as const
+const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3, slot: 4, tree: 5 } as const
 const DATABASE_HEAD_BYTES = 10
 const EXPIRY_HEAD_BYTES = 8
 
@@ -28,6 +29,7 @@ export type ParsedRecordKey =
   | { readonly kind: 'value'; readonly database: number; readonly generation: number; readonly key: Uint8Array }
   | { readonly kind: 'expiry'; readonly expiresAtMs: number; readonly record: Uint8Array }
   | { readonly kind: 'idempotency' }
+  | { readonly kind: 'tree'; readonly database: number }
 
 function withHead(kind: number, headBytes: number, rest: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(headBytes + rest.length)
@@ -96,6 +98,12 @@ export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Arra
   return record
 }
 
+export function treeRecordKey(database: number, id: Uint8Array): Buffer {
+  const record = withHead(KIND.tree, 4, id)
+  record.writeUInt16BE(database, 2)
+  return record
+}
+
 /** Whether the record holds a client's key and value. Only such records are counted as keys. */
 export const isValueRecord = (record: Uint8Array): boolean =>
   record[0] !== ESCAPE || (record[1] as number) <= KIND.database
@@ -128,6 +136,7 @@ export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
   if (kind === KIND.expiry && record.length > EXPIRY_HEAD_BYTES)
     return { kind: 'expiry', expiresAtMs: numberAt(record, 2, 6), record: record.subarray(EXPIRY_HEAD_BYTES) }
   if (kind === KIND.idempotency || kind === KIND.slot) return { kind: 'idempotency' }
+  if (kind === KIND.tree && record.length > 4) return { kind: 'tree', database: numberAt(record, 2, 2) }
   throw new DecodeError(`not a record key of this format: ${Buffer.from(record.subarray(0, 64)).toString('hex')}`)
 }
 
@@ -147,3 +156,7 @@ export const recordText = (bucket: Bucket, record: Uint8Array): string =>
 /** Whether a `recordText` is that of a record in the order by expiry. Such records are only ever read in ranges. */
 export const isExpiryText = (text: string): boolean =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry
+
+/** `isValueRecord` for a `recordText`. */
+export const isValueText = (text: string): boolean =>
+  text.charCodeAt(0) !== ESCAPE || text.charCodeAt(4) <= KIND.database

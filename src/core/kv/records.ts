@@ -1,10 +1,18 @@
 import { DecodeError } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import type { SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { garbageId, HAS_TREE_RECORDS, treeRecordBytes } from '../../../protocols/kv/index.js'
+import type { Patch, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import { findInBlocks } from './applied-block.js'
 import type { AppliedBlock } from './applied-block.js'
 import type { Counts } from './counts.js'
-import { expiryOrderBytes, expiryRecordKey, orderValue, recordText, valueRecordKey } from './record-keys.js'
+import {
+  expiryOrderBytes,
+  expiryRecordKey,
+  orderValue,
+  recordText,
+  treeRecordKey,
+  valueRecordKey
+} from './record-keys.js'
 import type { KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 /** Where a client's key is stored. */
@@ -67,6 +75,20 @@ export const valueBytesOf = (stored: StoredValue | undefined): number =>
 /** Whether a key is gone at this time, although its record may still be there. */
 export const hasEnded = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, timeMs: number): boolean =>
   expiresAtMs !== undefined && expiresAtMs <= timeMs
+
+/** @throws {DecodeError} if the patch cannot have been made for this record */
+export function patched(before: StoredValue | undefined, { keptStart, keptEnd, bytes }: Patch): Uint8Array {
+  if (keptStart + keptEnd === 0) return bytes
+  const old = before?.value
+  if (old === undefined || keptStart + keptEnd > old.length)
+    throw new DecodeError("a program's patch does not fit its record: the replica state is damaged")
+  if (keptStart === old.length && bytes.length === 0) return old
+  const after = Buffer.allocUnsafe(keptStart + bytes.length + keptEnd)
+  after.set(old.subarray(0, keptStart))
+  after.set(bytes, keptStart)
+  if (keptEnd > 0) after.set(old.subarray(old.length - keptEnd), keptStart + bytes.length)
+  return after
+}
 
 /**
  * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes
@@ -156,6 +178,32 @@ export class Records {
       keys,
       keys * key.length + valueBytesOf(after) - valueBytesOf(before)
     )
+  }
+
+  /** Changes or deletes a record of a tree. The caller counts it. */
+  patchTree(bucket: Bucket, database: number, id: Uint8Array, patch: Patch | undefined, revision: Revision): void {
+    const key = treeRecordKey(database, id)
+    const text = recordText(bucket, key)
+    const before = patch !== undefined && patch.keptStart + patch.keptEnd > 0 ? this.read(bucket, key, text) : undefined
+    this.writes.push({ bucket, key, text, value: patch && { value: patched(before, patch), revision } })
+  }
+
+  /**
+   * To be called when a key loses its value by anything but a program. If that is a collection with records of its own,
+   * its root goes onto the stack of garbage, from which the master removes them. A root that is lost cannot.
+   */
+  dropTrees({ bucket, database }: Place, before: StoredValue | undefined): void {
+    if (before?.typeTag === undefined || before instanceof UnloadedValue) return
+    const { value: bytes, revision } = before
+    if (((bytes.at(-1) ?? 0) & HAS_TREE_RECORDS) === 0) return
+    const { treeBytes, garbageCount } = this.#counts.treesOf(bucket, database)
+    this.patchTree(bucket, database, garbageId(garbageCount), { keptStart: 0, keptEnd: 0, bytes }, revision)
+    this.#counts.countTrees({
+      bucket,
+      database,
+      treeBytes: treeBytes + treeRecordBytes(bytes.length),
+      garbageCount: garbageCount + 1
+    })
   }
 
   /** Writes or deletes the record of an idempotency key. */

@@ -40,6 +40,10 @@ export class SessionTable {
     return this.#sessions.get(peer)
   }
 
+  takes(peer: PeerId): boolean {
+    return this.#sessions.has(peer) || this.#sessions.size < this.#limits.sessionsMax
+  }
+
   values(): IterableIterator<Session> {
     return this.#sessions.values()
   }

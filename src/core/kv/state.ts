@@ -8,7 +8,7 @@ import {
   type Revision,
   type Slice
 } from '../../base/index.js'
-import type { Command, CommandEntry, CommandResult, Transaction } from '../../../protocols/kv/index.js'
+import type { Command, CommandEntry, CommandResult, LoggedWrite, Transaction } from '../../../protocols/kv/index.js'
 import type { AppliedBlock } from './applied-block.js'
 import { Counts } from './counts.js'
 import { EntryChanges } from './entry-changes.js'
@@ -204,7 +204,12 @@ export class KvState {
       }
       this.#sessions.enter(origin, changedSessions, (session) => {
         for (const command of origin.commands) {
-          const result = session === undefined ? EXPIRED : this.#applyOnce(session, command, entry)
+          const result =
+            command.write.op === 'effects'
+              ? this.#applyEffects(session, command.sequence, command.write, entry)
+              : session === undefined
+                ? EXPIRED
+                : this.#applyOnce(session, command, entry)
           results.push({ peer, generation, sequence: command.sequence, result })
         }
       })
@@ -258,6 +263,30 @@ export class KvState {
     const result = entry.run(write, bucket)
     if (result.kind !== 'time-logged') session.record(sequence, result)
     return result
+  }
+
+  /**
+   * The master has checked that the program was new. Its effects are never left out, not even if its origin has given
+   * up on it since, because those of later programs build on them.
+   */
+  #applyEffects(
+    session: Session | undefined,
+    sequence: number,
+    write: LoggedWrite & { readonly op: 'effects' },
+    entry: EntryChanges
+  ): AppliedResult {
+    const { bucket, received } = write.effects
+    if (!this.owns(bucket)) return MISROUTED
+    const result = entry.run(write, bucket)
+    if (session === undefined || session.isExpired(session.generation, sequence)) return result
+    for (const each of received) session.outcomes.release(each)
+    if (session.result(sequence) === undefined) session.record(sequence, result)
+    return result
+  }
+
+  /** Whether a command of this peer would be recorded: it has a session, or there is room for one. */
+  takesCommandsOf(peer: PeerId): boolean {
+    return this.#sessions.takes(peer)
   }
 
   /**

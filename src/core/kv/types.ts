@@ -13,8 +13,8 @@ export interface ValueReader {
 }
 
 /**
- * The bytes of a record's newest applied value, if it is known without reading that the record exists and does not end.
- * Otherwise undefined.
+ * The bytes of a record's newest applied value, if it is known without reading that the record exists, is a string, and
+ * does not end. Otherwise undefined.
  * @param text `recordText` of the record
  */
 export type SizeReader = (text: string) => number | undefined
@@ -44,12 +44,13 @@ export interface KvChange {
   /** The client's key. Empty for `cleared`. */
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Only for `set`. */
+  /** Only for `set`, which has either a value or the type of a collection. */
   readonly value?: Uint8Array
+  readonly typeTag?: number
   readonly expiresAtMs?: number
   /**
-   * The value before the change, if the key existed. It is `omitted` if the entry's earlier changes have listed too
-   * many bytes of them.
+   * The value before the change, if the key existed. It is `omitted` for a collection, and if the entry's earlier
+   * changes have listed too many bytes of them.
    */
   readonly previous: Uint8Array | 'omitted' | undefined
 }

@@ -29,6 +29,10 @@ export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | un
       return transactionBucket(write.transaction, bucketOf)
     case 'block':
       return blockBucket(write.block)
+    case 'program':
+      return write.program.bucket
+    case 'effects':
+      return write.effects.bucket
     case 'clear':
       return write.buckets.first
     case 'time':

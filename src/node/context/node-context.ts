@@ -1,6 +1,7 @@
 import type { Hasher, Logger, Signatures } from '../../base/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
 import type { ValueOverlay } from '../../core/kv/index.js'
+import type { ScriptEngine } from '../../core/programs/index.js'
 import type {
   DiskReader,
   Effects,
@@ -40,6 +41,8 @@ export interface NodePorts {
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
   readonly newHasher: () => Hasher
+  /** Without it, scripts get an error. */
+  readonly scripts?: ScriptEngine | undefined
   /** This node's Redis connections that have a name, oldest first. They are only passed on to members that ask. */
   readonly namedClients?: () => Iterable<NamedClient>
   /** The node cannot continue: the process must exit and be restarted. */

@@ -1,5 +1,6 @@
 import { toBucket } from '../../base/index.js'
 import { valueBytesOf } from '../../core/kv/index.js'
+import type { Host } from '../../core/programs/index.js'
 import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/pending-request.js'
@@ -7,6 +8,7 @@ import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import type { HeldExports } from './held-exports.js'
 import type { ListingCache } from './listing-cache.js'
+import { endWait, readProgram } from './program-reads.js'
 import { ReplicaScans } from './replica-scans.js'
 
 /**
@@ -15,8 +17,10 @@ import { ReplicaScans } from './replica-scans.js'
 export class Queries {
   readonly scans: ReplicaScans
   readonly #held: HeldExports
+  readonly #host: Host
 
-  constructor(node: ClusterContext, listings: ListingCache, held: HeldExports) {
+  constructor(node: ClusterContext, listings: ListingCache, held: HeldExports, host: Host) {
+    this.#host = host
     this.#held = held
     this.scans = new ReplicaScans(node, listings)
   }
@@ -36,6 +40,12 @@ export class Queries {
         return
       case 'transaction':
         this.#read(queue, work, query.transaction, moment)
+        return
+      case 'program':
+        readProgram(queue, work, query.program, this.#host, moment)
+        return
+      case 'wait':
+        endWait(queue, work, query)
         return
       case 'scan':
         this.scans.answer({ queue, work, query, moment })

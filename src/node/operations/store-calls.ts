@@ -1,19 +1,25 @@
 import { refuseCall } from '../../ports/index.js'
 import type { StoreCall } from '../../ports/index.js'
+import { BlockedCommands } from './blocked-commands.js'
 import type { StoreContext } from './bucket-requests.js'
 import { Clearing } from './clear.js'
 import { count } from './count.js'
+import { Programs } from './programs.js'
 import { Scans } from './scans.js'
 import { transact } from './transact.js'
 import { writeBlock } from './write-block.js'
 
 /** Passes each call of `StoreApi` to the part that carries it out. */
 export class StoreCalls {
+  readonly blocked: BlockedCommands
   readonly #node: StoreContext
+  readonly #programs: Programs
   readonly #scans: Scans
 
   constructor(node: StoreContext) {
     this.#node = node
+    this.#programs = new Programs(node)
+    this.blocked = new BlockedCommands(node, this.#programs)
     this.#scans = new Scans(node)
   }
 
@@ -22,6 +28,15 @@ export class StoreCalls {
     switch (call.call) {
       case 'transact':
         transact(node, call.transaction, call.options, node.answers.deferred(call.answer, call))
+        return
+      case 'run':
+        this.#programs.run(call.request, call.options, node.answers.deferred(call.answer, call))
+        return
+      case 'run-blocking':
+        this.blocked.begin(call.request, call.options, node.answers.deferred(call.answer, call))
+        return
+      case 'cancel-blocking':
+        this.blocked.cancel(call.request)
         return
       case 'block':
         writeBlock(node, call.block, call.options, node.answers.deferred(call.answer, call))

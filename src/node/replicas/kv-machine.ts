@@ -291,6 +291,12 @@ export class KvMachine implements Machine {
     return this.#unlessEnded(stored)
   }
 
+  /** `read`, but the bytes of a large or lost value stay on the disk. @throws {DiskError | DecodeError} */
+  head(bucket: Bucket, key: Uint8Array, database: number): StoredValue | undefined {
+    const { record, text } = placeOf(this.counts, bucket, database, key)
+    return this.#unlessEnded(this.peekRecord(bucket, record, text))
+  }
+
   #unlessEnded(stored: StoredValue | undefined): StoredValue | undefined {
     return stored === undefined || hasEnded(stored, this.counts.timeMs) ? undefined : stored
   }
@@ -541,8 +547,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * The whole state, to be handed to another partition in a recovery. The replica of this partition must end
-   * afterwards.
+   * The whole state, for reading, or to be handed to another partition in a recovery. The replica of this partition
+   * must then end.
    */
   get state(): KvState {
     return this.#state

@@ -2,6 +2,7 @@ import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from
 import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
+import type { Host } from '../../core/programs/index.js'
 import { DiskError, readableKey } from '../../ports/index.js'
 import type { TimeEstimate } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
@@ -87,6 +88,15 @@ export function failed(code: KvFailureCode, reason: string, master?: MemberId): 
   return { kind: 'failed', code, master, reason }
 }
 
+/** The reason is what a client reads if its deadline passes before there is a master. */
+export function notMaster(master: MemberId | undefined): RequestResult {
+  return failed(
+    'not_master',
+    master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master',
+    master
+  )
+}
+
 /** The reason that is given for a request whose key does not belong to the partition that got the request. */
 export const MOVED = 'the key has moved to another partition, or is about to move'
 
@@ -119,6 +129,7 @@ export function awaitRepair(
 /** The client's key of a record that a request has named. */
 function readableRecordKey(record: Uint8Array): string {
   const parsed = parseRecordKey(record)
+  if (parsed.kind === 'tree') return 'a part of a collection that this request names'
   return parsed.kind === 'value' ? readableKey(parsed.key) : "this request's idempotency key"
 }
 
@@ -133,6 +144,7 @@ export interface ReadMoment {
  */
 export interface QueueServices {
   readonly time: TimeEstimate
+  readonly programHost: Host
   /** The monotonic time of this turn. */
   readonly nowMs: number
   /** The epoch of the last revocation in this node's map, or 0. */

@@ -9,6 +9,7 @@ import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResult } from './pending-request.js'
+import type { ProgramPace } from './program-pace.js'
 import type { SpareTime } from './spare-time.js'
 import { WriteProposer } from './write-proposer.js'
 
@@ -65,6 +66,7 @@ export interface RequestQueueOwner {
   readBudgetBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
   readonly spareTime: SpareTime
+  readonly programPace: ProgramPace
   readonly services: QueueServices
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
   wantsTurn: boolean
@@ -126,7 +128,13 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
   get isBusy(): boolean {
-    return this.#writes.waitingCount > 0 || this.hasBlocks || this.readsWaiting > 0 || this.#pendingReads.length > 0
+    return (
+      this.#writes.waitingCount > 0 ||
+      this.hasPrograms ||
+      this.hasBlocks ||
+      this.readsWaiting > 0 ||
+      this.#pendingReads.length > 0
+    )
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
@@ -134,10 +142,34 @@ export class RequestQueue implements ReplicaListener {
     return (
       this.#writes.waitingCount +
       this.#writes.heldCount +
+      this.#writes.programs.count +
       this.readsWaiting +
       this.#writes.proposedCount +
       this.#pendingReads.length
     )
+  }
+
+  /** Whether programs or blocked commands wait here. */
+  get hasPrograms(): boolean {
+    return this.#writes.programs.count > 0
+  }
+
+  /** See `WriteProposer.isDraining`. */
+  get isDraining(): boolean {
+    return this.#writes.isDraining
+  }
+
+  /**
+   * Ends the waits of blocked commands whose time is over. They become reads, because only a confirmed master can say
+   * that there was nothing for them.
+   */
+  tickPrograms(nowMs: number): void {
+    this.#writes.programs.tick(nowMs, (work) => this.#reads.push(work))
+  }
+
+  /** When `tickPrograms` has to be called at the latest, or Infinity. */
+  get programsDeadlineMs(): number {
+    return this.#writes.programs.nextDeadlineMs
   }
 
   /** Whether blocks wait for `releaseBlocks`. */
@@ -179,9 +211,10 @@ export class RequestQueue implements ReplicaListener {
     )
   }
 
-  /** Queues a linearizable read. */
+  /** Queues a linearizable read, or the wait of a blocking command. */
   read(work: PendingRead): void {
-    this.#reads.push(work)
+    if (work.query?.kind === 'wait') this.#writes.programs.wait(work, work.query, this.#owner.services.nowMs)
+    else this.#reads.push(work)
     this.#owner.busy(this)
   }
 
@@ -273,7 +306,7 @@ export class RequestQueue implements ReplicaListener {
   /** A command was applied. If a write waits here for this command, the write gets the result. */
   applied(result: AppliedCommand): void {
     const { kind } = result.result
-    if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict')
+    if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict' || kind === 'program')
       this.#owner.spareTime.requestCount++
     else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // for the blocks that wait
     this.#writes.applied(result)
@@ -350,6 +383,7 @@ export class RequestQueue implements ReplicaListener {
     this.#pendingReads = []
     for (const work of reads) work.settle(answer)
     for (const work of writes) work.settle(answer)
+    this.#writes.programs.settleAll(answer)
     this.mastershipLost()
   }
 
@@ -406,7 +440,8 @@ export class RequestQueue implements ReplicaListener {
 
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
   #answer(work: PendingRead, moment: ReadMoment): void {
-    if (work.query === undefined || work.query.kind === 'transaction') this.#owner.spareTime.requestCount++
+    if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
+      this.#owner.spareTime.requestCount++
     if (!this.replica.serves) {
       // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))

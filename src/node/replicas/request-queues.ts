@@ -6,6 +6,7 @@ import type { KvMachine } from './kv-machine.js'
 import { CommitDelay } from './commit-delay.js'
 import { LargeWrites } from './large-writes.js'
 import type { QueueServices } from './pending-request.js'
+import { ProgramPace } from './program-pace.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 import { SpareTime } from './spare-time.js'
@@ -28,6 +29,7 @@ export class RequestQueues implements RequestQueueOwner {
   readBudgetBytes: number
   wantsTurn = false
   readonly spareTime = new SpareTime()
+  readonly programPace = new ProgramPace()
   readonly largeWrites: LargeWrites
   readonly services: QueueServices
   readonly #turnReadBytesMax: number
@@ -36,6 +38,8 @@ export class RequestQueues implements RequestQueueOwner {
   readonly #queues = new Map<PartitionId, RequestQueue>()
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
+  /** Those whose programs waited for their log to be applied when this turn's writes were submitted. */
+  #draining: RequestQueue[] = []
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
@@ -99,6 +103,7 @@ export class RequestQueues implements RequestQueueOwner {
     this.#holdEndsMs = Infinity
     this.#releaseBlocks(nowMs)
     for (const queue of this.#busy) {
+      if (queue.hasPrograms) queue.tickPrograms(nowMs)
       if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
       else writesWaiting += queue.writesWaiting
     }
@@ -111,9 +116,17 @@ export class RequestQueues implements RequestQueueOwner {
         queue.submitWrites(nowMs)
         this.#delay.proposed(queue.replica)
       }
+      if (queue.hasPrograms) this.#followPrograms(queue, nowMs)
       queue.submitReads(nowMs)
       if (!queue.isBusy) this.#busy.delete(queue)
     }
+  }
+
+  #followPrograms(queue: RequestQueue, nowMs: number): void {
+    this.#holdEndsMs = Math.min(this.#holdEndsMs, queue.programsDeadlineMs)
+    if (queue.isDraining) this.#draining.push(queue)
+    else if (this.#delay.nextDeadlineMs === Infinity && queue.writesWaiting > 0)
+      this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
   }
 
   /** A queue that got time for blocks moves to the end of the line, so that partitions take turns. */
@@ -141,11 +154,13 @@ export class RequestQueues implements RequestQueueOwner {
     }
   }
 
-  /** Called at the end of each turn. @returns whether reads may be waiting for another turn */
+  /** Called at the end of each turn. @returns whether reads or programs may be waiting for another turn */
   endTurn(): boolean {
     this.#wasFull = this.readBudgetBytes <= 0
     this.readBudgetBytes = this.#turnReadBytesMax
-    const wantsTurn = this.#wasFull || this.wantsTurn
+    const hasDrained = this.#draining.some((queue) => !queue.isDraining)
+    if (this.#draining.length > 0) this.#draining = []
+    const wantsTurn = this.programPace.endTurn() || hasDrained || this.#wasFull || this.wantsTurn
     this.wantsTurn = false
     return wantsTurn
   }

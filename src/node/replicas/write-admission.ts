@@ -50,9 +50,15 @@ export type Admission =
   /** It has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
-const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'refuse', code, reason })
+export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'refuse', code, reason })
 
-const ADMIT: Admission = { kind: 'admit' }
+export const ADMIT: Admission = { kind: 'admit' }
+export const NO_FREE_SPACE = refuse('disk_full', 'that of the master, or those of most replicas')
+export const NO_TIME = refuse(
+  'misrouted',
+  "the master does not know the time yet: it has heard too few members' clocks"
+)
+export const SHORT_OF_MEMORY = refuse('overloaded', 'the master is short of memory, and takes only a few large values')
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
 const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
 
@@ -156,17 +162,10 @@ export class WriteAdmission {
     if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
     entry.isNew = false
 
-    const result = machine.lookup(work.peer, work.generation, work.sequence)
-    if (result !== undefined) return { kind: 'repeat', result }
-    if (!machine.owns(work.bucket)) return refuse('misrouted', MOVED)
-    if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
-    if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
-      return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
-    if (work.epoch < this.#limits.services.revokedEpoch)
-      return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
-
+    const prior = this.priorProblem(work)
+    if (prior !== undefined) return prior
     if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
-      return this.#refuseIfNew(work, 'disk_full', 'that of the master, or those of most replicas')
+      return this.#repeatOf(work) ?? NO_FREE_SPACE
     if (entry.needsFullLog && !this.#shrinksState(work))
       return this.#refuseIfNew(
         work,
@@ -178,12 +177,10 @@ export class WriteAdmission {
     if (error !== undefined) return this.#repeatOf(work) ?? { kind: 'unreadable', error }
 
     const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
-    if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs))
-      return refuse('overloaded', 'the master is short of memory, and takes only a few large values')
+    if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) return SHORT_OF_MEMORY
     if (stored.mayHaveEnded || needsTime(write)) {
       entry.stamp ??= clock.stamp(machine.counts.timeMs, nowMs)
-      if (entry.stamp === undefined)
-        return refuse('misrouted', "the master does not know the time yet: it has heard too few members' clocks")
+      if (entry.stamp === undefined) return NO_TIME
     }
     if (write.op === 'transaction' && !this.#fitsReserve(work, write.transaction, stored, nowMs))
       return this.#refuseIfNew(
@@ -202,6 +199,20 @@ export class WriteAdmission {
             ? Math.max(write.block.keys.length, BLOCK_KEY_BYTES_MIN * blockKeyCount(write.block))
             : commandSizeGuess({ sequence: work.sequence, write }) + stored.keptBytes
     return ADMIT
+  }
+
+  /** What keeps a write out whatever it does: it is a repetition, or has come to the wrong place or too late. */
+  priorProblem(work: PendingWrite): Admission | undefined {
+    const { machine } = this.#queue
+    const result = machine.lookup(work.peer, work.generation, work.sequence)
+    if (result !== undefined) return { kind: 'repeat', result }
+    if (!machine.owns(work.bucket)) return refuse('misrouted', MOVED)
+    if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
+    if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
+      return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
+    if (work.epoch < this.#limits.services.revokedEpoch)
+      return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
+    return undefined
   }
 
   /** The entry is in the log, at this index. */

@@ -1,15 +1,17 @@
-import type { Generation, MemberId, PeerId } from '../../base/index.js'
+import type { Generation, PeerId } from '../../base/index.js'
 import { lastingBytes } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
 import { blockKeyCount, commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../protocols/kv/index.js'
 import { AwaitedResults } from './awaited-results.js'
-import { awaitRepair, failed, MOVED } from './pending-request.js'
+import { awaitRepair, failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
+import { ProgramQueue } from './program-queue.js'
+import type { ProgramLimits, ProgramProposer } from './program-queue.js'
 import type { SpareTime } from './spare-time.js'
 import { WriteAdmission } from './write-admission.js'
-import type { Admission, ProposingQueue, WriteLimits } from './write-admission.js'
+import type { Admission, ProposingQueue } from './write-admission.js'
 
 /** The maximum number of commands in one log entry. */
 const ENTRY_COMMANDS_MAX = 1024
@@ -34,26 +36,30 @@ const FORGOTTEN = 'the partition has forgotten the writes of that time'
  * Turns clients' writes to one partition into log entries. Writes wait here until `submit`
  * proposes them, many in one entry. They then wait in `AwaitedResults` until the entry is applied.
  */
-export class WriteProposer {
+export class WriteProposer implements ProgramProposer {
+  readonly programs: ProgramQueue
   readonly #queue: WritingQueue
-  readonly #admission: WriteAdmission
+  readonly admission: WriteAdmission
+  readonly #pace: ProgramLimits['programPace']
   #writes: PendingWrite[] = []
   /** Blocks wait here for time that clients leave, and then join `#writes`. */
   #blocks: PendingWrite[] = []
   /** The blocks that have joined together, until the last of them is answered. */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
-  readonly #proposed = new AwaitedResults()
+  readonly proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
 
-  constructor(queue: WritingQueue, limits: WriteLimits) {
+  constructor(queue: WritingQueue, limits: ProgramLimits) {
     this.#queue = queue
-    this.#admission = new WriteAdmission(queue, limits, this.#proposed)
+    this.admission = new WriteAdmission(queue, limits, this.proposed)
+    this.programs = new ProgramQueue(queue, limits, this)
+    this.#pace = limits.programPace
   }
 
   /** The number of writes that `submit` would propose. */
   get waitingCount(): number {
-    return this.#writes.length
+    return this.#writes.length + this.programs.dueCount
   }
 
   /** The number of blocks that wait for `releaseBlocks`. */
@@ -63,19 +69,26 @@ export class WriteProposer {
 
   /** The number of writes that are in the log and have no result yet. */
   get proposedCount(): number {
-    return this.#proposed.count
+    return this.proposed.count
   }
 
   /**
-   * Whether new writes have to wait: until slaves have caught up, or until transactions that touch many large values
-   * are applied.
+   * Whether new writes have to wait: until slaves have caught up, until transactions that touch many large values are
+   * applied, or until programs can run.
    */
   holdsWrites(nowMs: number): boolean {
-    return this.#admission.holdsWrites(nowMs)
+    return this.admission.holdsWrites(nowMs) || this.isDraining
+  }
+
+  /** Whether programs wait until the log is applied. Other writes wait with them, or it might never be. */
+  get isDraining(): boolean {
+    const { programs } = this
+    return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isHandingOver)
   }
 
   add(work: PendingWrite): void {
     if (work.operation.op === 'block') this.#blocks.push(work)
+    else if (work.operation.op === 'program') this.programs.add(work)
     else this.#writes.push(work)
   }
 
@@ -105,7 +118,7 @@ export class WriteProposer {
     if (last === undefined) return false
     if (!isMaster) return true
     const work = last
-    const step = { bytes, isOver: () => !this.#proposed.has(work) && !this.#writes.includes(work) }
+    const step = { bytes, isOver: () => !this.proposed.has(work) && !this.#writes.includes(work) }
     this.#steps.push(step)
     spareTime.begin(keyCount, nowMs, step.isOver)
     return true
@@ -126,8 +139,12 @@ export class WriteProposer {
    * Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master.
    */
   submit(nowMs: number): void {
-    if (this.#writes.length === 0) return
     const { replica } = this.#queue
+    if (this.programs.dueCount > 0 && replica.isMaster) {
+      if (this.holdsWrites(nowMs)) return
+      if (this.#pace.left > 0) this.programs.run(nowMs)
+    }
+    if (this.#writes.length === 0) return
     if (!replica.isMaster) {
       for (const work of this.takeWaiting()) work.settle(notMaster(replica.master))
       return
@@ -146,17 +163,17 @@ export class WriteProposer {
     const { replica } = this.#queue
     const taken: PendingWrite[] = []
     const origins = new Map<PeerId, { peer: PeerId; generation: Generation; floor: number; commands: Command[] }>()
-    const entry = this.#admission.beginEntry()
+    const entry = this.admission.beginEntry()
     let used = 0
     for (const work of this.#writes) {
       if (taken.length === ENTRY_COMMANDS_MAX || entry.bytes >= ENTRY_BYTES_MAX) break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
-      const admission = this.#admission.decide(work, entry, nowMs)
+      const admission = this.admission.decide(work, entry, nowMs)
       if (admission.kind === 'wait') break
       used++
       if (admission.kind !== 'admit') {
-        this.#keepOut(work, admission)
+        this.keepOut(work, admission)
         continue
       }
       const command = commandOf(work.sequence, work.operation, work.beganMs)
@@ -188,18 +205,15 @@ export class WriteProposer {
         for (const work of taken) work.settle(answer)
         return true
       }
-      for (const work of taken) this.#proposed.add(work)
-      this.#admission.logged(entry, proposal.index)
+      for (const work of taken) this.proposed.add(work)
+      this.admission.logged(entry, proposal.index)
     }
     this.#writes.splice(0, used)
     return used > 0
   }
 
   /** Answers a write that gets no place in the entry, or lets it wait for the result of its earlier place. */
-  #keepOut(
-    work: PendingWrite,
-    admission: Admission & { kind: 'refuse' | 'unreadable' | 'repeat' | 'forgotten' }
-  ): void {
+  keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
     if (admission.kind === 'refuse') work.settle(failed(admission.code, admission.reason))
     else if (admission.kind === 'unreadable')
       awaitRepair(work, admission.error, this.#queue.replica, () => {
@@ -208,7 +222,7 @@ export class WriteProposer {
     else if (admission.kind === 'forgotten') {
       const { forgottenMs } = admission
       work.settle({ kind: 'failed', code: 'misrouted', master: undefined, reason: FORGOTTEN, forgottenMs })
-    } else if (admission.result === undefined) this.#proposed.add(work)
+    } else if (admission.result === undefined) this.proposed.add(work)
     else work.settle({ kind: 'result', result: admission.result })
   }
 
@@ -232,9 +246,13 @@ export class WriteProposer {
     )
   }
 
+  timeLogged(): void {
+    this.#timedIndex = this.#queue.replica.group.lastIndex
+  }
+
   /** Passes the result of an applied command to the write that waits for it, if there is one. */
   applied(result: AppliedCommand): void {
-    this.#proposed.applied(result, MOVED)
+    this.proposed.applied(result, MOVED)
   }
 
   /** Fails the writes whose deadline has passed before they got into the log. */
@@ -244,23 +262,25 @@ export class WriteProposer {
       work.settle(failed('overloaded', 'blocks get only the time that other clients leave'))
       return false
     })
+    const late = (): RequestResult =>
+      failed(
+        'not_master',
+        'the mastership was being handed over, or writes waited for a slave that catches up or for earlier writes',
+        this.#queue.replica.master
+      )
+    this.programs.expire(nowMs, late)
     if (this.#writes.length === 0) return
     this.#writes = this.#writes.filter((work) => {
       if (work.deadlineMs > nowMs) return true
-      work.settle(
-        failed(
-          'not_master',
-          'the mastership was being handed over, or writes waited for a slave that catches up or for large values',
-          this.#queue.replica.master
-        )
-      )
+      work.settle(late())
       return false
     })
   }
 
   /** Fails the writes in the log whose deadline has passed. */
   expireProposed(nowMs: number): void {
-    this.#proposed.expire(nowMs)
+    this.proposed.expire(nowMs)
+    this.programs.noteReign(nowMs)
     this.#endSteps()
   }
 
@@ -268,16 +288,7 @@ export class WriteProposer {
    * Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet.
    */
   settleProposed(answer: RequestResult): void {
-    this.#admission.mastershipEnded()
-    this.#proposed.settleAll(answer)
+    this.admission.mastershipEnded()
+    this.proposed.settleAll(answer)
   }
-}
-
-/** The reason is what a client reads if its deadline passes before there is a master. */
-function notMaster(master: MemberId | undefined): RequestResult {
-  return failed(
-    'not_master',
-    master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master',
-    master
-  )
 }

@@ -160,6 +160,11 @@ export class ClientRequest implements PendingRead, PendingWrite {
     return this.#gateway.floor
   }
 
+  /** Whether it is the wait of a blocking command, which only a master takes. */
+  get isWait(): boolean {
+    return this.query?.kind === 'wait'
+  }
+
   /** Size of the values that the request carries. */
   get bytes(): number {
     return this.write !== undefined

@@ -60,11 +60,13 @@ const BYTES_MAX = 2 * 1024 * 1024
 const COPY_AFTER_REQUESTS = 64
 
 /**
- * A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps
- * no large values.
+ * A program, or a transaction with a `get`, counts as a read here. If it is sent again, a transaction's results come
+ * from the session, which keeps no large values.
  */
-const fetchesValues = ({ write }: ClientRequest): boolean =>
-  write === undefined || (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
+const fetchesValues = ({ write, isWait }: ClientRequest): boolean =>
+  write === undefined
+    ? !isWait
+    : write.op === 'program' || (write.op === 'transaction' && write.transaction.operations.some(returnsValue))
 
 /** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
 export interface ReplicaLocations {
@@ -224,7 +226,8 @@ export class ForwardedRequests {
     const { target, write, bucket, partition, consistency, isDetour } = request
     const { cluster, replicas } = this.#node
     if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
-    if (write !== undefined && this.#repliedMs.has(target)) return true // only a master lets a write wait
+    // Only a master lets a write or a blocking command wait.
+    if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined)
       return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target

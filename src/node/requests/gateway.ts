@@ -139,6 +139,11 @@ export class Gateway implements RequestOwner {
     return this.#writes.floor
   }
 
+  /** The sequence number that the next write gets. */
+  get nextSequence(): number {
+    return this.#writes.next
+  }
+
   get counts(): { waiting: number; answered: number; failed: number } {
     return { waiting: this.#waiting, answered: this.#answered, failed: this.#failed }
   }
@@ -228,21 +233,29 @@ export class Gateway implements RequestOwner {
     this.#rerouted = true
   }
 
-  /** Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn. */
+  /**
+   * Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn.
+   * @returns the request, for `withdraw`, unless it was refused at once
+   */
   query<Asked extends Query>(
     bucket: Bucket,
     query: Asked,
     options: RequestOptions,
     answer: (answer: QueryAnswer<Asked['kind']>) => void,
     nowMs: number
-  ): void {
-    this.#admit(
+  ): ClientRequest | undefined {
+    this.#rerouted = true
+    return this.#admit(
       { key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' },
       options,
       answer,
       nowMs
     )
-    this.#rerouted = true
+  }
+
+  /** Ends a query with this failure, unless it has ended. */
+  withdraw(request: ClientRequest, detail: KvErrorDetail): void {
+    if (request.stage !== 'done') this.#finish(request, { kind: 'failed', detail })
   }
 
   /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
@@ -251,7 +264,7 @@ export class Gateway implements RequestOwner {
     { timeoutMs, tracer, requester }: RequestOptions,
     tell: (answer: never) => void,
     nowMs: number
-  ): void {
+  ): ClientRequest | undefined {
     const answer = tell as (answer: GatewayAnswer) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
@@ -259,12 +272,12 @@ export class Gateway implements RequestOwner {
     if (refusal !== undefined) {
       this.#failed++
       answer({ kind: 'failed', detail: refusal })
-      return
+      return undefined
     }
     if (partition === undefined) {
       this.#failed++
       answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
-      return
+      return undefined
     }
     const deadlineMs = nowMs + timeoutMs
     const sequence = write === undefined ? 0 : this.#writes.next
@@ -277,6 +290,7 @@ export class Gateway implements RequestOwner {
     if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
     this.#idle.push(request)
+    return request
   }
 
   /**
@@ -382,7 +396,8 @@ export class Gateway implements RequestOwner {
           return true
         }
         if (queue.replica.master === undefined) return this.#detoured(request, nowMs)
-        const elsewhere = queue.sendsReadsToMaster(nowMs) ? this.#node.cluster.peerOf(queue.replica.master) : undefined
+        const needsMaster = (request.isWait && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
+        const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
         queue.read(request)

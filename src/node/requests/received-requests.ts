@@ -195,6 +195,7 @@ function requestBucket(request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'write') return writeBucket(request.command.write, bucketOf)
   const { query } = request
   if (query.kind === 'scan' || query.kind === 'count') return query.buckets.first
+  if (query.kind === 'program') return query.program.bucket
   if (query.kind !== 'transaction') return request.bucket
   return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
 }

@@ -139,6 +139,7 @@ export class RequestMeter {
       this.#outcome = outcomeOf(answer)
       if ('call' in asked) {
         if (asked.call === 'transact') this.#transaction(asked.transaction)
+        else if (asked.call === 'run' || asked.call === 'run-blocking') this.#count(tallies.update, 1)
         else if (asked.call === 'block') this.#block(answer as BlockAnswer)
         else this.#count(tallies[asked.call === 'export' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
       } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)

@@ -1,0 +1,238 @@
+/** An unknown field is an error in all these messages: without it they would mean something else. */
+import { DecodeError, Reader, Writer } from '../types/index.js'
+import { bucketFrom, namesByNumber } from '../fields.js'
+import { readAnyKey, readDatabase, readTimeMs, writeKey } from './keys-and-values.js'
+import { PROGRAM_SIZE_BYTES_MAX, TREE_ID_SIZE_BYTES_MAX, TREE_RECORD_SIZE_BYTES_MAX } from './limits.js'
+import { wordsBytes } from './programs.js'
+import type {
+  ByteString,
+  Effects,
+  KeyEffect,
+  Patch,
+  Program,
+  ProgramMessage,
+  ProgramOutput,
+  ProgramStep,
+  ProgramStop,
+  Script,
+  ScriptRights,
+  TreeEffect,
+  Words
+} from './programs.js'
+import { readStoreResult, writeStoreResult } from './result-codec.js'
+import { STRING_TAG, VALUE_TYPES } from './stored-value.js'
+import { readCheck, writeCheck } from './transaction-codec.js'
+import type { Check } from './transaction.js'
+
+const unknownField = (field: number, message: string): DecodeError =>
+  new DecodeError(`unknown field ${field} in ${message}`)
+
+function writeWords(writer: Writer, field: number, words: Words): void {
+  const begun = writer.begin(field, wordsBytes(words))
+  for (const word of words) writer.latin1(1, word)
+  writer.end(begun)
+}
+
+function readWords(outer: Reader): ByteString[] {
+  const reader = outer.message()
+  const words: ByteString[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field !== 1) throw unknownField(field, 'a list of words')
+    words.push(reader.latin1())
+  }
+  return words
+}
+
+/** Writes the fields of a `Program`. */
+export function writeProgram(writer: Writer, program: Program): void {
+  const { rights, ticket, collectCount } = program
+  writer.uint(1, program.bucket).uint(2, program.database).uint(3, program.protocol)
+  for (const step of program.steps) writeStep(writer, step)
+  for (const { sum, text } of program.scripts) writeWords(writer, 5, text === undefined ? [sum] : [sum, text])
+  if (rights !== undefined) {
+    writer.latin1(6, rights.who)
+    writeWords(writer, 7, rights.read)
+    writeWords(writer, 8, rights.write)
+  }
+  if (ticket !== undefined) writer.uint(9, ticket)
+  for (const sequence of program.received ?? []) writer.uint(10, sequence)
+  if (collectCount !== undefined) writer.uint(11, collectCount)
+}
+
+function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answers }: ProgramStep): void {
+  const begun = writer.begin(4, wordsBytes(commands[0] ?? []))
+  for (const words of commands) writeWords(writer, 1, words)
+  for (const check of checks) writeCheck(writer, check)
+  if (isTransaction) writer.bool(3, true)
+  if (tag !== undefined) writer.latin1(4, tag)
+  for (const { command, reply } of answers) writeWords(writer, 5, [reply, ...command])
+  writer.end(begun)
+}
+
+/** @throws {DecodeError} */
+export function readProgram(reader: Reader): Program {
+  if (reader.remaining > PROGRAM_SIZE_BYTES_MAX) throw new DecodeError(`a program of ${reader.remaining} bytes`)
+  let [bucket, database, protocol] = [0, 0, 0]
+  const steps: ProgramStep[] = []
+  const scripts: Script[] = []
+  let rights: ScriptRights | undefined
+  let ticket: number | undefined
+  let received: number[] | undefined
+  let collectCount: number | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) bucket = reader.uint()
+    else if (field === 2) database = readDatabase(reader)
+    else if (field === 3) protocol = reader.uint()
+    else if (field === 4) steps.push(readStep(reader.message()))
+    else if (field === 5) {
+      const [sum = '', text] = readWords(reader)
+      scripts.push({ sum, text })
+    } else if (field === 6) rights = { who: reader.latin1(), read: [], write: [] }
+    else if (field === 7 && rights !== undefined) rights = { ...rights, read: readWords(reader) }
+    else if (field === 8 && rights !== undefined) rights = { ...rights, write: readWords(reader) }
+    else if (field === 9) ticket = reader.uint()
+    else if (field === 10) (received ??= []).push(reader.uint())
+    else if (field === 11) collectCount = reader.uint()
+    else throw unknownField(field, 'a program')
+  }
+  if (protocol !== 2 && protocol !== 3) throw new DecodeError(`a program for version ${protocol} of RESP`)
+  return { bucket: bucketFrom(bucket), database, protocol, steps, scripts, rights, ticket, received, collectCount }
+}
+
+function readStep(reader: Reader): ProgramStep {
+  const commands: Words[] = []
+  const checks: Check[] = []
+  const answers: Array<ProgramStep['answers'][number]> = []
+  let isTransaction = false
+  let tag: ByteString | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) commands.push(readWords(reader))
+    else if (field === 2) checks.push(readCheck(reader.message()))
+    else if (field === 3) isTransaction = reader.bool()
+    else if (field === 4) tag = reader.latin1()
+    else if (field === 5) {
+      const [reply = '', ...command] = readWords(reader)
+      answers.push({ command, reply })
+    } else throw unknownField(field, 'a step')
+  }
+  if (!isTransaction && commands.length !== 1) throw new DecodeError(`a step of ${commands.length} commands`)
+  return { commands, isTransaction, checks, tag, answers }
+}
+
+const numberByStop = { full: 1, scripts: 2, key: 3, command: 4, blocked: 5 } as const satisfies Record<
+  ProgramStop['kind'],
+  number
+>
+const stopByNumber = namesByNumber(numberByStop)
+
+export function encodeProgramOutput({ replies, messages, stop }: ProgramOutput): Buffer {
+  const writer = new Writer(wordsBytes(replies))
+  for (const reply of replies) writer.latin1(1, reply)
+  for (const { isShard, channel, payload } of messages) writeWords(writer, isShard ? 3 : 2, [channel, payload])
+  if (stop !== undefined) writer.uint(4, numberByStop[stop.kind])
+  if (stop !== undefined && 'words' in stop) writeWords(writer, 5, stop.words)
+  return writer.finish()
+}
+
+/** @throws {DecodeError} */
+export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
+  const reader = new Reader(bytes)
+  const replies: ByteString[] = []
+  const messages: ProgramMessage[] = []
+  let kind: ProgramStop['kind'] | undefined
+  let words: Words = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) replies.push(reader.latin1())
+    else if (field === 2 || field === 3) {
+      const [channel = '', payload = ''] = readWords(reader)
+      messages.push({ isShard: field === 3, channel, payload })
+    } else if (field === 4) {
+      kind = stopByNumber[reader.uint()]
+      if (kind === undefined) throw new DecodeError('a program has stopped for an unknown reason')
+    } else if (field === 5) words = readWords(reader)
+    else throw unknownField(field, "a program's output")
+  }
+  return { replies, messages, stop: kind && (kind === 'full' || kind === 'scripts' ? { kind } : { kind, words }) }
+}
+
+/** Writes the fields of `Effects`. */
+export function writeEffects(writer: Writer, effects: Effects): void {
+  writer.uint(1, effects.bucket).uint(2, effects.database)
+  for (const { key, patch, typeTag, expiresAtMs, keepsRevision } of effects.keys) {
+    const begun = writer.begin(3, key.length + (patch?.bytes.length ?? 0))
+    writeKey(writer, 1, key)
+    writePatch(writer, patch)
+    if (typeTag !== STRING_TAG) writer.uint(5, typeTag)
+    if (expiresAtMs !== undefined) writer.uint(6, expiresAtMs)
+    if (keepsRevision) writer.bool(7, true)
+    writer.end(begun)
+  }
+  for (const { id, patch } of effects.trees) {
+    const begun = writer.begin(4, patch?.bytes.length)
+    writer.bytes(1, id)
+    writePatch(writer, patch)
+    writer.end(begun)
+  }
+  writer.uint(5, effects.treeBytes).uint(6, effects.garbageCount)
+  for (const sequence of effects.received) writer.uint(7, sequence)
+  const begun = writer.begin(8, effects.result.output?.length)
+  writeStoreResult(writer, effects.result)
+  writer.end(begun)
+}
+
+function writePatch(writer: Writer, patch: Patch | undefined): void {
+  if (patch === undefined) return
+  writer.bytes(2, patch.bytes)
+  if (patch.keptStart > 0) writer.uint(3, patch.keptStart)
+  if (patch.keptEnd > 0) writer.uint(4, patch.keptEnd)
+}
+
+/** Keys and patches are views of the input. @throws {DecodeError} */
+export function readEffects(reader: Reader): Effects {
+  let [bucket, database, treeBytes, garbageCount] = [0, 0, 0, 0]
+  const keys: KeyEffect[] = []
+  const trees: TreeEffect[] = []
+  const received: number[] = []
+  let result: ReturnType<typeof readStoreResult> | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) bucket = reader.uint()
+    else if (field === 2) database = readDatabase(reader)
+    else if (field === 3) keys.push(readEffect(reader.message()))
+    else if (field === 4) {
+      const { key: id, patch } = readEffect(reader.message())
+      if (id.length > TREE_ID_SIZE_BYTES_MAX) throw new DecodeError(`the id of a tree's record has ${id.length} bytes`)
+      trees.push({ id, patch })
+    } else if (field === 5) treeBytes = reader.uint()
+    else if (field === 6) garbageCount = reader.uint()
+    else if (field === 7) received.push(reader.uint())
+    else if (field === 8) result = readStoreResult(reader.message())
+    else throw unknownField(field, "a program's effects")
+  }
+  if (result?.kind !== 'program') throw new DecodeError("a program's effects without its result")
+  return { bucket: bucketFrom(bucket), database, keys, trees, treeBytes, garbageCount, received, result }
+}
+
+function readEffect(reader: Reader): KeyEffect {
+  let key: Uint8Array | undefined
+  let bytes: Uint8Array | undefined
+  let keptStart = 0
+  let keptEnd = 0
+  let typeTag = STRING_TAG
+  let expiresAtMs: number | undefined
+  let keepsRevision = false
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) key = readAnyKey(reader)
+    else if (field === 2) bytes = reader.bytes()
+    else if (field === 3) keptStart = reader.uint()
+    else if (field === 4) keptEnd = reader.uint()
+    else if (field === 5) typeTag = reader.uint()
+    else if (field === 6) expiresAtMs = readTimeMs(reader)
+    else if (field === 7) keepsRevision = reader.bool()
+    else throw unknownField(field, 'the effect on a record')
+  }
+  if (key === undefined || typeTag >= VALUE_TYPES.length)
+    throw new DecodeError('an effect without a record, or of an unknown type')
+  if (keptStart + (bytes?.length ?? 0) + keptEnd > TREE_RECORD_SIZE_BYTES_MAX)
+    throw new DecodeError('a patch makes a record too large')
+  return { key, patch: bytes && { keptStart, keptEnd, bytes }, typeTag, expiresAtMs, keepsRevision }
+}

@@ -1,0 +1,182 @@
+/**
+ * Programs: Redis commands that a master runs, and the effects that it logs for them
+ * (`src/core/programs/DESIGN.md`).
+ */
+import type { Bucket, Revision } from '../types/index.js'
+import type { Check } from './transaction.js'
+
+/** Any bytes, as a string with one character for each (Latin-1). Such strings compare as their bytes do. */
+export type ByteString = string
+
+/** A command's name in lower case, and then its arguments. */
+export type Words = readonly ByteString[]
+
+/** One command, or all commands of a `MULTI`. It has one reply. If it exceeds a limit, it changes nothing. */
+export interface ProgramStep {
+  readonly commands: readonly Words[]
+  /** Whether it is a `MULTI`, whose reply has an element for each command. */
+  readonly isTransaction: boolean
+  /** The checks of `WATCH`. If one fails, no command runs, and the reply is null. */
+  readonly checks: readonly Check[]
+  /** In database 0: the tag of all keys that it may touch, or else its only key. Without it, it may touch none. */
+  readonly tag: ByteString | undefined
+  /** The replies, in RESP2, to the commands at which earlier attempts have stopped (`ProgramStop`). */
+  readonly answers: ReadonlyArray<{ readonly command: Words; readonly reply: ByteString }>
+}
+
+/** A script that a program names by its SHA-1, in hex. The text is sent only if the master lacks it. */
+export interface Script {
+  readonly sum: string
+  readonly text: ByteString | undefined
+}
+
+/** What the scripts of a client may touch: keys and channels, or prefixes of them that end with `*`. */
+export interface ScriptRights {
+  /** The client's name, for messages. */
+  readonly who: ByteString
+  readonly read: readonly ByteString[]
+  readonly write: readonly ByteString[]
+}
+
+/** Steps on keys of one bucket and database. They run in their order, with nothing in between. */
+export interface Program {
+  readonly bucket: Bucket
+  readonly database: number
+  /** The version of RESP in which the replies are encoded. */
+  readonly protocol: 2 | 3
+  readonly steps: readonly ProgramStep[]
+  readonly scripts: readonly Script[]
+  /** Absent for an administrator. */
+  readonly rights?: ScriptRights | undefined
+  /** Only for a blocking command that may wait: the number by which its origin knows it. */
+  readonly ticket?: number | undefined
+  /** The sequence numbers of the origin's programs whose replies need no longer be kept. */
+  readonly received?: readonly number[] | undefined
+  /** Has the master read about this many records of deleted trees, and remove them. */
+  readonly collectCount?: number | undefined
+}
+
+/** Why a program has not run the step after its last reply. That step has changed nothing. */
+export type ProgramStop =
+  /** The earlier steps have used up the program's share. The others can be sent again as they are. */
+  | { readonly kind: 'full' }
+  /** The master needs the texts of the scripts. */
+  | { readonly kind: 'scripts' }
+  /** A script has named a key without the step's tag. The only word is that key. */
+  | { readonly kind: 'key'; readonly words: Words }
+  /** A script has called this command, which only the origin can answer, such as `SCAN`. */
+  | { readonly kind: 'command'; readonly words: Words }
+  /** A blocking command has found nothing. It is to be tried again with these words. */
+  | { readonly kind: 'blocked'; readonly words: Words }
+
+/** A message that a script has published. The origin sends it once the program is committed. */
+export interface ProgramMessage {
+  readonly isShard: boolean
+  readonly channel: ByteString
+  readonly payload: ByteString
+}
+
+export interface ProgramOutput {
+  /** In RESP, one for each step that has run. */
+  readonly replies: readonly ByteString[]
+  readonly messages: readonly ProgramMessage[]
+  /** Undefined if all steps have run. */
+  readonly stop: ProgramStop | undefined
+}
+
+export interface ProgramResult {
+  readonly kind: 'program'
+  /** That of all keys that the program has changed, or else the partition's newest. */
+  readonly revision: Revision
+  /** An encoded `ProgramOutput`. Undefined if the program was repeated, and its output is no longer kept. */
+  readonly output: Uint8Array | undefined
+  /** Whether blocked commands are about to run in its bucket. Any later program that writes will run after them. */
+  readonly hasOffers: boolean
+}
+
+/** A record's new bytes: its first `keptStart` bytes, then `bytes`, then its last `keptEnd` bytes. */
+export interface Patch {
+  readonly keptStart: number
+  readonly keptEnd: number
+  readonly bytes: Uint8Array
+}
+
+/** What a program has made of a client's key. */
+export interface KeyEffect {
+  readonly key: Uint8Array
+  /** Undefined if the key is deleted. */
+  readonly patch: Patch | undefined
+  readonly typeTag: number
+  readonly expiresAtMs: number | undefined
+  /** Whether only the expiry has changed. The key then keeps its revision, and watchers are not told. */
+  readonly keepsRevision: boolean
+}
+
+/** What a program has made of a record of a tree. */
+export interface TreeEffect {
+  readonly id: Uint8Array
+  /** Undefined if the record is deleted. */
+  readonly patch: Patch | undefined
+}
+
+/** What a log has in place of a program. It fits only the state after all that precedes it in that log. */
+export interface Effects {
+  readonly bucket: Bucket
+  readonly database: number
+  readonly keys: readonly KeyEffect[]
+  readonly trees: readonly TreeEffect[]
+  /** The database's `TreeCounts` in the bucket afterwards. */
+  readonly treeBytes: number
+  readonly garbageCount: number
+  /** See `Program.received`. */
+  readonly received: readonly number[]
+  readonly result: ProgramResult
+}
+
+/** An upper bound on the bytes that a word, a step, or the effect on one record takes besides its own bytes. */
+export const PROGRAM_PART_OVERHEAD_BYTES = { word: 8, step: 24, effect: 40 } as const
+
+export function wordsBytes(words: Words): number {
+  let bytes = PROGRAM_PART_OVERHEAD_BYTES.word
+  for (const { length } of words) bytes += PROGRAM_PART_OVERHEAD_BYTES.word + length
+  return bytes
+}
+
+export function stepBytes({ commands, checks, tag, answers }: ProgramStep): number {
+  let bytes = PROGRAM_PART_OVERHEAD_BYTES.step + (tag?.length ?? 0)
+  for (const words of commands) bytes += wordsBytes(words)
+  for (const check of checks)
+    bytes += PROGRAM_PART_OVERHEAD_BYTES.effect + check.key.length + (check.kind === 'value' ? check.value.length : 0)
+  for (const { command, reply } of answers) bytes += wordsBytes([...command, reply])
+  return bytes
+}
+
+/** An upper bound on a program's encoded size. */
+export function programBytes({ steps, scripts, rights, received }: Program): number {
+  let bytes = 48 + 9 * (received?.length ?? 0)
+  for (const step of steps) bytes += stepBytes(step)
+  for (const { sum, text = '' } of scripts) bytes += wordsBytes([sum, text])
+  return rights === undefined ? bytes : bytes + wordsBytes([rights.who, ...rights.read, ...rights.write])
+}
+
+/** An upper bound on the encoded size of the effects on records. */
+export function changesBytes({ keys, trees }: Pick<Effects, 'keys' | 'trees'>): number {
+  let bytes = PROGRAM_PART_OVERHEAD_BYTES.effect * (keys.length + trees.length)
+  for (const { key, patch } of keys) bytes += key.length + (patch?.bytes.length ?? 0)
+  for (const { patch } of trees) bytes += patch?.bytes.length ?? 0
+  return bytes
+}
+
+/** An upper bound on their encoded size. */
+export const effectsBytes = (effects: Effects): number =>
+  64 + changesBytes(effects) + 9 * effects.received.length + (effects.result.output?.length ?? 0)
+
+/** The id of the record with the garbage at this place of its stack, from 0. No record of a tree has so short an id. */
+export function garbageId(place: number): Buffer {
+  const id = Buffer.allocUnsafe(6)
+  id.writeUIntBE(place, 0, 6)
+  return id
+}
+
+/** What a record of a tree counts as on the disk, with its key and the database's overhead. */
+export const treeRecordBytes = (valueBytes: number): number => 48 + valueBytes

@@ -1,0 +1,103 @@
+/** Reads arguments as Redis does, and throws its errors. */
+import { INTEGER_MAX, INTEGER_MIN, STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, LimitError, NOT_AN_INTEGER, SYNTAX } from '../errors.js'
+import type { Args } from './command.js'
+
+/** No plus sign, no spaces, no leading zeros, no "-0". */
+const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
+const FLOAT = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|(inf|infinity))$/i
+const FLOAT_BYTES_MAX = 512
+/** The shortest element of a reply, in bytes. */
+const ELEMENT_BYTES_MIN = 6
+
+/** A name or an option, in lower case. */
+export const word = (arg: ByteString | undefined): string =>
+  arg === undefined || arg.length > 32 ? '' : arg.toLowerCase()
+
+/** The value of an option, which must be there. */
+export function required(arg: ByteString | undefined): ByteString {
+  if (arg === undefined) throw new CommandError(SYNTAX)
+  return arg
+}
+
+/** Undefined unless the text is a signed 64-bit integer. */
+export function bigintOf(text: ByteString): bigint | undefined {
+  const found = INTEGER.test(text) ? BigInt(text) : undefined
+  return found === undefined || found < INTEGER_MIN || found > INTEGER_MAX ? undefined : found
+}
+
+/** A signed 64-bit integer, as a position or a count. Beyond 2^53 it is rounded. */
+export function integer(arg: ByteString | undefined, error = NOT_AN_INTEGER): number {
+  const text = required(arg)
+  if (text.length < 19 ? !INTEGER.test(text) : bigintOf(text) === undefined) throw new CommandError(error)
+  return Number(text)
+}
+
+/** An integer of at least `min`. */
+export function atLeast(min: number, arg: ByteString | undefined, error: string): number {
+  const number = integer(arg, error)
+  if (number < min) throw new CommandError(error)
+  return number
+}
+
+/** A count from 0. */
+export const count = (arg: ByteString | undefined): number =>
+  atLeast(0, arg, 'ERR value is out of range, must be positive')
+
+/** Undefined unless the text is a decimal number within the range of a double, or infinity. */
+export function floatOf(text: ByteString): number | undefined {
+  const found = text.length > FLOAT_BYTES_MAX ? null : FLOAT.exec(text)
+  if (found === null) return undefined
+  if (found[1] !== undefined) return text.startsWith('-') ? -Infinity : Infinity
+  const number = Number(text)
+  return Number.isFinite(number) ? number : undefined
+}
+
+/** The timeout of a blocking command, which is given in seconds, in ms. Infinity for 0. */
+export function timeoutMs(arg: ByteString | undefined): number {
+  const seconds = floatOf(required(arg))
+  if (seconds === undefined) throw new CommandError('ERR timeout is not a float or out of range')
+  if (seconds < 0) throw new CommandError('ERR timeout is negative')
+  if (seconds * 1000 > Number(INTEGER_MAX)) throw new CommandError('ERR timeout is out of range')
+  return seconds === 0 ? Infinity : Math.ceil(seconds * 1000)
+}
+
+/**
+ * Two positions, both included, of which negative ones count from the end.
+ * @returns the ranks from `from` (included) to `to` (excluded). They are equal if there are none
+ */
+export function ranks(start: number, stop: number, size: number): readonly [from: number, to: number] {
+  const from = Math.min(size, start < 0 ? Math.max(0, start + size) : start)
+  return [from, Math.max(from, Math.min(size, (stop < 0 ? stop + size : stop) + 1))]
+}
+
+/**
+ * The arguments of `LMPOP` and `ZMPOP`, from the number of keys on.
+ * @param ends the two words for the end from which elements are taken
+ */
+export function multiPop(
+  args: Args,
+  ends: readonly [first: string, last: string]
+): { readonly keys: Args; readonly isLast: boolean; readonly count: number } {
+  const keyCount = atLeast(1, args[0], 'ERR numkeys should be greater than 0')
+  const [end, option, amount, ...rest] = args.slice(1 + keyCount)
+  if (!ends.includes(word(end)) || (option !== undefined && word(option) !== 'count')) throw new CommandError(SYNTAX)
+  const count = option === undefined ? 1 : atLeast(1, amount, 'ERR count should be greater than 0')
+  if (rest.length > 0) throw new CommandError(SYNTAX)
+  return { keys: args.slice(1, 1 + keyCount), isLast: word(end) === ends[1], count }
+}
+
+export const replyTooLarge = (bytesMax: number): LimitError =>
+  new LimitError(
+    `the reply would have more than ${Math.floor(bytesMax / 2 ** 20)} MiB`,
+    'ask for fewer elements at once, with a range, a count or a scan'
+  )
+
+/** The elements of a reply. @throws {LimitError} before it makes any, if they cannot fit */
+export function listOf<Element>(length: number, elementAt: (at: number) => Element): Element[] {
+  if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
+  const elements: Element[] = []
+  for (let at = 0; at < length; at++) elements.push(elementAt(at))
+  return elements
+}

@@ -1,0 +1,3 @@
+import type { Command } from './command.js'
+
+export const HASH_COMMANDS: readonly Command[] = []

@@ -1,0 +1,244 @@
+/** A list is one tree, whose items have no keys. */
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
+import { NO_ARRAY, OK } from '../reply.js'
+import type { Reply } from '../reply.js'
+import type { Item, Tree } from '../storage/tree.js'
+import { atLeast, count, integer, listOf, multiPop, ranks, required, timeoutMs, word } from './arguments.js'
+import { blocked, reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
+
+const ENDS = ['left', 'right'] as const
+
+const listAt = (key: ByteString, { keys }: Context): Tree | undefined => keys.open(key, 'list')?.elements
+const itemOf = (value: ByteString): Item => ({ key: '', value })
+
+function isRight(arg: ByteString | undefined): boolean {
+  if (word(arg) !== 'left' && word(arg) !== 'right') throw new CommandError(SYNTAX)
+  return word(arg) === 'right'
+}
+
+function push(list: Tree, isLast: boolean, values: Args): number {
+  const items = values.map(itemOf)
+  list.splice(isLast ? list.size : 0, 0, isLast ? items : items.reverse())
+  return list.size
+}
+
+function pop(list: Tree, isLast: boolean, wanted: number): ByteString[] {
+  const { size } = list
+  const values = listOf(Math.min(wanted, size), (at) => list.valueAt(isLast ? size - 1 - at : at))
+  list.splice(isLast ? size - values.length : 0, values.length)
+  return values
+}
+
+function pushing(name: string, isLast: boolean, creates: boolean): Command {
+  const summary = `Adds elements to the ${isLast ? 'end' : 'beginning'} of a list${creates ? '' : ' that exists'}`
+  return writing(`${name} key element [element ...]`, -3, summary, (key, args, context) => {
+    const list = creates ? context.keys.openOrCreate(key, 'list').elements : listAt(key, context)
+    return list === undefined ? 0 : push(list, isLast, args.slice(1))
+  })
+}
+
+function popping(name: string, isLast: boolean): Command {
+  const summary = `Removes and returns the ${isLast ? 'last' : 'first'} elements of a list`
+  return writing(`${name} key [count]`, -2, summary, (key, args, context) => {
+    if (args.length > 2) throw new CommandError(wrongArity(name.toLowerCase()))
+    const wanted = args.length === 2 ? count(args[1]) : undefined
+    const list = listAt(key, context)
+    if (wanted === undefined) return list === undefined ? null : (pop(list, isLast, 1)[0] as ByteString)
+    return list === undefined ? NO_ARRAY : pop(list, isLast, wanted)
+  })
+}
+
+/** Pops from the first of the lists that exists. */
+function popFirst(
+  { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
+  context: Context
+): readonly [ByteString, ByteString[]] | undefined {
+  for (const key of keys) {
+    const list = listAt(key, context)
+    if (list !== undefined) return [key, pop(list, isLast, wanted)]
+  }
+  return undefined
+}
+
+function blockingPop(name: string, isLast: boolean): Command {
+  return writing(
+    `${name} key [key ...] timeout`,
+    -3,
+    `Removes and returns the ${isLast ? 'last' : 'first'} element of one of the lists, or waits for one`,
+    (_key, args, context) => {
+      timeoutMs(args.at(-1))
+      return popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)?.flat() ?? blocked(context, NO_ARRAY)
+    },
+    {
+      keys: [1, -2, 1],
+      blocking: (args) => ({ keys: args.slice(0, -1), type: 'list', timeoutMs: timeoutMs(args.at(-1)) })
+    }
+  )
+}
+
+/** Undefined if the source is absent. @param ends whether each of the two is taken at its right end */
+function move(args: Args, [fromLast, toLast]: readonly [boolean, boolean], context: Context): ByteString | undefined {
+  const source = listAt(required(args[0]), context)
+  if (source === undefined) return undefined
+  const target = context.keys.openOrCreate(required(args[1]), 'list').elements
+  const values = pop(source, fromLast, 1)
+  push(target, toLast, values)
+  return values[0]
+}
+
+/** The rows of a command that moves an element, and of its blocking form. */
+function moving(name: string, syntax: string, arity: number, ends: (args: Args) => [boolean, boolean]): Command[] {
+  const summary = 'Moves an element from an end of one list to an end of another'
+  const keys = [1, 2, 1] as const
+  return [
+    writing(`${name} ${syntax}`, arity, summary, (_key, args, context) => move(args, ends(args), context) ?? null, {
+      keys
+    }),
+    writing(
+      `B${name} ${syntax} timeout`,
+      arity + 1,
+      `${summary}, or waits for one`,
+      (_key, args, context) => {
+        const chosen = ends(args)
+        timeoutMs(args.at(-1))
+        return move(args, chosen, context) ?? blocked(context, null)
+      },
+      {
+        keys,
+        blocking(args) {
+          ends(args)
+          return { keys: args.slice(0, 1), type: 'list', timeoutMs: timeoutMs(args.at(-1)) }
+        }
+      }
+    )
+  ]
+}
+
+/** The rank of a position, of which a negative one counts from the end. Undefined if it is outside the list. */
+function rankIn({ size }: Tree, arg: ByteString | undefined): number | undefined {
+  const position = integer(arg)
+  const rank = position < 0 ? position + size : position
+  return rank >= 0 && rank < size ? rank : undefined
+}
+
+/** The ranks of an element, beginning at one end, until `wanted` are found or `lengthMax` elements are compared. */
+function search(list: Tree, element: ByteString, fromLast: boolean, wanted: number, lengthMax = Infinity): number[] {
+  const found: number[] = []
+  const { size } = list
+  for (let at = 0; at < Math.min(size, lengthMax) && found.length < wanted; at++) {
+    const rank = fromLast ? size - 1 - at : at
+    if (list.valueAt(rank) === element) found.push(rank)
+  }
+  return found
+}
+
+function insert(key: ByteString, [, where, pivot, element]: Args, context: Context): Reply {
+  if (word(where) !== 'before' && word(where) !== 'after') throw new CommandError(SYNTAX)
+  const list = listAt(key, context)
+  if (list === undefined) return 0
+  const [rank] = search(list, required(pivot), false, 1)
+  if (rank === undefined) return -1
+  list.splice(rank + Number(word(where) === 'after'), 0, [itemOf(required(element))])
+  return list.size
+}
+
+function remove(key: ByteString, [, amount, element]: Args, context: Context): Reply {
+  const wanted = integer(amount)
+  const list = listAt(key, context)
+  if (list === undefined) return 0
+  const found = search(list, required(element), wanted < 0, Math.abs(wanted) || Infinity).sort((a, b) => a - b)
+  // From the end, so that the other ranks stay valid. Neighbours go together.
+  for (let end = found.length, start = end - 1; end > 0; end = start--) {
+    while (found[start - 1] === (found[start] as number) - 1) start--
+    list.splice(found[start] as number, end - start)
+  }
+  return found.length
+}
+
+function position(key: ByteString, args: Args, context: Context): Reply {
+  let [rank, lengthMax] = [1, 0]
+  let wanted: number | undefined
+  for (let at = 2; at < args.length; at += 2) {
+    const [option, value] = [word(args[at]), required(args[at + 1])]
+    if (option === 'count') wanted = atLeast(0, value, "ERR COUNT can't be negative")
+    else if (option === 'maxlen') lengthMax = atLeast(0, value, "ERR MAXLEN can't be negative")
+    else if (option !== 'rank') throw new CommandError(SYNTAX)
+    else if ((rank = integer(value)) === 0)
+      throw new CommandError(
+        "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list"
+      )
+  }
+  const list = listAt(key, context)
+  const skipped = Math.abs(rank) - 1
+  const countMax = skipped + ((wanted ?? 1) || Infinity)
+  const found = list ? search(list, required(args[1]), rank < 0, countMax, lengthMax || Infinity).slice(skipped) : []
+  return wanted === undefined ? (found[0] ?? null) : found
+}
+
+export const LIST_COMMANDS: readonly Command[] = [
+  pushing('LPUSH', false, true),
+  pushing('RPUSH', true, true),
+  pushing('LPUSHX', false, false),
+  pushing('RPUSHX', true, false),
+  popping('LPOP', false),
+  popping('RPOP', true),
+  blockingPop('BLPOP', false),
+  blockingPop('BRPOP', true),
+  ...moving('RPOPLPUSH', 'source destination', 3, () => [true, false]),
+  ...moving('LMOVE', 'source destination LEFT|RIGHT LEFT|RIGHT', 5, (args) => [isRight(args[2]), isRight(args[3])]),
+  writing(
+    'LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]',
+    -4,
+    'Removes and returns elements of the first list that has any',
+    (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
+    { keys: (args) => multiPop(args, ENDS).keys }
+  ),
+  writing(
+    'BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]',
+    -5,
+    'Removes and returns elements of the first list that has any, or waits for one',
+    (timeout, args, context) => {
+      const wanted = multiPop(args.slice(1), ENDS)
+      timeoutMs(timeout)
+      return popFirst(wanted, context) ?? blocked(context, NO_ARRAY)
+    },
+    {
+      keys: (args) => multiPop(args.slice(1), ENDS).keys,
+      blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'list', timeoutMs: timeoutMs(args[0]) })
+    }
+  ),
+  reading('LLEN key', 2, 'Returns the length of a list', (key, _args, context) => listAt(key, context)?.size ?? 0),
+  reading('LINDEX key index', 3, 'Returns the element at a position', (key, args, context) => {
+    const list = listAt(key, context)
+    const rank = list && rankIn(list, args[1])
+    return list === undefined || rank === undefined ? null : list.valueAt(rank)
+  }),
+  reading('LRANGE key start stop', 4, 'Returns the elements between two positions', (key, args, context) => {
+    const [start, stop] = [integer(args[1]), integer(args[2])]
+    const list = listAt(key, context)
+    if (list === undefined) return []
+    const [from, to] = ranks(start, stop, list.size)
+    return listOf(to - from, (at) => list.valueAt(from + at))
+  }),
+  reading('LPOS key element [RANK rank] [COUNT count] [MAXLEN length]', -3, 'Returns where an element is', position),
+  writing('LSET key index element', 4, 'Replaces the element at a position', (key, args, context) => {
+    const list = listAt(key, context)
+    if (list === undefined) throw new CommandError(NO_SUCH_KEY)
+    const rank = rankIn(list, args[1])
+    if (rank === undefined) throw new CommandError('ERR index out of range')
+    list.splice(rank, 1, [itemOf(required(args[2]))])
+    return OK
+  }),
+  writing('LINSERT key BEFORE|AFTER pivot element', 5, 'Inserts an element beside another one', insert),
+  writing('LREM key count element', 4, 'Removes elements that equal this one', remove),
+  writing('LTRIM key start stop', 4, 'Keeps only the elements between two positions', (key, args, context) => {
+    const [start, stop] = [integer(args[1]), integer(args[2])]
+    const list = listAt(key, context)
+    const [from, to] = ranks(start, stop, list?.size ?? 0)
+    list?.splice(to, list.size - to)
+    list?.splice(0, from)
+    return OK
+  })
+]

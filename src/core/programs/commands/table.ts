@@ -1,0 +1,28 @@
+import type { Command } from './command.js'
+import { HASH_COMMANDS } from './hashes.js'
+import { KEY_COMMANDS } from './keys.js'
+import { LIST_COMMANDS } from './lists.js'
+import { SCRIPT_COMMANDS } from './scripting.js'
+import { SET_COMMANDS } from './sets.js'
+import { SORTED_SET_COMMANDS } from './sorted-sets.js'
+import { STREAM_COMMANDS } from './streams.js'
+import { STRING_COMMANDS } from './strings.js'
+
+/** By the names that Redis has for its groups. */
+export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
+  string: STRING_COMMANDS,
+  generic: KEY_COMMANDS,
+  hash: HASH_COMMANDS,
+  list: LIST_COMMANDS,
+  set: SET_COMMANDS,
+  'sorted-set': SORTED_SET_COMMANDS,
+  stream: STREAM_COMMANDS,
+  scripting: SCRIPT_COMMANDS
+}
+
+/** The commands that programs can have, by name. */
+export const PROGRAM_COMMANDS: ReadonlyMap<string, Command> = new Map(
+  Object.values(COMMAND_GROUPS)
+    .flat()
+    .map((command) => [command.name, command])
+)

@@ -1,0 +1,33 @@
+/** The ways in which a command ends without a reply. Messages are byte strings, and begin with their code. */
+import type { ProgramStop } from '../../../protocols/kv/index.js'
+
+/** The command fails, and has changed nothing. The `MULTI` or script around it keeps its earlier writes. */
+export class CommandError extends Error {
+  override readonly name = 'CommandError'
+}
+
+/** The whole step fails with this error, and changes nothing. A script cannot catch it. */
+export class LimitError extends Error {
+  override readonly name = 'LimitError'
+
+  constructor(what: string, remedy: string) {
+    super(`ERR ${what}; nothing was changed; ${remedy}`)
+  }
+}
+
+/** The step is undone, and the program ends before it. A script cannot catch it. */
+export class Interruption extends Error {
+  override readonly name = 'Interruption'
+  readonly stop: ProgramStop
+
+  constructor(stop: ProgramStop) {
+    super(stop.kind)
+    this.stop = stop
+  }
+}
+
+export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'
+export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
+export const NO_SUCH_KEY = 'ERR no such key'
+export const SYNTAX = 'ERR syntax error'
+export const wrongArity = (name: string): string => `ERR wrong number of arguments for '${name}' command`

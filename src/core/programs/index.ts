@@ -1,0 +1,11 @@
+/** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
+export type { Blocking, Command, Host } from './commands/command.js'
+export { COMMAND_GROUPS, PROGRAM_COMMANDS } from './commands/table.js'
+export * from './errors.js'
+export * from './reply.js'
+export { fitsArity, hasWrites, runProgram } from './run.js'
+export type { ScriptCall, ScriptEngine } from './scripts.js'
+export { bytesOf } from './storage/byte-strings.js'
+export { Keyspace, type Changes } from './storage/keyspace.js'
+export type { Moment, Source, SourceRecord } from './storage/source.js'
+export { STEP_WORK_MAX, Work } from './work.js'

@@ -1,0 +1,88 @@
+/** Replies as values, and in RESP (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
+import { DecodeError } from '../../base/index.js'
+import type { ByteString } from '../../../protocols/kv/index.js'
+
+export type Protocol = 2 | 3
+
+/** RESP2 has a null of its own for arrays. */
+export const NO_ARRAY = Symbol('no array')
+
+/** Numbers are integers, and strings are bulk strings. */
+export type Reply =
+  | null
+  | number
+  | bigint
+  | ByteString
+  | typeof NO_ARRAY
+  | readonly Reply[]
+  /** A simple string; an error, whose first word is its code; a double, which is a bulk string in RESP2. */
+  | { readonly kind: 'status' | 'error' | 'double'; readonly text: ByteString }
+  /** All are flat arrays in RESP2. In RESP3, `pairs` is an array of arrays of two. */
+  | { readonly kind: 'map' | 'set' | 'pairs'; readonly flat: readonly Reply[] }
+
+export const status = (text: ByteString): Reply => ({ kind: 'status', text })
+export const errorReply = (text: ByteString): Reply => ({ kind: 'error', text })
+export const OK = status('OK')
+
+export const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray(reply)
+
+/** A line break would end the reply early. */
+const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
+
+export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
+  if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
+  if (typeof reply === 'number' || typeof reply === 'bigint') return `:${reply}\r\n`
+  if (reply === null) return protocol === 3 ? '_\r\n' : '$-1\r\n'
+  if (reply === NO_ARRAY) return protocol === 3 ? '_\r\n' : '*-1\r\n'
+  if (isList(reply)) return encodeAll(`*${reply.length}`, reply, protocol)
+  switch (reply.kind) {
+    case 'status':
+      return `+${oneLine(reply.text)}\r\n`
+    case 'error':
+      return `-${oneLine(reply.text)}\r\n`
+    case 'double':
+      return protocol === 3 ? `,${reply.text}\r\n` : encodeReply(reply.text, protocol)
+    case 'map':
+      return encodeAll(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
+    case 'set':
+      return encodeAll(`${protocol === 3 ? '~' : '*'}${reply.flat.length}`, reply.flat, protocol)
+    case 'pairs':
+      return encodeReply(protocol === 3 ? inPairs(reply.flat) : reply.flat, protocol)
+  }
+}
+
+export const inPairs = (flat: readonly Reply[]): Reply[] =>
+  Array.from({ length: flat.length / 2 }, (_, at) => flat.slice(2 * at, 2 * at + 2))
+
+function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol): ByteString {
+  let text = `${head}\r\n`
+  for (const each of replies) text += encodeReply(each, protocol)
+  return text
+}
+
+/** Reads one reply that `encodeReply` has made. @throws {DecodeError} */
+export function decodeReply(text: ByteString): Reply {
+  let at = 0
+  const many = (count: number): Reply[] => {
+    const replies: Reply[] = []
+    while (replies.length < count) replies.push(next())
+    return replies
+  }
+  const next = (): Reply => {
+    const [type, end] = [text[at], text.indexOf('\r\n', at)]
+    if (end < 0) throw new DecodeError('a reply is cut off')
+    const line = text.slice(at + 1, end)
+    const number = Number(line)
+    at = end + 2
+    if (type === '+' || type === '-' || type === ',')
+      return { kind: type === '+' ? 'status' : type === '-' ? 'error' : 'double', text: line }
+    if (type === ':') return Number.isSafeInteger(number) ? number : BigInt(line)
+    if (type === '_' || (type === '$' && number < 0)) return null
+    if (type === '$') return text.slice(at, (at += number + 2) - 2)
+    if (type === '*') return number < 0 ? NO_ARRAY : many(number)
+    if (type === '%') return { kind: 'map', flat: many(2 * number) }
+    if (type === '~') return { kind: 'set', flat: many(number) }
+    throw new DecodeError(`a reply of the type "${type}"`)
+  }
+  return next()
+}

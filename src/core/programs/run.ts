@@ -1,0 +1,145 @@
+import { keyText } from '../../base/index.js'
+import { STEP_OUTPUT_BYTES_MAX, STEP_SIZE_BYTES_MAX, wordsBytes } from '../../../protocols/kv/index.js'
+import type {
+  ByteString,
+  Check,
+  Program,
+  ProgramMessage,
+  ProgramOutput,
+  ProgramStep,
+  ProgramStop,
+  Words
+} from '../../../protocols/kv/index.js'
+import { replyTooLarge } from './commands/arguments.js'
+import type { Context, Host } from './commands/command.js'
+import { PROGRAM_COMMANDS } from './commands/table.js'
+import { CommandError, Interruption, LimitError, wrongArity } from './errors.js'
+import { encodeReply, errorReply, NO_ARRAY } from './reply.js'
+import type { Reply } from './reply.js'
+import type { Keyspace } from './storage/keyspace.js'
+import { COST } from './work.js'
+
+/** A program begins no further step once it has written and replied this many bytes, or done this much work. */
+const PROGRAM_SHARE = { bytes: 256 * 1024, work: 20_000 } as const
+/**
+ * On a full disk, a step that removes something may add this many bytes more. A worker that takes a job from a queue
+ * also writes its lock, and later its result.
+ */
+const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
+
+/** How a program runs. */
+export interface Conditions {
+  /** A program that is not logged may have only commands that read. */
+  readonly isLogged: boolean
+  readonly hasFreeSpace: boolean
+}
+
+/** Whether any command of these steps may change a key. */
+export const hasWrites = (steps: readonly ProgramStep[]): boolean =>
+  steps.some(({ commands }) => commands.some(([name = '']) => PROGRAM_COMMANDS.get(name)?.isWrite === true))
+
+/**
+ * Runs a program's steps, or the first ones. Its changes stay in `keys`, on which `beginProgram` has been called.
+ * @returns `disk-full` if the first step needs space that is not there
+ * @throws what the keyspace's source or moment throws. The caller then has to undo the program
+ */
+export function runProgram(
+  program: Program,
+  keys: Keyspace,
+  host: Host,
+  conditions: Conditions
+): ProgramOutput | 'disk-full' {
+  const replies: ByteString[] = []
+  const messages: ProgramMessage[] = []
+  const output = (stop?: ProgramStop): ProgramOutput => ({ replies, messages, stop })
+  for (const { sum, text } of program.scripts) {
+    if (text !== undefined) host.scripts?.add(sum, text)
+    else if (host.scripts?.has(sum) === false) return output({ kind: 'scripts' })
+  }
+  const { work } = keys
+  if (program.collectCount !== undefined && conditions.isLogged) {
+    keys.collectGarbage(program.collectCount)
+    keys.keepStep()
+  }
+  const spentBefore = work.spent
+  let bytes = 0
+  for (const step of program.steps) {
+    if (bytes >= PROGRAM_SHARE.bytes || work.spent - spentBefore >= PROGRAM_SHARE.work) return output({ kind: 'full' })
+    const { protocol } = program
+    const mayBlock = program.ticket !== undefined && !step.isTransaction
+    const context: Context = { keys, host, program, step, protocol, mayBlock, messages: [], run: runCommand }
+    keys.beginStep(step.tag)
+    work.beginStep()
+    try {
+      const reply = encodeReply(runStep(context), protocol)
+      const { writtenBytes, grownBytes, hasRemoved } = keys.stepCost
+      if (!conditions.hasFreeSpace && grownBytes > (hasRemoved ? DRAINING_GROWTH_BYTES_MAX : 0)) {
+        keys.undoStep()
+        return replies.length === 0 ? 'disk-full' : output({ kind: 'full' })
+      }
+      bytes += writtenBytes + checkedOutputBytes(reply, context, writtenBytes, conditions)
+      keys.keepStep()
+      replies.push(reply)
+      for (const message of context.messages) messages.push(message)
+    } catch (error) {
+      keys.undoStep()
+      if (error instanceof Interruption) return output(error.stop)
+      if (!(error instanceof LimitError)) throw error
+      replies.push(encodeReply(errorReply(error.message), protocol))
+    } finally {
+      work.endStep()
+    }
+  }
+  return output()
+}
+
+/** The bytes of a step's reply and messages. @throws {LimitError} if they, or its changes, are too large */
+function checkedOutputBytes(
+  reply: ByteString,
+  { keys, messages }: Context,
+  writtenBytes: number,
+  { isLogged }: Conditions
+): number {
+  const bytes = messages.reduce((sum, { channel, payload }) => sum + wordsBytes([channel, payload]), reply.length)
+  const bytesMax = STEP_OUTPUT_BYTES_MAX[isLogged ? 'write' : 'read']
+  if (bytes > bytesMax) throw replyTooLarge(bytesMax)
+  if (isLogged && bytes + writtenBytes > STEP_SIZE_BYTES_MAX && bytes + keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
+    throw new LimitError('the command, transaction or script changes more than 4 MiB', 'divide it')
+  return bytes
+}
+
+function runStep(context: Context): Reply {
+  const { commands, isTransaction, checks } = context.step
+  if (!checks.every((check) => holds(check, context.keys))) return NO_ARRAY
+  return isTransaction ? commands.map((words) => runCommand(words, context)) : runCommand(commands[0] as Words, context)
+}
+
+function holds(check: Check, keys: Keyspace): boolean {
+  const entry = keys.find(keyText(check.key))
+  if (check.kind !== 'revision') return check.kind === (entry === undefined ? 'absent' : 'present')
+  return (
+    entry?.revision === check.revision &&
+    (check.expiresAtMs === undefined || check.expiresAtMs === (entry.expiresAtMs ?? 'never'))
+  )
+}
+
+function runCommand(words: Words, context: Context): Reply {
+  const name = words[0] ?? ''
+  const command = PROGRAM_COMMANDS.get(name)
+  if (command === undefined) return errorReply(`ERR unknown command '${name.slice(0, 128)}'`)
+  if (!fitsArity(command.arity, words.length)) return errorReply(wrongArity(name))
+  context.keys.work.spend(COST.command + COST.item * words.length)
+  let reply: Reply
+  try {
+    reply = command.run(words.slice(1), context)
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error
+    reply = errorReply(error.message)
+  }
+  context.keys.endCommand()
+  return reply
+}
+
+/** @param wordCount with the command's name */
+export const fitsArity = (arity: number, wordCount: number): boolean =>
+  arity < 0 ? wordCount >= -arity : wordCount === arity

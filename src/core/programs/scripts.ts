@@ -1,0 +1,35 @@
+/** What programs need of an interpreter. `src/lua` implements it. */
+import type { ByteString, Words } from '../../../protocols/kv/index.js'
+import type { Protocol, Reply } from './reply.js'
+import type { Work } from './work.js'
+
+/** One run of a script. */
+export interface ScriptCall {
+  /** The SHA-1 of a script that the engine has. */
+  readonly sum: string
+  readonly keys: Words
+  readonly args: Words
+  /** The version of RESP that the client speaks. */
+  readonly protocol: Protocol
+  /** The engine adds the script's own time to it, in µs, and ends the script when nothing is left. */
+  readonly work: Work
+  /**
+   * Runs a command, whose name may be in any case. A command's error is a reply. Whatever this throws ends the script,
+   * which cannot catch it, and is thrown by `run`.
+   * @param protocol the version of RESP that the script has chosen
+   */
+  call(words: Words, protocol: Protocol): Reply
+}
+
+export interface ScriptEngine {
+  /** False until the interpreter is loaded. The first call begins to load it. */
+  isReady(): boolean
+  has(sum: string): boolean
+  /** Keeps a script under its SHA-1. It may push out others, but not those of the present program. */
+  add(sum: string, text: ByteString): void
+  /**
+   * @returns the script's reply, or the error that it has raised
+   * @throws {LimitError} if it exceeds its time or memory
+   */
+  run(call: ScriptCall): Reply
+}

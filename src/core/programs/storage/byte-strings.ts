@@ -1,0 +1,43 @@
+import type { ByteString } from '../../../../protocols/kv/index.js'
+
+export const bytesOf = (text: ByteString): Buffer => Buffer.from(text, 'latin1')
+
+/** A whole number in so many bytes, big-endian, so that the bytes sort as the numbers do. */
+export function fixed(number: number, width: number): ByteString {
+  let text = ''
+  for (let rest = number; text.length < width; rest = Math.floor(rest / 256))
+    text = String.fromCharCode(rest % 256) + text
+  return text
+}
+
+export function fixedAt(text: ByteString, start: number, width: number): number {
+  let number = 0
+  for (let at = start; at < start + width; at++) number = number * 256 + text.charCodeAt(at)
+  return number
+}
+
+/** In place of a length: the length follows in three bytes. */
+const LONG = 255
+
+/** A string with its length before it, so that several can follow each other. */
+export const sized = (text: ByteString): ByteString =>
+  (text.length < LONG ? String.fromCharCode(text.length) : String.fromCharCode(LONG) + fixed(text.length, 3)) + text
+
+/**
+ * The first `count` strings of a text that begins with `sized` ones, and then all that follows them, if `count` is
+ * given.
+ */
+export function unsized(text: ByteString, count = Infinity): ByteString[] {
+  const parts: ByteString[] = []
+  let at = 0
+  while (parts.length < count && at < text.length) {
+    let length = text.charCodeAt(at++)
+    if (length === LONG) {
+      length = fixedAt(text, at, 3)
+      at += 3
+    }
+    parts.push(text.slice(at, (at += length)))
+  }
+  if (count !== Infinity) parts.push(text.slice(at))
+  return parts
+}

@@ -1,0 +1,67 @@
+import { HAS_TREE_RECORDS } from '../../../../protocols/kv/index.js'
+import type { ByteString, CollectionType } from '../../../../protocols/kv/index.js'
+import { encodeRoot } from './root.js'
+import type { Root } from './root.js'
+import { Tree } from './tree.js'
+import type { TreeOwner } from './tree.js'
+import { TreeNode } from './tree-node.js'
+import type { TreeRecords } from './tree-records.js'
+
+const EMPTY = new TreeNode('', 0)
+const TREE_COUNTS: Readonly<Record<CollectionType, number>> = { hash: 1, list: 1, set: 1, zset: 2, stream: 2 }
+
+export const emptyRoot = (type: CollectionType): Root => ({
+  nodes: new Array<TreeNode>(TREE_COUNTS[type]).fill(EMPTY),
+  flags: 0
+})
+
+/** The trees of one key. Changes reach the key at the end of the command (`Keyspace.endCommand`). */
+export class Collection implements TreeOwner {
+  readonly key: ByteString
+  readonly type: CollectionType
+  /** The first has an item for each element. */
+  readonly trees: readonly Tree[]
+  /** See `Root.flags`. They are stored with the next change of a tree. */
+  flags: number
+  readonly #onChange: (collection: Collection, hasShrunk: boolean) => void
+
+  constructor(
+    key: ByteString,
+    type: CollectionType,
+    { nodes, flags }: Root,
+    records: TreeRecords,
+    onChange: (collection: Collection, hasShrunk: boolean) => void
+  ) {
+    this.key = key
+    this.type = type
+    this.flags = flags
+    this.trees = nodes.map((node) => new Tree(node, records, this))
+    this.#onChange = onChange
+  }
+
+  get elements(): Tree {
+    return this.trees[0] as Tree
+  }
+
+  get text(): ByteString {
+    return encodeRoot({ nodes: this.trees.map(({ root }) => root), flags: this.flags })
+  }
+
+  changed(hasShrunk: boolean): void {
+    this.#onChange(this, hasShrunk)
+  }
+
+  spread(): void {
+    this.flags |= HAS_TREE_RECORDS
+  }
+
+  /** Fills this collection, which is empty, with the elements of another one of its type. */
+  copyFrom(other: Collection): void {
+    this.flags = other.flags
+    for (const [at, tree] of other.trees.entries()) {
+      const items = []
+      for (let rank = 0; rank < tree.size; rank++) items.push({ key: tree.keyAt(rank), value: tree.valueAt(rank) })
+      this.trees[at]?.splice(0, 0, items)
+    }
+  }
+}

@@ -1,0 +1,315 @@
+import {
+  changesBytes,
+  HAS_TREE_RECORDS,
+  KEY_SIZE_BYTES_MAX,
+  PROGRAM_PART_OVERHEAD_BYTES,
+  STRING_TAG,
+  TIME_MS_MAX,
+  typeOfTag,
+  VALUE_SIZE_BYTES_MAX,
+  VALUE_TYPES
+} from '../../../../protocols/kv/index.js'
+import type {
+  ByteString,
+  CollectionType,
+  Effects,
+  Expiry,
+  KeyEffect,
+  TreeEffect,
+  ValueType
+} from '../../../../protocols/kv/index.js'
+import { CommandError, Interruption, WRONG_TYPE } from '../errors.js'
+import { COST } from '../work.js'
+import type { Work } from '../work.js'
+import { bytesOf } from './byte-strings.js'
+import { Collection, emptyRoot } from './collection.js'
+import { Content } from './content.js'
+import { decodeRoot } from './root.js'
+import type { Moment, Source } from './source.js'
+import { TreeRecords } from './tree-records.js'
+import type { TreeTotals } from './tree-records.js'
+import { Versions } from './versions.js'
+
+/** A key that exists. It never changes. */
+export interface Entry {
+  readonly type: ValueType
+  readonly revision: number
+  /** In logged time, which may be ahead of the clocks (`Moment.aheadMs`). */
+  readonly expiresAtMs: number | undefined
+  /** A string's value, or a collection's root. */
+  readonly content: Content
+}
+
+/** What a step has done. */
+export interface StepCost {
+  /** The bytes of the records that it has written, whole. */
+  readonly writtenBytes: number
+  /** By how many bytes the stored data will have grown once the garbage is removed, at most. */
+  readonly grownBytes: number
+  /** Whether it has deleted a key, or an element of anything but a stream. */
+  readonly hasRemoved: boolean
+}
+
+/** `revision` is the partition's newest after the program. */
+export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCount'> & { readonly revision: number }
+
+/**
+ * One database in one bucket, as programs see and change it. Nothing reaches the stored state: `takeChanges` says what
+ * has to be logged, and later programs see that as done. Methods that take a key throw a `CommandError` if it is too
+ * long or empty, and an `Interruption` if it does not lie with the step's other keys.
+ */
+export class Keyspace {
+  readonly work: Work
+  readonly moment: Moment
+  readonly #source: Source
+  readonly #keys: Versions<Entry>
+  readonly #trees: TreeRecords
+  readonly #open = new Map<ByteString, Collection>()
+  /** The collections that the present command has changed. */
+  readonly #changed = new Set<Collection>()
+  /** The contents of keys whose bytes no replica has. */
+  readonly #lost = new Set<Content>()
+  #tag: ByteString | undefined
+  #hasRemoved = false
+  #totalsBeforeStep: TreeTotals
+  #totalsBeforeProgram: TreeTotals
+
+  constructor(source: Source, moment: Moment, work: Work) {
+    this.work = work
+    this.moment = moment
+    this.#source = source
+    this.#trees = new TreeRecords(source, work)
+    this.#totalsBeforeStep = this.#totalsBeforeProgram = this.#trees.totals
+    this.#keys = new Versions((key) => {
+      work.spend(COST.read)
+      const stored = source.key(key)
+      if (stored === undefined) return undefined
+      const { typeTag, revision, expiresAtMs, sizeBytes, read, isLost } = stored
+      const content = new Content(sizeBytes, undefined, read)
+      if (isLost) this.#lost.add(content)
+      return { type: typeOfTag(typeTag), revision, expiresAtMs, content }
+    })
+  }
+
+  /** Undefined if the key is absent or has expired. */
+  find(key: ByteString): Entry | undefined {
+    if (key.length === 0 || key.length > KEY_SIZE_BYTES_MAX)
+      throw new CommandError(`ERR a key must have 1 to ${KEY_SIZE_BYTES_MAX} bytes; this one has ${key.length}`)
+    if (this.#source.database === 0 && (this.#tag === undefined || !this.#source.hasTag(key, this.#tag)))
+      throw new Interruption({ kind: 'key', words: [key] })
+    return this.peek(key)
+  }
+
+  /** `find`, for a key that is known to lie here, and outside a step too. */
+  peek(key: ByteString): Entry | undefined {
+    const entry = this.#keys.get(key)
+    return entry?.expiresAtMs !== undefined && this.moment.hasPassed(entry.expiresAtMs) ? undefined : entry
+  }
+
+  /** The number of elements of a collection that `peek` has returned. */
+  sizeOf({ content }: Entry): number {
+    return decodeRoot(content.text(this.work)).nodes[0]?.size ?? 0
+  }
+
+  /** When a key expires that gets this expiry now, in logged time. */
+  endOf({ kind, ms }: Expiry): number {
+    return Math.min(TIME_MS_MAX, ms + (kind === 'after' ? this.moment.timeMs() : this.moment.aheadMs))
+  }
+
+  /** A string's value. @throws {CommandError} for another type */
+  getString(key: ByteString): ByteString | undefined {
+    return this.#typed(key, 'string')?.content.text(this.work)
+  }
+
+  /** Replaces a key of any type. If `expiresAtMs` has passed, that deletes it. @throws {CommandError} if too long */
+  setString(key: ByteString, value: ByteString, expiresAtMs: number | undefined): void {
+    if (value.length > VALUE_SIZE_BYTES_MAX)
+      throw new CommandError(`ERR string exceeds maximum allowed size (${VALUE_SIZE_BYTES_MAX} bytes)`)
+    if (this.#isPast(expiresAtMs)) return void this.delete(key)
+    this.find(key)
+    this.#replace(key, { type: 'string', revision: this.#trees.revision, expiresAtMs, content: Content.of(value) })
+  }
+
+  /** @returns whether the key existed */
+  delete(key: ByteString): boolean {
+    if (this.find(key) === undefined) return false
+    this.#hasRemoved = true
+    this.#replace(key, undefined)
+    return true
+  }
+
+  /** Changes nothing but the expiry of a key that exists. If `expiresAtMs` has passed, that deletes it. */
+  setExpiry(key: ByteString, expiresAtMs: number | undefined): void {
+    this.endCommand()
+    if (this.#isPast(expiresAtMs)) return void this.delete(key)
+    const entry = this.find(key) as Entry
+    if (entry.expiresAtMs === expiresAtMs) return
+    entry.content.text(this.work) // replicas write the value again, so it must be readable
+    this.#keys.set(key, { ...entry, expiresAtMs })
+  }
+
+  /** Moves a key that exists, with its expiry, over another one. It costs the same for a collection of any size. */
+  rename(from: ByteString, to: ByteString): void {
+    this.endCommand()
+    const entry = this.find(from) as Entry
+    this.find(to)
+    const content = Content.of(entry.content.text(this.work))
+    this.#replace(to, { ...entry, content, revision: this.#trees.revision })
+    this.#open.delete(from)
+    this.#keys.set(from, undefined)
+  }
+
+  /** Undefined if the key is absent. @throws {CommandError} for another type */
+  open(key: ByteString, type: CollectionType): Collection | undefined {
+    return this.#typed(key, type) === undefined ? undefined : this.openOrCreate(key, type)
+  }
+
+  /**
+   * If the key is absent, an empty collection, which creates the key only if it is changed.
+   * @throws {CommandError} for another type
+   */
+  openOrCreate(key: ByteString, type: CollectionType): Collection {
+    const entry = this.#typed(key, type)
+    let collection = this.#open.get(key)
+    if (collection?.type === type) return collection
+    const root = entry === undefined ? emptyRoot(type) : decodeRoot(entry.content.text(this.work))
+    collection = new Collection(key, type, root, this.#trees, this.#onChange)
+    this.#open.set(key, collection)
+    return collection
+  }
+
+  readonly #onChange = (collection: Collection, hasShrunk: boolean): void => {
+    this.#changed.add(collection)
+    if (hasShrunk && collection.type !== 'stream') this.#hasRemoved = true
+  }
+
+  #typed(key: ByteString, type: ValueType): Entry | undefined {
+    const entry = this.find(key)
+    if (entry !== undefined && entry.type !== type) throw new CommandError(WRONG_TYPE)
+    return entry
+  }
+
+  #isPast(expiresAtMs: number | undefined): boolean {
+    return expiresAtMs !== undefined && expiresAtMs <= this.moment.timeMs()
+  }
+
+  /** Gives a key another value, and removes the trees of its old one, even if that had expired. */
+  #replace(key: ByteString, after: Entry | undefined): void {
+    this.endCommand()
+    this.#open.delete(key)
+    this.#dropTrees(this.#keys.get(key))
+    this.work.spend(COST.write + COST.byte * (after?.content.length ?? 0))
+    this.#keys.set(key, after)
+  }
+
+  #dropTrees(entry: Entry | undefined): void {
+    if (entry === undefined || entry.type === 'string' || this.#lost.has(entry.content)) return
+    const { nodes, flags } = decodeRoot(entry.content.text(this.work))
+    if ((flags & HAS_TREE_RECORDS) !== 0) for (const node of nodes) this.#trees.release(node)
+  }
+
+  /** Writes the changed collections to their keys. One without elements is deleted, unless it is a stream. */
+  endCommand(): void {
+    if (this.#changed.size === 0) return
+    for (const collection of this.#changed) {
+      const { key, type } = collection
+      const live = this.peek(key)
+      if (live === undefined) this.#dropTrees(this.#keys.get(key))
+      const isEmpty = collection.elements.size === 0 && type !== 'stream'
+      if (isEmpty) this.#open.delete(key)
+      const { revision } = this.#trees
+      this.#keys.set(
+        key,
+        isEmpty ? undefined : { type, revision, expiresAtMs: live?.expiresAtMs, content: Content.of(collection.text) }
+      )
+    }
+    this.#changed.clear()
+  }
+
+  /** See `TreeRecords.collect`. */
+  collectGarbage(count: number): void {
+    this.#trees.collect(count)
+  }
+
+  /** @param revision the partition's newest */
+  beginProgram(revision: number): void {
+    this.#trees.revision = revision + 1
+    this.#totalsBeforeProgram = { ...this.#trees.totals, idCount: 0 }
+    this.#trees.totals = { ...this.#totalsBeforeProgram }
+  }
+
+  /** @param tag see `ProgramStep.tag` */
+  beginStep(tag: ByteString | undefined): void {
+    this.#tag = tag
+    this.#hasRemoved = false
+    this.#totalsBeforeStep = { ...this.#trees.totals }
+  }
+
+  get stepCost(): StepCost {
+    const [before, now] = [this.#totalsBeforeStep, this.#trees.totals]
+    let grownBytes = now.treeBytes - now.pushedBytes - (before.treeBytes - before.pushedBytes)
+    let writtenBytes = 0
+    for (const [key, old] of this.#keys.beforeStep) {
+      const entry = this.#keys.get(key)
+      writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + key.length + (entry?.content.length ?? 0)
+      grownBytes += (entry ? key.length + entry.content.length : 0) - (old ? key.length + old.content.length : 0)
+    }
+    const { versions } = this.#trees
+    for (const id of versions.beforeStep.keys())
+      writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + (versions.get(id)?.length ?? 0)
+    return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved }
+  }
+
+  /** The bytes that would be logged for the step alone. They are at most `StepCost.writtenBytes`. */
+  get loggedStepBytes(): number {
+    return changesBytes({
+      keys: this.#keys.stepChanges(keyEffect),
+      trees: this.#trees.versions.stepChanges(treeEffect)
+    })
+  }
+
+  keepStep(): void {
+    this.#keys.keepStep()
+    this.#trees.versions.keepStep()
+  }
+
+  undoStep(): void {
+    this.#keys.undoStep()
+    this.#trees.versions.undoStep()
+    this.#forget(this.#totalsBeforeStep)
+  }
+
+  undoProgram(): void {
+    this.#keys.undoProgram()
+    this.#trees.versions.undoProgram()
+    this.#forget(this.#totalsBeforeProgram)
+  }
+
+  #forget(totals: TreeTotals): void {
+    this.#trees.totals = { ...totals }
+    this.#open.clear()
+    this.#changed.clear()
+  }
+
+  /** Ends the program. */
+  takeChanges(): Changes {
+    const keys = this.#keys.takeChanges(keyEffect)
+    const trees = this.#trees.versions.takeChanges(treeEffect)
+    const { treeBytes, garbageCount, idCount } = this.#trees.totals
+    const isRevised = idCount > 0 || keys.some(({ keepsRevision }) => !keepsRevision)
+    return { keys, trees, treeBytes, garbageCount, revision: this.#trees.revision - Number(!isRevised) }
+  }
+}
+
+const keyEffect = (key: ByteString, before: Entry | undefined, after: Entry | undefined): KeyEffect => ({
+  key: bytesOf(key),
+  patch: after?.content.patchFrom(before?.content),
+  typeTag: after === undefined ? STRING_TAG : VALUE_TYPES.indexOf(after.type),
+  expiresAtMs: after?.expiresAtMs,
+  keepsRevision: after !== undefined && after.revision === before?.revision
+})
+
+const treeEffect = (id: ByteString, before: Content | undefined, after: Content | undefined): TreeEffect => ({
+  id: bytesOf(id),
+  patch: after?.patchFrom(before)
+})

@@ -1,0 +1,39 @@
+/**
+ * The value of a collection's key: the root nodes of its trees. What describes them comes last, so that most changes
+ * are one short patch. Records of garbage have the same form.
+ *
+ *     nodes ‖ length(2) of each node but the last ‖ height(1) of each ‖ number of nodes(1) ‖ flags(1)
+ */
+import { DecodeError } from '../../../base/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { fixed, fixedAt } from './byte-strings.js'
+import { TreeNode } from './tree-node.js'
+
+export interface Root {
+  readonly nodes: readonly TreeNode[]
+  /** `HAS_TREE_RECORDS`, and what the type keeps in the other bits. */
+  readonly flags: number
+}
+
+export function encodeRoot({ nodes, flags }: Root): ByteString {
+  let text = ''
+  for (const node of nodes) text += node.text
+  for (const node of nodes.slice(0, -1)) text += fixed(node.text.length, 2)
+  for (const node of nodes) text += String.fromCharCode(node.height)
+  return text + String.fromCharCode(nodes.length, flags)
+}
+
+/** @throws {DecodeError} */
+export function decodeRoot(text: ByteString): Root {
+  const count = text.charCodeAt(text.length - 2)
+  const heightsAt = text.length - 2 - count
+  const lengthsAt = heightsAt - 2 * (count - 1)
+  if (!(count > 0 && lengthsAt >= 0)) throw new DecodeError('the root of a collection is malformed')
+  const nodes: TreeNode[] = []
+  for (let at = 0, start = 0; at < count; at++) {
+    const end = at === count - 1 ? lengthsAt : start + fixedAt(text, lengthsAt + 2 * at, 2)
+    nodes.push(new TreeNode(text.slice(start, end), text.charCodeAt(heightsAt + at)))
+    start = end
+  }
+  return { nodes, flags: text.charCodeAt(text.length - 1) }
+}

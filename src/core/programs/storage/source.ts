@@ -1,0 +1,38 @@
+import type { ByteString } from '../../../../protocols/kv/index.js'
+
+/** A stored record. A large one is left on the disk until `read` is called. */
+export interface SourceRecord {
+  readonly revision: number
+  readonly expiresAtMs: number | undefined
+  readonly typeTag: number | undefined
+  readonly sizeBytes: number
+  /** Only known of small records: no replica has its bytes, so `read` would throw. */
+  readonly isLost: boolean
+  readonly read: () => Uint8Array
+}
+
+/**
+ * The applied state of one database in one bucket, which does not change while programs run. Whatever its functions
+ * throw ends the program, which then has changed nothing. `ProgramSource` of src/node implements it.
+ */
+export interface Source {
+  readonly database: number
+  /** See `TreeCounts`. */
+  readonly treeBytes: number
+  readonly garbageCount: number
+  /** Also a key that has expired. */
+  key(key: ByteString): SourceRecord | undefined
+  treeRecord(id: ByteString): SourceRecord | undefined
+  /** Whether a key of database 0 lies in this bucket, and has this tag or is this tag. */
+  hasTag(key: ByteString, tag: ByteString): boolean
+}
+
+/** The time at which programs run, in ms since 1970. A master that does not know it throws. */
+export interface Moment {
+  /** Whether a key with this expiry is gone. */
+  hasPassed(expiresAtMs: number): boolean
+  /** What times to live count from. */
+  timeMs(): number
+  /** See `CommandEntry.aheadMs`. */
+  readonly aheadMs: number
+}

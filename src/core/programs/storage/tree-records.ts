@@ -1,0 +1,161 @@
+import { DecodeError, keyText } from '../../../base/index.js'
+import { garbageId, treeRecordBytes } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { COST } from '../work.js'
+import type { Work } from '../work.js'
+import { fixed } from './byte-strings.js'
+import { Content } from './content.js'
+import { decodeRoot, encodeRoot } from './root.js'
+import type { Source } from './source.js'
+import { TreeNode } from './tree-node.js'
+import { Versions } from './versions.js'
+
+/** Up to this many leaves that are in memory are removed at once. A queue empties one leaf after the other. */
+const FEW_COUNT = 8
+/** Removing this many large elements takes as long as reading a node. */
+const REFERENCES_PER_READ = 4
+
+const bytesOf = (content: Content | undefined): number => (content === undefined ? 0 : treeRecordBytes(content.length))
+
+/** What has to be undone besides the records. */
+export interface TreeTotals {
+  /** See `TreeCounts`. */
+  treeBytes: number
+  garbageCount: number
+  /** The bytes among `treeBytes` that the programs so far have put onto the stack of garbage. */
+  pushedBytes: number
+  /** How many ids the present program has used. */
+  idCount: number
+}
+
+/**
+ * The records of one database's trees in one bucket: nodes, large elements, and the stack of garbage. Each record of
+ * that stack has the top nodes of trees that no key leads to any more.
+ */
+export class TreeRecords {
+  readonly versions: Versions<Content>
+  readonly work: Work
+  totals: TreeTotals
+  /** The present program's, if it changes anything. No other program has it, so new ids begin with it. */
+  revision = 0
+  readonly #source: Source
+  readonly #nodes = new Map<ByteString, { readonly content: Content; readonly node: TreeNode }>()
+  /** How many more nodes `release` may read. */
+  #readCount = 0
+
+  constructor(source: Source, work: Work) {
+    this.#source = source
+    this.work = work
+    this.totals = { treeBytes: source.treeBytes, garbageCount: source.garbageCount, pushedBytes: 0, idCount: 0 }
+    this.versions = new Versions((id) => {
+      work.spend(COST.read)
+      const stored = source.treeRecord(id)
+      return stored && new Content(stored.sizeBytes, undefined, stored.read)
+    })
+  }
+
+  newId(): ByteString {
+    const id = fixed(this.revision, 7) + fixed(this.totals.idCount++, 3)
+    this.versions.assume(id, undefined)
+    return id
+  }
+
+  /** @throws {DecodeError} if there is no such record */
+  content(id: ByteString): Content {
+    const content = this.versions.get(id)
+    if (content === undefined)
+      throw new DecodeError('a record of a collection is missing: the replica state is damaged')
+    return content
+  }
+
+  node(id: ByteString, height: number): TreeNode {
+    const content = this.content(id)
+    const known = this.#nodes.get(id)
+    if (known?.content === content) return known.node
+    const node = new TreeNode(content.text(this.work), height)
+    this.#nodes.set(id, { content, node })
+    return node
+  }
+
+  putNode(id: ByteString, node: TreeNode): void {
+    this.#nodes.set(id, { content: this.put(id, node.text), node })
+  }
+
+  put(id: ByteString, text: ByteString): Content {
+    const content = Content.of(text)
+    this.#replace(id, content)
+    return content
+  }
+
+  remove(id: ByteString): void {
+    this.#replace(id, undefined)
+  }
+
+  #replace(id: ByteString, after: Content | undefined): void {
+    const before = this.versions.get(id)
+    this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
+    this.totals.treeBytes += bytesOf(after) - bytesOf(before)
+    this.versions.set(id, after)
+  }
+
+  /**
+   * Removes all that lies below the items of a node from `from` (included) to `to` (excluded). What would have to be
+   * read for that goes onto the stack of garbage instead, so that deleting costs the same at any size.
+   */
+  release(node: TreeNode, from = 0, to = node.length): void {
+    let rest = ''
+    for (let at = from; at < to; at++) {
+      if (node.height === 0) {
+        if (!node.isReferenceAt(at)) continue
+        const id = node.idAt(at)
+        this.versions.assume(id, this.#unread(id, node.referencedBytesAt(at)))
+        this.remove(id)
+      } else if (this.#readCount > 0) this.#releaseChild(node.idAt(at), node.height - 1)
+      else if (node.height === 1 && to - from <= FEW_COUNT && this.#nodes.has(node.idAt(at)))
+        this.#releaseChild(node.idAt(at), 0)
+      else rest += node.items(at, at + 1)
+    }
+    if (rest === '') return
+    const id = keyText(garbageId(this.totals.garbageCount++))
+    this.versions.assume(id, undefined)
+    const garbage = this.put(id, encodeRoot({ nodes: [new TreeNode(rest, node.height)], flags: 0 }))
+    this.totals.pushedBytes += bytesOf(garbage)
+  }
+
+  /** Stands for a stored record, in case its removal is undone. */
+  #unread(id: ByteString, length: number): Content {
+    return new Content(length, undefined, () => {
+      const stored = this.#source.treeRecord(id)
+      if (stored === undefined) throw new DecodeError('a large element is missing: the replica state is damaged')
+      return stored.read()
+    })
+  }
+
+  #releaseChild(id: ByteString, height: number): void {
+    const child = this.#isLost(id) ? undefined : this.node(id, height)
+    this.#readCount -= child?.height === 0 ? 1 + child.referenceCount / REFERENCES_PER_READ : 1
+    this.remove(id)
+    if (child !== undefined) this.release(child)
+  }
+
+  /** What lies below a record of which no replica has a good copy cannot be found, and stays on the disks. */
+  #isLost(id: ByteString): boolean {
+    return !this.versions.has(id) && this.#source.treeRecord(id)?.isLost === true
+  }
+
+  /** Removes garbage, from the top of the stack, until about this many records were read. */
+  collect(count: number): void {
+    this.#readCount = count
+    try {
+      while (this.#readCount > 0 && this.totals.garbageCount > 0) {
+        const id = keyText(garbageId(--this.totals.garbageCount))
+        const nodes = this.#isLost(id) ? [] : decodeRoot(this.content(id).text(this.work)).nodes
+        this.remove(id)
+        for (const node of nodes) this.release(node)
+        for (const node of nodes) this.#readCount -= (1 + node.referenceCount) / REFERENCES_PER_READ
+      }
+    } finally {
+      this.#readCount = 0
+    }
+  }
+}

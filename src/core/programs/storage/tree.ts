@@ -1,0 +1,235 @@
+import { TREE_RECORD_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { LimitError } from '../errors.js'
+import { COST } from '../work.js'
+import { branchItem, leafItem, referenceItem, TreeNode } from './tree-node.js'
+import type { TreeRecords } from './tree-records.js'
+
+/** Longer nodes are divided. A key's value has up to two, and must stay below the 4 KiB that replicas cache. */
+const NODE_BYTES_MAX = 1792
+/** A node that shrinks below this is joined with a neighbour. */
+const NODE_BYTES_MIN = NODE_BYTES_MAX / 4
+/** Where a tree grows at one of its ends, the nodes that it leaves behind have this size. */
+const FILLED_BYTES = NODE_BYTES_MAX - 256
+/** A longer value gets a record of its own. */
+const INLINE_BYTES_MAX = 512
+
+/** One element. Its key has at most 128 bytes. */
+export interface Item {
+  readonly key: ByteString
+  readonly value: ByteString
+}
+
+/** Is told of a tree's changes. `Collection` implements it. */
+export interface TreeOwner {
+  changed(hasShrunk: boolean): void
+  /** The tree has got a record of its own. */
+  spread(): void
+}
+
+/** What one call of `splice` does. */
+interface Edit {
+  readonly isShrinking: boolean
+  /** Where it inserts, if that is an end of the tree. */
+  readonly end: 'first' | 'last' | undefined
+}
+
+/**
+ * A counted B+tree: a sequence of items, each of which is found by its rank (from 0) in O(log n) reads of single
+ * records. If the caller keeps the keys in order, they can be searched too. Going from rank to rank reads each leaf
+ * once.
+ */
+export class Tree {
+  root: TreeNode
+  readonly #records: TreeRecords
+  readonly #owner: TreeOwner
+  /** The leaf that was used last, and the rank of its first item. */
+  #leaf: TreeNode | undefined
+  #leafRank = 0
+
+  constructor(root: TreeNode, records: TreeRecords, owner: TreeOwner) {
+    this.root = root
+    this.#records = records
+    this.#owner = owner
+  }
+
+  get size(): number {
+    return this.root.size
+  }
+
+  /** @param rank below `size`, here and in `valueAt` */
+  keyAt(rank: number): ByteString {
+    return this.#leafOf(rank).keyAt(rank - this.#leafRank)
+  }
+
+  valueAt(rank: number): ByteString {
+    const leaf = this.#leafOf(rank)
+    const at = rank - this.#leafRank
+    return leaf.isReferenceAt(at) ? this.#records.content(leaf.idAt(at)).text(this.#records.work) : leaf.valueAt(at)
+  }
+
+  /** The number of items whose key is below this one. */
+  rankOf(key: ByteString): number {
+    let node = this.root
+    let rank = 0
+    while (node.height > 0) {
+      const at = Math.max(0, node.countBelow(key) - 1)
+      for (let before = 0; before < at; before++) rank += node.countAt(before)
+      node = this.#child(node, at)
+    }
+    this.#leaf = node
+    this.#leafRank = rank
+    return rank + node.countBelow(key)
+  }
+
+  #leafOf(rank: number): TreeNode {
+    this.#records.work.spend(COST.item)
+    const known = this.#leaf
+    if (known !== undefined && rank >= this.#leafRank && rank < this.#leafRank + known.length) return known
+    let node = this.root
+    let rest = rank
+    while (node.height > 0) {
+      let at = 0
+      while (at < node.length - 1 && rest >= node.countAt(at)) rest -= node.countAt(at++)
+      node = this.#child(node, at)
+    }
+    this.#leafRank = rank - rest
+    return (this.#leaf = node)
+  }
+
+  #child(node: TreeNode, at: number): TreeNode {
+    this.#records.work.spend(1)
+    return this.#records.node(node.idAt(at), node.height - 1)
+  }
+
+  /**
+   * Removes `count` items from `rank` on, which must exist, and puts others in their place. The cost does not depend on
+   * `count`.
+   * @throws {LimitError} if a value is too large
+   */
+  splice(rank: number, count: number, items: readonly Item[] = []): void {
+    if (count === 0 && items.length === 0) return
+    const edit: Edit = {
+      isShrinking: count > items.length,
+      end: count > 0 ? undefined : rank === this.size ? 'last' : rank === 0 ? 'first' : undefined
+    }
+    this.#owner.changed(edit.isShrinking)
+    this.#leaf = undefined
+    let inserted = ''
+    for (const item of items) inserted += this.#encode(item)
+    this.#records.work.spend(COST.write + 4 * COST.item * items.length)
+    let root = new TreeNode(this.#spliced(this.root, rank, count, inserted, edit), this.root.height)
+    while (root.text.length > NODE_BYTES_MAX)
+      root = new TreeNode(
+        this.#place(root, [], root.text.length > 2 * NODE_BYTES_MAX ? edit.end : undefined),
+        root.height + 1
+      )
+    while (root.height > 0 && root.length === 1) {
+      const [id, child] = [root.idAt(0), this.#child(root, 0)]
+      if (child.text.length > NODE_BYTES_MAX) break
+      this.#records.remove(id)
+      root = child
+    }
+    this.root = root.text === '' ? new TreeNode('', 0) : root
+  }
+
+  /**
+   * Inserts many items, with one change for all that go to the same place.
+   * @param items in their order, each with the rank that `rankOf` would give it now
+   */
+  insertAll(items: ReadonlyArray<Item & { readonly rank: number }>): void {
+    for (let end = items.length, start = end - 1; end > 0; end = start--) {
+      const { rank } = items[start] as (typeof items)[number]
+      while (items[start - 1]?.rank === rank) start--
+      this.splice(rank, 0, items.slice(start, end))
+    }
+  }
+
+  #encode({ key, value }: Item): ByteString {
+    if (value.length <= INLINE_BYTES_MAX) return leafItem(key, value)
+    if (value.length > TREE_RECORD_SIZE_BYTES_MAX)
+      throw new LimitError(
+        `an element of ${value.length} bytes is too large: with its fields it may have about 1 MiB`,
+        'divide it'
+      )
+    const id = this.#newId()
+    this.#records.put(id, value)
+    return referenceItem(key, id, value.length)
+  }
+
+  #newId(): ByteString {
+    this.#owner.spread()
+    return this.#records.newId()
+  }
+
+  /** @returns the items that the node has afterwards. They may be none, or too many for one node */
+  #spliced(node: TreeNode, rank: number, count: number, inserted: ByteString, edit: Edit): ByteString {
+    const records = this.#records
+    if (node.height === 0) {
+      records.release(node, rank, rank + count)
+      return node.spliced(rank, rank + count, inserted)
+    }
+    let from = 0
+    while (from < node.length - 1 && rank >= node.countAt(from)) rank -= node.countAt(from++)
+    // The children from `from` to `to` are replaced by new ones with this text, which take over these ids.
+    let to = from
+    let text = ''
+    const ids: ByteString[] = []
+    const take = (at: number): TreeNode => {
+      ids.push(node.idAt(at))
+      return this.#child(node, at)
+    }
+    const takeNext = (): void => {
+      const taken = Math.min(count, node.countAt(to) - rank)
+      text += this.#spliced(take(to++), rank, taken, inserted, edit)
+      count -= taken
+      rank = 0
+      inserted = ''
+    }
+    takeNext()
+    const wholeFrom = to
+    while (count > 0 && count >= node.countAt(to)) count -= node.countAt(to++)
+    records.release(node, wholeFrom, to)
+    if (count > 0) takeNext()
+    if (edit.isShrinking && text !== '' && text.length < NODE_BYTES_MIN) {
+      if (to < node.length) text += take(to++).text
+      else if (from > 0) text = take(--from).text + text
+    }
+    return node.spliced(from, to, this.#place(new TreeNode(text, node.height - 1), ids, edit.end))
+  }
+
+  /**
+   * Stores items in as many nodes as they need, under these ids or new ones, and removes the ids that are left over.
+   * @returns the parent's items for these nodes
+   */
+  #place(whole: TreeNode, ids: ByteString[], end: Edit['end']): ByteString {
+    const parts = whole.text === '' ? [] : divided(whole, end)
+    // Where a tree grows at its beginning, the stored items are in the last part.
+    const ownIds = end === 'first' ? parts.length - ids.length : 0
+    let items = ''
+    for (const [at, part] of parts.entries()) {
+      const id = (at < ownIds ? undefined : ids.shift()) ?? this.#newId()
+      this.#records.putNode(id, part)
+      items += branchItem(id, part)
+    }
+    for (const id of ids) this.#records.remove(id)
+    return items
+  }
+}
+
+/** Divides a node that is too long: evenly, unless the tree grows at an end. A part may exceed its size by one item. */
+function divided(whole: TreeNode, end: Edit['end']): TreeNode[] {
+  const { text, height } = whole
+  if (text.length <= NODE_BYTES_MAX) return [whole]
+  const partBytes = end === undefined ? text.length / Math.ceil(text.length / NODE_BYTES_MAX) : FILLED_BYTES
+  const parts: TreeNode[] = []
+  let start = 0
+  let limit = end === 'first' ? text.length % partBytes || partBytes : partBytes
+  for (const offset of whole.offsets) {
+    if (offset < limit && offset < text.length) continue
+    parts.push(new TreeNode(text.slice(start, offset), height))
+    start = offset
+    limit = offset + partBytes
+  }
+  return parts
+}

@@ -1,0 +1,80 @@
+/** Records by name, as the programs so far have left them. The present step or program can be undone. */
+export class Versions<Value extends object> {
+  /**
+   * What the records that the present step has changed were before it, and the same for the program's earlier steps.
+   */
+  readonly beforeStep = new Map<string, Value | undefined>()
+  readonly #beforeProgram = new Map<string, Value | undefined>()
+  /** Null for a record that is known to be absent. */
+  readonly #now = new Map<string, Value | null>()
+  readonly #load: (name: string) => Value | undefined
+
+  constructor(load: (name: string) => Value | undefined) {
+    this.#load = load
+  }
+
+  /** Whether `get` would read nothing. */
+  has(name: string): boolean {
+    return this.#now.has(name)
+  }
+
+  get(name: string): Value | undefined {
+    let value = this.#now.get(name)
+    if (value === undefined) this.#now.set(name, (value = this.#load(name) ?? null))
+    return value ?? undefined
+  }
+
+  /** Tells what a record is, unless that is known, so that it is not read. */
+  assume(name: string, value: Value | undefined): void {
+    if (!this.#now.has(name)) this.#now.set(name, value ?? null)
+  }
+
+  set(name: string, value: Value | undefined): void {
+    if (!this.beforeStep.has(name)) this.beforeStep.set(name, this.get(name))
+    this.#now.set(name, value ?? null)
+  }
+
+  keepStep(): void {
+    if (this.beforeStep.size === 0) return
+    for (const [name, value] of this.beforeStep)
+      if (!this.#beforeProgram.has(name)) this.#beforeProgram.set(name, value)
+    this.beforeStep.clear()
+  }
+
+  undoStep(): void {
+    this.#restore(this.beforeStep)
+  }
+
+  undoProgram(): void {
+    this.#restore(this.beforeStep)
+    this.#restore(this.#beforeProgram)
+  }
+
+  /** Ends the program. Its last step has been kept or undone. */
+  takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
+    const changes = this.#changes(this.#beforeProgram, change)
+    if (this.#beforeProgram.size > 0) this.#beforeProgram.clear()
+    return changes
+  }
+
+  stepChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
+    return this.#changes(this.beforeStep, change)
+  }
+
+  #changes<Change>(
+    all: ReadonlyMap<string, Value | undefined>,
+    change: (name: string, before: Value | undefined, after: Value | undefined) => Change
+  ): Change[] {
+    const changes: Change[] = []
+    for (const [name, before] of all) {
+      const after = this.get(name)
+      if (after !== before) changes.push(change(name, before, after))
+    }
+    return changes
+  }
+
+  #restore(before: Map<string, Value | undefined>): void {
+    for (const [name, value] of before) this.#now.set(name, value ?? null)
+    before.clear()
+  }
+}

@@ -1,0 +1,111 @@
+import { textHash } from '../../../base/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
+import type { Collection } from '../storage/collection.js'
+import type { Item, Tree } from '../storage/tree.js'
+
+/** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
+const SMALL_COUNT_MAX = 128
+/** A flag of the root: the fields are in the order of their hashes. It is never cleared. */
+const IS_SORTED = 2
+const HASH_BYTES = 4
+
+export type Pair = readonly [field: ByteString, value: ByteString]
+
+const keyOf = (field: ByteString): ByteString => fixed(textHash(field), HASH_BYTES)
+const itemOf = (field: ByteString, value: ByteString): Item => ({ key: keyOf(field), value: sized(field) + value })
+/** The field and the value in an item's value. */
+export const pairOf = (element: ByteString): Pair => unsized(element, 1) as [ByteString, ByteString]
+export const byKey = (left: Item, right: Item): number => (left.key < right.key ? -1 : Number(left.key > right.key))
+
+/** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
+export class HashTable {
+  readonly #collection: Collection
+  readonly #tree: Tree
+
+  constructor(collection: Collection) {
+    this.#collection = collection
+    this.#tree = collection.elements
+  }
+
+  get size(): number {
+    return this.#tree.size
+  }
+
+  get #isSorted(): boolean {
+    return (this.#collection.flags & IS_SORTED) !== 0
+  }
+
+  /** @param rank from 0 to `size` - 1 */
+  at(rank: number): Pair {
+    return pairOf(this.#tree.valueAt(rank))
+  }
+
+  /** The field's rank. If it is absent, the complement (`~`) of the rank at which it would be inserted. */
+  rankOf(field: ByteString): number {
+    const [tree, key, isSorted] = [this.#tree, keyOf(field), this.#isSorted]
+    const { size } = tree
+    let rank = isSorted ? tree.rankOf(key) : 0
+    for (; rank < size; rank++) {
+      if (tree.keyAt(rank) === key) {
+        if (this.at(rank)[0] === field) return rank
+      } else if (isSorted) break
+    }
+    return ~rank
+  }
+
+  get(field: ByteString): ByteString | undefined {
+    const rank = this.rankOf(field)
+    return rank < 0 ? undefined : this.at(rank)[1]
+  }
+
+  /** Writes the fields, even those that have the value already. @returns how many are new */
+  setAll(pairs: ReadonlyMap<ByteString, ByteString>): number {
+    const tree = this.#tree
+    const added: Array<Item & { readonly rank: number }> = []
+    for (const [field, value] of pairs) {
+      const rank = this.rankOf(field)
+      const item = itemOf(field, value)
+      if (rank >= 0) tree.splice(rank, 1, [item])
+      else added.push({ key: item.key, value: item.value, rank: ~rank })
+    }
+    if (this.#isSorted) tree.insertAll(added.sort(byKey))
+    else if (tree.size + added.length <= SMALL_COUNT_MAX) tree.splice(tree.size, 0, added)
+    else {
+      const old = Array.from({ length: tree.size }, (_, rank) => ({ key: tree.keyAt(rank), value: tree.valueAt(rank) }))
+      this.#collection.flags |= IS_SORTED
+      tree.splice(0, old.length, [...old, ...added].sort(byKey))
+    }
+    return added.length
+  }
+
+  /** @returns whether the field is new */
+  set(field: ByteString, value: ByteString): boolean {
+    return this.setAll(new Map([[field, value]])) === 1
+  }
+
+  /** @returns whether the field existed */
+  delete(field: ByteString): boolean {
+    const rank = this.rankOf(field)
+    if (rank >= 0) this.deleteAt(rank)
+    return rank >= 0
+  }
+
+  deleteAt(rank: number, count = 1): void {
+    this.#tree.splice(rank, count)
+  }
+
+  /**
+   * One step of a scan: the ranks from `from` (included) to `to` (excluded), and the next cursor, which is 0 at the
+   * end. A cursor is a hash, so a field that exists throughout comes exactly once. A small table comes whole.
+   */
+  scan(cursor: number, count: number): { readonly from: number; readonly to: number; readonly next: number } {
+    const tree = this.#tree
+    const { size } = tree
+    if (!this.#isSorted) return { from: 0, to: size, next: 0 }
+    const from = cursor < 256 ** HASH_BYTES ? tree.rankOf(fixed(cursor, HASH_BYTES)) : size
+    let to = Math.min(size, from + count)
+    while (to < size && tree.keyAt(to) === tree.keyAt(to - 1)) to++
+    return { from, to, next: to === size ? 0 : fixedAt(tree.keyAt(to), 0, HASH_BYTES) }
+  }
+}

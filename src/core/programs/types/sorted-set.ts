@@ -1,0 +1,120 @@
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import type { Collection } from '../storage/collection.js'
+import type { Item, Tree } from '../storage/tree.js'
+import { byKey, HashTable } from './hash-table.js'
+
+const SCORE_BYTES = 8
+/** So many bytes of a member are in its item's key. The rest is the item's value. */
+const PREFIX_BYTES = 120
+/** Sorts after every such prefix. */
+const AFTER_ALL = '\xff'.repeat(PREFIX_BYTES + 1)
+
+const scratch = Buffer.alloc(SCORE_BYTES)
+
+/** A score as bytes that sort as the numbers do. -0 becomes 0. */
+function encodeScore(score: number): ByteString {
+  scratch.writeDoubleBE(score + 0)
+  flip(score < 0)
+  return scratch.toString('latin1')
+}
+
+/** The score with which a text begins. */
+export function decodeScore(text: ByteString): number {
+  for (let at = 0; at < SCORE_BYTES; at++) scratch[at] = text.charCodeAt(at)
+  flip(text.charCodeAt(0) < 0x80)
+  return scratch.readDoubleBE()
+}
+
+function flip(isNegative: boolean): void {
+  if (isNegative) for (let at = 0; at < SCORE_BYTES; at++) scratch[at] = ~(scratch[at] as number)
+  else scratch[0] = (scratch[0] as number) ^ 0x80
+}
+
+const itemOf = (score: ByteString, member: ByteString): Item => ({
+  key: score + member.slice(0, PREFIX_BYTES),
+  value: member.slice(PREFIX_BYTES)
+})
+
+/** Members with scores: a table from member to score, and a tree in the order of scores, and then of members. */
+export class SortedSet {
+  /** For scans. Its values are read with `decodeScore`. */
+  readonly table: HashTable
+  readonly #order: Tree
+
+  constructor(collection: Collection) {
+    this.table = new HashTable(collection)
+    this.#order = collection.trees[1] as Tree
+  }
+
+  get size(): number {
+    return this.#order.size
+  }
+
+  scoreOf(member: ByteString): number | undefined {
+    const score = this.table.get(member)
+    return score === undefined ? undefined : decodeScore(score)
+  }
+
+  /** @param rank from 0 to `size` - 1, here and in `scoreAt` */
+  memberAt(rank: number): ByteString {
+    return this.#order.keyAt(rank).slice(SCORE_BYTES) + this.#order.valueAt(rank)
+  }
+
+  scoreAt(rank: number): number {
+    return decodeScore(this.#order.keyAt(rank))
+  }
+
+  /** How many members have a lower score, or with `isAfter` a lower or equal one. */
+  rankOfScore(score: number, isAfter: boolean): number {
+    return this.#order.rankOf(encodeScore(score) + (isAfter ? AFTER_ALL : ''))
+  }
+
+  /** How many members come before this one with this score, whether it exists or not. */
+  rankOf(score: number, member: ByteString): number {
+    return this.#rankOf(itemOf(encodeScore(score), member))
+  }
+
+  #rankOf({ key, value }: Item): number {
+    const order = this.#order
+    let low = order.rankOf(key)
+    if (value === '') return low
+    for (let high = order.rankOf(`${key}\0`); low < high;) {
+      const middle = Math.floor((low + high) / 2)
+      if (order.valueAt(middle) < value) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /** Adds members, or gives them other scores. None may be NaN. */
+  setAll(scores: ReadonlyMap<ByteString, number>): void {
+    const encoded = new Map<ByteString, ByteString>()
+    const items: Item[] = []
+    for (const [member, score] of scores) {
+      const [old, wanted] = [this.table.get(member), encodeScore(score)]
+      if (old === wanted) continue
+      if (old !== undefined) this.#order.splice(this.#rankOf(itemOf(old, member)), 1)
+      encoded.set(member, wanted)
+      items.push(itemOf(wanted, member))
+    }
+    this.table.setAll(encoded)
+    items.sort((left, right) => byKey(left, right) || (left.value < right.value ? -1 : 1))
+    this.#order.insertAll(items.map((item) => ({ key: item.key, value: item.value, rank: this.#rankOf(item) })))
+  }
+
+  /** @returns whether the member existed */
+  delete(member: ByteString): boolean {
+    const rank = this.table.rankOf(member)
+    if (rank < 0) return false
+    this.#order.splice(this.#rankOf(itemOf(this.table.at(rank)[1], member)), 1)
+    this.table.deleteAt(rank)
+    return true
+  }
+
+  /** Deletes `count` members from `rank` on. */
+  deleteAt(rank: number, count: number): void {
+    if (count === this.size) this.table.deleteAt(0, count)
+    else for (let at = rank; at < rank + count; at++) this.table.delete(this.memberAt(at))
+    this.#order.splice(rank, count)
+  }
+}

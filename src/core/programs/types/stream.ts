@@ -1,0 +1,62 @@
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
+import type { Collection } from '../storage/collection.js'
+import type { Tree } from '../storage/tree.js'
+
+/** ms(8) ‖ sequence(8), big-endian, so that ids compare as strings. */
+export type StreamId = ByteString
+
+const ID_BYTES = 16
+const COUNT_BYTES = 7
+export const FIRST_ID: StreamId = '\0'.repeat(ID_BYTES)
+export const LAST_ID: StreamId = '\xff'.repeat(ID_BYTES)
+
+/** What a stream remembers of entries that it may no longer have. */
+export interface StreamHistory {
+  readonly lastId: StreamId
+  readonly maxDeletedId: StreamId
+  readonly addedCount: number
+}
+
+const NO_HISTORY: StreamHistory = { lastId: FIRST_ID, maxDeletedId: FIRST_ID, addedCount: 0 }
+
+export const encodeHistory = ({ lastId, maxDeletedId, addedCount }: StreamHistory): ByteString =>
+  lastId + maxDeletedId + fixed(addedCount, COUNT_BYTES)
+
+export const decodeHistory = (text: ByteString): StreamHistory => ({
+  lastId: text.slice(0, ID_BYTES),
+  maxDeletedId: text.slice(ID_BYTES, 2 * ID_BYTES),
+  addedCount: fixedAt(text, 2 * ID_BYTES, COUNT_BYTES)
+})
+
+/** Entries in the order of their ids. A second tree has one item: the history. */
+export class Stream {
+  /** An item's key is the entry's id. */
+  readonly entries: Tree
+  readonly #history: Tree
+
+  constructor(collection: Collection) {
+    this.entries = collection.elements
+    this.#history = collection.trees[1] as Tree
+  }
+
+  get history(): StreamHistory {
+    return this.#history.size === 0 ? NO_HISTORY : decodeHistory(this.#history.valueAt(0))
+  }
+
+  set history(history: StreamHistory) {
+    this.#history.splice(0, this.#history.size, [{ key: '', value: encodeHistory(history) }])
+  }
+
+  /** The fields and values of an entry, in turn. */
+  fieldsAt(rank: number): ByteString[] {
+    return unsized(this.entries.valueAt(rank))
+  }
+
+  /** @param id above `history.lastId` */
+  append(id: StreamId, fields: readonly ByteString[]): void {
+    const { maxDeletedId, addedCount } = this.history
+    this.entries.splice(this.entries.size, 0, [{ key: id, value: fields.map(sized).join('') }])
+    this.history = { lastId: id, maxDeletedId, addedCount: addedCount + 1 }
+  }
+}

@@ -1,0 +1,173 @@
+import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
+import { bytesOf, encodeReply, NO_ARRAY } from '../../core/programs/index.js'
+import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
+import { keyProblem } from '../../ports/index.js'
+import type { BlockingRequest, ProgramAnswer, StoreOptions } from '../../ports/index.js'
+import type { ClientRequest } from '../requests/client-request.js'
+import { failure } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { stepBucket } from './programs.js'
+import type { Programs } from './programs.js'
+
+/** A longer wait is renewed after this many ms. That ends it if its client's rights have ended. */
+const WAIT_MS_MAX = 60_000
+const CANCEL_TIMEOUT_MS = 1000
+const STOPPED: KvErrorDetail = { code: 'stopping' }
+
+/** One blocking command, from its arrival to its answer. */
+interface Blocked {
+  readonly request: BlockingRequest
+  readonly options: StoreOptions
+  readonly answer: (answer: ProgramAnswer) => void
+  readonly bucket: Bucket
+  readonly ticket: number
+  readonly arrivedMs: number
+  step: ProgramStep
+  /** For a command that only reads: the revision at which it has found nothing. */
+  after: Revision | undefined
+  /** The query with which it waits at the master, unless it is being tried. */
+  waiting: ClientRequest | undefined
+  isCancelled: boolean
+}
+
+/**
+ * Carries out `StoreApi.runBlocking`. A command waits at the master as a query, which changes nothing and holds no
+ * sequence number. When the master wakes it, it is tried as an ordinary program. So an element is only taken for a
+ * client that is still there (`../replicas/DESIGN.md`, "Blocking commands").
+ */
+export class BlockedCommands {
+  readonly #node: StoreContext
+  readonly #programs: Programs
+  readonly #all = new Map<BlockingRequest, Blocked>()
+
+  constructor(node: StoreContext, programs: Programs) {
+    this.#node = node
+    this.#programs = programs
+  }
+
+  get count(): number {
+    return this.#all.size
+  }
+
+  begin(request: BlockingRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
+    const problem = this.#problem(request)
+    if (problem !== undefined) return answer(failure(problem))
+    const { database, step } = request
+    const blocked: Blocked = {
+      request,
+      options,
+      answer,
+      bucket: stepBucket(database, step),
+      ticket: this.#node.gateway.nextId(),
+      arrivedMs: this.#node.turn.nowMs,
+      step,
+      after: undefined,
+      waiting: undefined,
+      isCancelled: false
+    }
+    this.#all.set(request, blocked)
+    // A reader of streams has to know first from where on it waits.
+    if (request.type === 'stream') this.#try(blocked)
+    else this.#wait(blocked)
+  }
+
+  #problem({ keys }: BlockingRequest): KvErrorDetail | undefined {
+    // The other half is for the commands that will wake them.
+    if (2 * this.#all.size >= this.#node.options.tuning.requestsMax)
+      return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
+    if (keys.length > WAIT_KEY_COUNT_MAX)
+      return { code: 'bad_request', field: 'keys', reason: `a command can wait for at most ${WAIT_KEY_COUNT_MAX}` }
+    let problem: KvErrorDetail | undefined
+    for (const key of keys) problem ??= keyProblem(bytesOf(key))
+    return problem
+  }
+
+  /** Ends a command with the failure `stopping`, unless it is just being tried, and finds something. */
+  cancel(request: BlockingRequest): void {
+    const blocked = this.#all.get(request)
+    if (blocked === undefined || blocked.isCancelled) return
+    blocked.isCancelled = true
+    if (blocked.waiting === undefined) return
+    const { gateway, turn } = this.#node
+    gateway.withdraw(blocked.waiting, STOPPED)
+    const query = { ...this.#query(blocked, 0, 0), keys: [] }
+    gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
+  }
+
+  /** Before the node stops. */
+  cancelAll(): void {
+    for (const request of this.#all.keys()) this.cancel(request)
+  }
+
+  #leftMs({ request, arrivedMs }: Blocked): number {
+    return Math.max(0, Math.ceil(arrivedMs + request.waitMs - this.#node.turn.nowMs))
+  }
+
+  #query(blocked: Blocked, waitMs: number, timeoutMs: number): WaitQuery {
+    const { request, after, ticket, arrivedMs } = blocked
+    return {
+      kind: 'wait',
+      database: request.database,
+      keys: request.keys.map((key) => ({ key: bytesOf(key) })),
+      typeTag: VALUE_TYPES.indexOf(request.type),
+      after,
+      peer: this.#node.gateway.self,
+      ticket,
+      arrivedBeforeMs: Math.round(this.#node.turn.nowMs - arrivedMs) + timeoutMs,
+      endsBeforeMs: timeoutMs - waitMs
+    }
+  }
+
+  #wait(blocked: Blocked): void {
+    const { gateway, turn } = this.#node
+    const { bucket, options } = blocked
+    const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
+    // In whole seconds, because the gateway keeps one list for each timeout in use.
+    const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
+    blocked.waiting = gateway.query(
+      bucket,
+      this.#query(blocked, waitMs, timeoutMs),
+      { timeoutMs, requester: options.requester },
+      (found) => {
+        blocked.waiting = undefined
+        if (found.kind === 'failed') this.#end(blocked, found)
+        else if (found.result.isReady) this.#try(blocked)
+        else this.#goOn(blocked)
+      },
+      turn.nowMs
+    )
+  }
+
+  #try(blocked: Blocked): void {
+    const { request, options, step, ticket } = blocked
+    const { database, protocol } = request
+    const tried = (answer: ProgramAnswer): void => {
+      if (answer.kind === 'failed' || answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
+      blocked.step = { ...step, commands: [answer.stop.words] }
+      if (request.type === 'stream') blocked.after = answer.revision
+      this.#goOn(blocked)
+    }
+    this.#programs.run({ database, protocol, steps: [step] }, options, tried, ticket)
+  }
+
+  /** The command has found nothing. */
+  #goOn(blocked: Blocked): void {
+    if (blocked.isCancelled) return this.#end(blocked, failure(STOPPED))
+    if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
+    const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
+    this.#end(blocked, {
+      kind: 'ran',
+      revision: 0 as Revision,
+      hasOffers: false,
+      replies,
+      messages: [],
+      stop: undefined
+    })
+  }
+
+  #end({ request, answer }: Blocked, given: ProgramAnswer): void {
+    this.#all.delete(request)
+    answer(given)
+  }
+}

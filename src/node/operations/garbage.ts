@@ -1,0 +1,67 @@
+import type { RequestQueue } from '../replicas/request-queue.js'
+import type { StoreContext } from './bucket-requests.js'
+import { ownProgram } from './programs.js'
+
+/** How often a master looks for garbage while there was none, in ms, and how soon it looks again while there is. */
+const LOOK_EVERY_MS = { idle: 1000, busy: 10 } as const
+/** One program reads this many records of trees. */
+const COLLECT_COUNT = 128
+/** The most programs of one round. */
+const ROUND_COUNT_MAX = 8
+const TIMEOUT_MS = 5000
+
+/**
+ * Removes the trees of deleted collections, in the partitions that this node is the master of. It sends them programs
+ * that do so, round by round, in the time that clients leave.
+ */
+export class GarbageCollector {
+  readonly #node: StoreContext
+  #lookAtMs = 0
+  #isBusy = false
+  #underWayCount = 0
+  /** The number of rounds so far. Each begins at another stack, so that one that fails does not hold up the others. */
+  #roundCount = 0
+
+  constructor(node: StoreContext) {
+    this.#node = node
+  }
+
+  /** Otherwise the turns that membership and heartbeats cause are enough. */
+  get nextDeadlineMs(): number {
+    return this.#isBusy && this.#underWayCount === 0 ? this.#lookAtMs : Infinity
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#lookAtMs || this.#underWayCount > 0) return
+    const { gateway, replicas } = this.#node
+    const stacks = [...replicas.queues.all()]
+      .filter(mayCollect)
+      .flatMap(({ machine }) => machine.counts.trees.filter(({ garbageCount }) => garbageCount > 0))
+    this.#isBusy = stacks.length > 0
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS[this.#isBusy ? 'busy' : 'idle']
+    if (!this.#isBusy) return
+    const { spareTime } = replicas.queues
+    const count = Math.min(stacks.length, ROUND_COUNT_MAX, Math.ceil(spareTime.freeKeyCount(nowMs) / COLLECT_COUNT))
+    if (count === 0) return
+    const first = this.#roundCount++ * ROUND_COUNT_MAX
+    this.#underWayCount = count
+    spareTime.begin(count * COLLECT_COUNT, nowMs, () => this.#underWayCount === 0)
+    for (let at = first; at < first + count; at++) {
+      const { bucket, database } = stacks[at % stacks.length] as (typeof stacks)[number]
+      const program = { ...ownProgram(bucket, database), collectCount: COLLECT_COUNT }
+      gateway.command(
+        bucket,
+        { op: 'program', program },
+        { timeoutMs: TIMEOUT_MS },
+        ({ kind }) => {
+          this.#underWayCount--
+          if (kind === 'failed') this.#lookAtMs = this.#node.turn.nowMs + LOOK_EVERY_MS.idle
+        },
+        nowMs
+      )
+    }
+  }
+}
+
+const mayCollect = ({ replica, machine }: RequestQueue): boolean =>
+  replica.isMaster && replica.serves && machine.sealed === undefined

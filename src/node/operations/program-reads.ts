@@ -1,0 +1,48 @@
+/** How a replica answers a program that only reads, and a wait whose time is over. */
+import { toRevision } from '../../base/index.js'
+import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
+import type { Host } from '../../core/programs/index.js'
+import { encodeProgramOutput } from '../../../protocols/kv/index.js'
+import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
+import { failed } from '../replicas/pending-request.js'
+import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
+import { ProgramSource } from '../replicas/program-source.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+
+/** In a turn's budget for reads, a unit of work counts as this many bytes. */
+const BYTES_PER_WORK = 128
+
+/** @throws {DiskError | DecodeError} */
+export function readProgram(
+  queue: RequestQueue,
+  work: PendingRead,
+  program: Program,
+  host: Host,
+  { isLocal, ageMsMax }: ReadMoment
+): void {
+  if (program.scripts.length > 0 && host.scripts?.isReady() === false)
+    return work.settle(failed('misrouted', 'the replica is loading its interpreter for scripts'))
+  const { machine, timeMs } = queue
+  const passedMs = isLocal ? timeMs : machine.counts.timeMs
+  let firstExpiryMs: number | undefined
+  const hasPassed = (expiresAtMs: number): boolean => {
+    if (expiresAtMs > passedMs) firstExpiryMs = Math.min(expiresAtMs, firstExpiryMs ?? Infinity)
+    return expiresAtMs <= passedMs
+  }
+  const source = new ProgramSource(machine, program.bucket, program.database)
+  const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new Work())
+  keys.beginProgram(machine.revision)
+  const output = encodeProgramOutput(
+    runProgram(program, keys, host, { isLogged: false, hasFreeSpace: true }) as ProgramOutput
+  )
+  queue.countRead(output.length + BYTES_PER_WORK * keys.work.spent)
+  if (!isLocal && queue.waitsForTime(work, firstExpiryMs)) return
+  const result = { kind: 'program', revision: toRevision(machine.revision), output, hasOffers: false } as const
+  work.settle({ kind: 'query', result: { kind: 'program', result }, ageMsMax })
+}
+
+/** @throws {DiskError | DecodeError} */
+export function endWait({ machine }: RequestQueue, work: PendingRead, { database, keys, after }: WaitQuery): void {
+  const isReady = keys.some(({ key }) => (machine.head(work.bucket, key, database)?.revision ?? -1) > (after ?? -1))
+  work.settle({ kind: 'query', result: { kind: 'wait', isReady }, ageMsMax: 0 })
+}

@@ -1,0 +1,137 @@
+import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { bytesOf, hasWrites } from '../../core/programs/index.js'
+import {
+  decodeProgramOutput,
+  PROGRAM_SIZE_BYTES_MAX,
+  programBytes,
+  STEP_SIZE_BYTES_MAX,
+  stepBytes
+} from '../../../protocols/kv/index.js'
+import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
+import { databaseProblem } from '../../ports/index.js'
+import type { ProgramAnswer, ProgramRequest, StoreOptions } from '../../ports/index.js'
+import { failure, mapProblem } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { failureOf } from './transact.js'
+
+/** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
+const UNCONFIRMED_BYTES_MAX = 128 * 1024
+/** What a kept output takes besides its bytes. */
+const OUTPUT_OVERHEAD_BYTES = 32
+const OWN_TIMEOUT_MS = 5000
+
+/** The bucket of a step's keys. One without keys can run anywhere. */
+export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
+  bucketOf(bytesOf(step?.tag ?? ''), database)
+
+/** A program without steps, for the node's own purposes. */
+export const ownProgram = (bucket: Bucket, database: number): Program => ({
+  bucket,
+  database,
+  protocol: 2,
+  steps: [],
+  scripts: []
+})
+
+/** Carries out `StoreApi.run`: sends a program to its partition, as a read or as a write. */
+export class Programs {
+  readonly #node: StoreContext
+  /** For each partition, the programs whose outputs have arrived since it was last told. */
+  readonly #unconfirmed = new Map<PartitionId, { readonly sequences: number[]; bytes: number }>()
+
+  constructor(node: StoreContext) {
+    this.#node = node
+  }
+
+  /** @param ticket see `Program.ticket` */
+  run(request: ProgramRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void, ticket?: number): void {
+    const { database, protocol, steps, scripts = [], rights } = request
+    const problem = databaseProblem(database) ?? mapProblem(this.#node.cluster)
+    if (problem !== undefined) return answer(failure(problem))
+    const whole: Program = {
+      bucket: stepBucket(database, steps[0]),
+      database,
+      protocol,
+      steps,
+      scripts,
+      rights,
+      ticket
+    }
+    const excess = sizeProblem(whole)
+    if (excess !== undefined) return answer(failure(excess))
+    const isWrite = request.isOrdered === true || hasWrites(steps)
+    // Scripts are long, and the master usually has them.
+    const short =
+      scripts.length === 0 ? whole : { ...whole, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
+    this.#send(short, isWrite, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(whole, isWrite, options, answer)
+      else answer(first)
+    })
+  }
+
+  #send(program: Program, isWrite: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
+    const { gateway, turn } = this.#node
+    const { bucket } = program
+    if (!isWrite) {
+      gateway.query(
+        bucket,
+        { kind: 'program', program },
+        options,
+        (found) => answer(found.kind === 'failed' ? found : answerOf(found.result.result)),
+        turn.nowMs
+      )
+      return
+    }
+    const sequence = gateway.nextSequence
+    gateway.command(
+      bucket,
+      { op: 'program', program },
+      options,
+      (done) => {
+        if (done.kind === 'command' && done.result.kind === 'program')
+          this.#received(bucket, sequence, done.result.output?.length ?? 0)
+        answer(done.kind === 'failed' ? done : answerOf(done.result))
+      },
+      turn.nowMs
+    )
+  }
+
+  /**
+   * A session drops outputs when this node's floor passes them. But one write that waits for another partition holds
+   * that floor, and the last outputs would stay until the next write.
+   */
+  #received(bucket: Bucket, sequence: number, bytes: number): void {
+    const { cluster, gateway, turn } = this.#node
+    if (cluster.map === undefined) return
+    const { id } = partitionAt(cluster.map, bucket)
+    let kept = this.#unconfirmed.get(id)
+    if (kept === undefined) {
+      if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // some were merged
+      this.#unconfirmed.set(id, (kept = { sequences: [], bytes: 0 }))
+    }
+    kept.sequences.push(sequence)
+    kept.bytes += OUTPUT_OVERHEAD_BYTES + bytes
+    if (kept.bytes < UNCONFIRMED_BYTES_MAX) return
+    this.#unconfirmed.delete(id)
+    const program = { ...ownProgram(bucket, 0), received: kept.sequences.filter((each) => each >= gateway.floor) }
+    gateway.command(bucket, { op: 'program', program }, { timeoutMs: OWN_TIMEOUT_MS }, () => {}, turn.nowMs)
+  }
+}
+
+function sizeProblem(program: Program): KvErrorDetail | undefined {
+  const tooLarge = (count: number, countMax: number): KvErrorDetail | undefined =>
+    count > countMax ? { code: 'batch_too_large', what: 'bytes', count, countMax } : undefined
+  let problem = tooLarge(programBytes(program), PROGRAM_SIZE_BYTES_MAX)
+  for (const step of program.steps) problem ??= tooLarge(stepBytes(step), STEP_SIZE_BYTES_MAX)
+  return problem
+}
+
+function answerOf(result: StoreResult): ProgramAnswer {
+  if (result.kind !== 'program') return failureOf(result)
+  if (result.output === undefined)
+    return failure({ code: 'write_unknown', reason: 'it has run, but its reply is no longer kept' })
+  const { replies, messages, stop } = decodeProgramOutput(result.output)
+  return { kind: 'ran', revision: result.revision, hasOffers: result.hasOffers, replies, messages, stop }
+}

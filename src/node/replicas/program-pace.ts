@@ -1,0 +1,29 @@
+/** In one turn, masters begin no further program after this much work, which takes about as many µs. */
+const TURN_WORK_MAX = 30_000
+/** A turn with more work than this is followed by a rest of the same length. */
+const LONG_WORK = 60_000
+
+/** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */
+export class ProgramPace {
+  /** No program runs before this time. */
+  restsUntilMs = 0
+  #spent = 0
+
+  /** How much work programs may still begin in this turn. */
+  get left(): number {
+    return TURN_WORK_MAX - this.#spent
+  }
+
+  spend(work: number, nowMs: number): void {
+    this.#spent += work
+    // `nowMs` is from before the work.
+    if (this.#spent > LONG_WORK) this.restsUntilMs = nowMs + (2 * this.#spent) / 1000
+  }
+
+  /** @returns whether programs may be waiting for another turn */
+  endTurn(): boolean {
+    const wasFull = this.left <= 0
+    this.#spent = 0
+    return wasFull
+  }
+}

@@ -1,0 +1,223 @@
+import { DecodeError, lastingBytes } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { encodeCommandEntry, programBytes, typeOfTag } from '../../../protocols/kv/index.js'
+import type { Program, WaitQuery } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { AwaitedResults } from './awaited-results.js'
+import { failed, MOVED, notMaster } from './pending-request.js'
+import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
+import type { ProgramPace } from './program-pace.js'
+import { READY, Waiters } from './waiters.js'
+import { UnknownTime, Wave } from './wave.js'
+import { ADMIT, NO_FREE_SPACE, NO_TIME, refuse, SHORT_OF_MEMORY } from './write-admission.js'
+import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
+
+/** A master runs no program of an origin whose session keeps more bytes of outputs than this. */
+const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
+/**
+ * For this many ms after a replica has become master or got other buckets, it wakes no blocked command. They come from
+ * the last master at different times, and would lose their order.
+ */
+const GATHER_MS = 300
+
+const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
+const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
+const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
+
+/** What programs share with the other writes of their partition. `WriteProposer` implements it. */
+export interface ProgramProposer {
+  readonly admission: WriteAdmission
+  readonly proposed: AwaitedResults
+  keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void
+  /** The newest entry carries the time. */
+  timeLogged(): void
+}
+
+export interface ProgramLimits extends WriteLimits {
+  readonly programPace: ProgramPace
+  readonly services: QueueServices
+}
+
+/** The programs and blocked commands that wait at one partition's master (`DESIGN.md`, "Programs"). */
+export class ProgramQueue {
+  readonly #queue: ProposingQueue
+  readonly #limits: ProgramLimits
+  readonly #proposer: ProgramProposer
+  readonly #waiters = new Waiters()
+  #programs: PendingWrite[] = []
+  /** The term and the buckets for which the waiters were taken, and until when more are expected. */
+  #reign = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
+
+  constructor(queue: ProposingQueue, limits: ProgramLimits, proposer: ProgramProposer) {
+    this.#queue = queue
+    this.#limits = limits
+    this.#proposer = proposer
+  }
+
+  /** The programs and blocked commands that wait here. */
+  get count(): number {
+    return this.#programs.length + this.#waiters.count
+  }
+
+  /** Whether the state has applied the whole log, so that a wave may run. */
+  get isDrained(): boolean {
+    const { group, serves } = this.#queue.replica
+    return serves && group.appliedIndex === group.lastIndex
+  }
+
+  /** The next time at which something here has to be looked at, or Infinity. */
+  get nextDeadlineMs(): number {
+    if (this.count === 0) return Infinity
+    const { nowMs } = this.#limits.services
+    const later = [this.#reign.gathersUntilMs, this.#limits.programPace.restsUntilMs].filter((ms) => ms > nowMs)
+    return Math.min(this.#waiters.nextDeadlineMs, ...later)
+  }
+
+  /** About how many programs the next wave would run; at least 1 if it has anything to do. */
+  get dueCount(): number {
+    if (this.count === 0) return 0
+    const { nowMs } = this.#limits.services
+    if (nowMs < this.#limits.programPace.restsUntilMs) return 0
+    if (this.#waiters.count === 0) return this.#programs.length
+    const held = this.#waiters.heldBuckets
+    const count =
+      held.size === 0 ? this.#programs.length : this.#programs.filter(({ bucket }) => !held.has(bucket)).length
+    return count + Number(this.#waiters.isDue(held, nowMs >= this.#reign.gathersUntilMs))
+  }
+
+  add(work: PendingWrite): void {
+    const { ticket } = programOf(work)
+    if (ticket === undefined || !this.#waiters.claim(work, ticket)) this.#programs.push(work)
+  }
+
+  /** Lets a blocking command wait until it should be tried. */
+  wait(work: PendingRead, query: WaitQuery, nowMs: number): void {
+    const { replica, machine } = this.#queue
+    if (!replica.isMaster) return work.settle(notMaster(replica.master))
+    if (!machine.owns(work.bucket)) return work.settle(failed('misrouted', MOVED))
+    this.noteReign(nowMs)
+    this.#waiters.withdraw(query)
+    const isFirst = nowMs >= this.#reign.gathersUntilMs && !this.#waiters.hasLine(query)
+    if (query.keys.length === 0 || this.#needsNoWait(work.bucket, query, isFirst)) work.settle(READY)
+    else this.#waiters.add(work, query)
+  }
+
+  /** Whether a key has another type, which is an error, or has something for a command that none is ahead of. */
+  #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery, isFirst: boolean): boolean {
+    try {
+      for (const { key } of keys) {
+        const stored = this.#queue.machine.head(bucket, key, database)
+        if (stored === undefined || stored.revision <= (after ?? -1)) continue
+        if (isFirst || after !== undefined || typeOfTag(stored.typeTag) !== typeOfTag(typeTag)) return true
+      }
+      return false
+    } catch (error) {
+      if (isUnreadable(error)) return true
+      throw error
+    }
+  }
+
+  /** To be called every second or so, and before blocked commands are looked at. */
+  noteReign(nowMs: number): void {
+    const { replica, machine } = this.#queue
+    const { term } = replica.group
+    if (!replica.isMaster || (term === this.#reign.term && machine.sliceVersion === this.#reign.sliceVersion)) return
+    this.#reign = { term, sliceVersion: machine.sliceVersion, gathersUntilMs: nowMs + GATHER_MS }
+    this.#waiters.refuse((bucket) => !machine.owns(bucket), failed('misrouted', MOVED))
+  }
+
+  /** To be called in every turn in which something waits here. @param timedOut has to settle the request */
+  tick(nowMs: number, timedOut: (work: PendingRead) => void): void {
+    const { replica } = this.#queue
+    if (!replica.isMaster) return this.settleAll(notMaster(replica.master))
+    this.noteReign(nowMs)
+    this.#waiters.expire(nowMs, timedOut)
+  }
+
+  /** Fails the programs whose deadline has passed. */
+  expire(nowMs: number, answer: () => RequestResult): void {
+    if (this.#programs.length === 0) return
+    this.#programs = this.#programs.filter((work) => {
+      if (work.deadlineMs <= nowMs) work.settle(answer())
+      return work.deadlineMs > nowMs
+    })
+  }
+
+  settleAll(answer: RequestResult): void {
+    for (const work of this.#programs.splice(0)) work.settle(answer)
+    this.#waiters.refuse(() => true, answer)
+  }
+
+  /** Runs a wave, proposes its effects, and wakes blocked commands. Only at a master that `isDrained`. */
+  run(nowMs: number): void {
+    const { replica, machine, clock } = this.#queue
+    const { programPace, services } = this.#limits
+    const { group } = replica
+    const stamp = clock.stamp(machine.counts.timeMs, nowMs)
+    const wave = new Wave(machine, services.programHost, stamp, group.hasFreeSpace && !group.needsFullLog)
+    const waiters = this.#waiters
+    const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
+    const waiting = [...waiters.takeClaims(held), ...this.#programs]
+    const claimed = new Set<Bucket>()
+    this.#programs = []
+    for (const work of waiting) {
+      const mustWait =
+        wave.isFull || wave.work.spent >= programPace.left || held.has(work.bucket) || wave.collidesWith(work)
+      if (mustWait) this.#programs.push(work)
+      else this.#runOne(wave, work, nowMs)
+      if (mustWait && programOf(work).ticket !== undefined) claimed.add(work.bucket)
+    }
+    if (nowMs >= this.#reign.gathersUntilMs)
+      waiters.offer(
+        wave.keyspaceOf,
+        (bucket) => held.has(bucket) || claimed.has(bucket),
+        (error) => isUnreadable(error) || error instanceof UnknownTime,
+        nowMs
+      )
+    programPace.spend(wave.work.spent, nowMs)
+    const { requests } = wave
+    if (requests.length === 0) return
+    const origins = wave.origins(waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets)
+    const payload = lastingBytes(encodeCommandEntry({ origins, ...stamp }))
+    const proposal = replica.propose('commands', payload, !machine.isWatched)
+    if (proposal.kind === 'refused') {
+      const reason = 'the master could not log the program'
+      for (const work of requests) work.settle(failed('not_master', reason, replica.master))
+      return
+    }
+    for (const work of requests) this.#proposer.proposed.add(work)
+    if (stamp !== undefined) this.#proposer.timeLogged()
+  }
+
+  #runOne(wave: Wave, work: PendingWrite, nowMs: number): void {
+    const program = programOf(work)
+    let admission = this.#proposer.admission.priorProblem(work) ?? this.#judge(work, program, nowMs)
+    try {
+      if (admission.kind === 'admit') {
+        const changes = wave.run(work, program)
+        for (const { key } of changes?.keys ?? []) this.#waiters.changed(program.database, key)
+        if (changes === undefined) admission = NO_FREE_SPACE
+      }
+    } catch (error) {
+      if (error instanceof UnknownTime) admission = NO_TIME
+      else if (isUnreadable(error)) admission = { kind: 'unreadable', error }
+      else throw error
+    }
+    if (admission.kind !== 'admit' && admission.kind !== 'wait') this.#proposer.keepOut(work, admission)
+  }
+
+  #judge({ peer, generation, floor }: PendingWrite, program: Program, nowMs: number): Admission {
+    const { state } = this.#queue.machine
+    if (!state.takesCommandsOf(peer)) return { kind: 'repeat', result: { kind: 'expired' } }
+    const session = state.session(peer)
+    if (
+      program.steps.length > 0 &&
+      session?.generation === generation &&
+      session.outcomes.keepsMoreOutputThan(KEPT_OUTPUT_BYTES_MAX, floor)
+    )
+      return refuse('misrouted', 'the partition keeps too many replies that this node has not confirmed')
+    if (program.scripts.length > 0 && this.#limits.services.programHost.scripts?.isReady() === false)
+      return refuse('misrouted', 'the master is loading its interpreter for scripts')
+    return this.#limits.largeWrites.admits(programBytes(program), nowMs) ? ADMIT : SHORT_OF_MEMORY
+  }
+}

@@ -1,0 +1,56 @@
+import type { Bucket } from '../../base/index.js'
+import { keyText } from '../../base/index.js'
+import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
+import { placeOf, treeRecordKey, UnloadedValue, valueBytesOf } from '../../core/kv/index.js'
+import type { StoredValue } from '../../core/kv/index.js'
+import { bucketOf, tagOf } from '../../core/placement/index.js'
+import { bytesOf } from '../../core/programs/index.js'
+import type { Source, SourceRecord } from '../../core/programs/index.js'
+import type { ByteString } from '../../../protocols/kv/index.js'
+import type { KvMachine } from './kv-machine.js'
+
+/** Lets programs read one database in one bucket of a replica. Reads throw a `DiskError` or a `DecodeError`. */
+export class ProgramSource implements Source {
+  readonly database: number
+  readonly treeBytes: number
+  readonly garbageCount: number
+  readonly #machine: KvMachine
+  readonly #bucket: Bucket
+  /** The tag of each key that was asked about, or undefined if it lies in another bucket. */
+  readonly #tags = new Map<ByteString, ByteString | undefined>()
+
+  constructor(machine: KvMachine, bucket: Bucket, database: number) {
+    const { treeBytes, garbageCount } = machine.counts.treesOf(bucket, database)
+    this.database = database
+    this.treeBytes = treeBytes
+    this.garbageCount = garbageCount
+    this.#machine = machine
+    this.#bucket = bucket
+  }
+
+  key(key: ByteString): SourceRecord | undefined {
+    const { record, text } = placeOf(this.#machine.counts, this.#bucket, this.database, bytesOf(key))
+    return recordOf(this.#machine.peekRecord(this.#bucket, record, text))
+  }
+
+  treeRecord(id: ByteString): SourceRecord | undefined {
+    return recordOf(this.#machine.peekRecord(this.#bucket, treeRecordKey(this.database, bytesOf(id))))
+  }
+
+  hasTag(key: ByteString, tag: ByteString): boolean {
+    if (!this.#tags.has(key)) {
+      const bytes = bytesOf(key)
+      this.#tags.set(key, bucketOf(bytes) === this.#bucket ? keyText(tagOf(bytes) ?? bytes) : undefined)
+    }
+    return this.#tags.get(key) === tag
+  }
+}
+
+function recordOf(stored: StoredValue | undefined): SourceRecord | undefined {
+  if (stored === undefined) return undefined
+  const { revision, expiresAtMs, typeTag } = stored
+  const sizeBytes = valueBytesOf(stored)
+  // A small value is only left unloaded if it is a hole.
+  const isLost = stored instanceof UnloadedValue && sizeBytes < LARGE_VALUE_BYTES
+  return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => stored.value }
+}

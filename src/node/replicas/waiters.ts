@@ -1,0 +1,234 @@
+import { keyText } from '../../base/index.js'
+import type { Bucket, PeerId } from '../../base/index.js'
+import type { Keyspace } from '../../core/programs/index.js'
+import { typeOfTag } from '../../../protocols/kv/index.js'
+import type { ByteString, WaitQuery } from '../../../protocols/kv/index.js'
+import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
+
+/** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
+const OFFER_MS_MAX = 250
+/** Waits end at multiples of this many ms, so that many end together. */
+const END_STEP_MS = 10
+
+/** It is always safe to say this: the command is then tried, and waits again if it finds nothing. */
+export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
+
+/** The blocked commands of one key, in the order of their arrival. */
+interface Line {
+  readonly name: string
+  readonly bucket: Bucket
+  readonly database: number
+  readonly key: ByteString
+  readonly waiters: Waiter[]
+}
+
+interface Waiter {
+  readonly work: PendingRead
+  readonly query: WaitQuery
+  readonly arrivedMs: number
+  readonly endMs: number
+  readonly lines: Line[]
+}
+
+/** A blocked command was told that its key has an element for it. */
+interface Offer {
+  readonly peer: PeerId
+  readonly line: Line
+  readonly untilMs: number
+  /** The program with which it takes the element, once that has arrived. */
+  claim: PendingWrite | undefined
+}
+
+const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
+const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
+
+/** The clocks of different nodes need not agree, but the arrival times here are only exact to a message's delay. */
+const isBefore = (left: Waiter, right: Waiter): boolean =>
+  left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
+
+/**
+ * The blocked commands that wait at one partition's master (`DESIGN.md`, "Blocking commands"). None of this is
+ * replicated, and none of it decides a result: it only says when a command is tried.
+ */
+export class Waiters {
+  /** When the next wait or offer ends, or earlier. */
+  nextDeadlineMs = Infinity
+  readonly #waiters = new Map<string, Waiter>()
+  readonly #lines = new Map<string, Line>()
+  /** In the order in which they were made. */
+  readonly #offers = new Map<string, Offer>()
+  /** The lines whose keys may have something for them. */
+  readonly #due = new Set<Line>()
+
+  get count(): number {
+    return this.#waiters.size + this.#offers.size
+  }
+
+  /** Whether a command on one of these keys would have to wait for others. */
+  hasLine({ database, keys }: WaitQuery): boolean {
+    return this.#lines.size > 0 && keys.some(({ key }) => this.#lines.has(nameOf(database, keyText(key))))
+  }
+
+  /** Ends the earlier wait of the same command, and the offer that it has got. */
+  withdraw({ peer, ticket }: WaitQuery): void {
+    const name = ticketOf(peer, ticket)
+    const waiter = this.#waiters.get(name)
+    if (waiter !== undefined) this.#end(waiter, READY)
+    if (this.#offers.get(name)?.claim === undefined) this.#endOffer(name)
+  }
+
+  add(work: PendingRead, query: WaitQuery): void {
+    const { bucket, deadlineMs } = work
+    const { database } = query
+    const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
+    const waiter: Waiter = { work, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, lines: [] }
+    this.#waiters.set(ticketOf(query.peer, query.ticket), waiter)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, endMs)
+    for (const key of new Set(query.keys.map((each) => keyText(each.key)))) {
+      const name = nameOf(database, key)
+      const line = this.#lines.get(name) ?? { name, bucket, database, key, waiters: [] }
+      this.#lines.set(name, line)
+      line.waiters.splice(line.waiters.findLastIndex((other) => isBefore(other, waiter)) + 1, 0, waiter)
+      waiter.lines.push(line)
+      this.#due.add(line)
+    }
+  }
+
+  /** @returns whether the program follows an offer. It is then kept here until `takeClaims` */
+  claim(work: PendingWrite, ticket: number): boolean {
+    const offer = this.#offers.get(ticketOf(work.peer, ticket))
+    if (offer === undefined || offer.claim !== undefined) return false
+    offer.claim = work
+    return true
+  }
+
+  /** The buckets whose programs have to wait for a claim. */
+  get heldBuckets(): ReadonlySet<Bucket> {
+    const held = new Set<Bucket>()
+    for (const { line, claim } of this.#offers.values()) if (claim === undefined) held.add(line.bucket)
+    return held
+  }
+
+  /** Whether `takeClaims` or `offer` has something to do outside these buckets. */
+  isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
+    for (const { line } of this.#offers.values()) if (!held.has(line.bucket)) return true
+    if (mayOffer) for (const { bucket } of this.#due) if (!held.has(bucket)) return true
+    return false
+  }
+
+  /** Ends the offers outside these buckets. @returns their claims, in the order of the offers */
+  takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
+    const claims: PendingWrite[] = []
+    for (const [name, { line, claim }] of this.#offers) {
+      if (held.has(line.bucket)) continue
+      if (claim !== undefined) claims.push(claim)
+      this.#endOffer(name)
+    }
+    return claims
+  }
+
+  /** A program has changed a key. */
+  changed(database: number, key: Uint8Array): void {
+    const line = this.#lines.size === 0 ? undefined : this.#lines.get(nameOf(database, keyText(key)))
+    if (line !== undefined) this.#due.add(line)
+  }
+
+  /**
+   * Wakes the commands whose keys have something for them, but for those in buckets that `isSkipped`.
+   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands find out why themselves
+   */
+  offer(
+    keyspaceOf: (bucket: Bucket, database: number) => Keyspace,
+    isSkipped: (bucket: Bucket) => boolean,
+    isUnreadable: (error: unknown) => boolean,
+    nowMs: number
+  ): void {
+    for (const line of this.#due) {
+      if (isSkipped(line.bucket)) continue
+      this.#due.delete(line)
+      try {
+        this.#serve(line, keyspaceOf(line.bucket, line.database), nowMs)
+      } catch (error) {
+        if (!isUnreadable(error)) throw error
+        for (const waiter of line.waiters.slice()) this.#end(waiter, READY)
+      }
+    }
+  }
+
+  #serve(line: Line, keys: Keyspace, nowMs: number): void {
+    const entry = keys.peek(line.key)
+    if (entry === undefined || entry.type === 'string') return
+    let left = keys.sizeOf(entry)
+    for (let at = 0; at < line.waiters.length && left > 0;) {
+      const waiter = line.waiters[at] as Waiter
+      const { typeTag, after, peer, ticket } = waiter.query
+      if (typeOfTag(typeTag) !== entry.type || entry.revision <= (after ?? 0)) {
+        at++
+        continue
+      }
+      this.#end(waiter, READY)
+      if (after !== undefined) continue
+      left--
+      this.#offers.set(ticketOf(peer, ticket), { peer, line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined })
+      this.nextDeadlineMs = Math.min(this.nextDeadlineMs, nowMs + OFFER_MS_MAX)
+    }
+  }
+
+  /**
+   * Ends the waits and offers whose time is over. A node that lets an offer pass may be frozen or gone, so all its
+   * commands have to ask again: it must not hold up the bucket once for each of them.
+   * @param timedOut has to settle the request
+   */
+  expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
+    if (nowMs < this.nextDeadlineMs) return
+    let nextMs = Infinity
+    const silent = new Set<PeerId>()
+    for (const [name, { peer, untilMs, claim }] of this.#offers) {
+      if (claim !== undefined) continue
+      if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs)
+      else {
+        silent.add(peer)
+        this.#endOffer(name)
+      }
+    }
+    for (const waiter of this.#waiters.values()) {
+      if (silent.has(waiter.query.peer)) this.#end(waiter, READY)
+      else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
+      else {
+        this.#end(waiter, undefined)
+        timedOut(waiter.work)
+      }
+    }
+    this.nextDeadlineMs = nextMs
+  }
+
+  /** Gives this answer to all that wait in some buckets, and to their claims. */
+  refuse(isRefused: (bucket: Bucket) => boolean, answer: RequestResult): void {
+    for (const waiter of this.#waiters.values()) if (isRefused(waiter.work.bucket)) this.#end(waiter, answer)
+    for (const [name, { line, claim }] of this.#offers) {
+      if (!isRefused(line.bucket)) continue
+      this.#endOffer(name)
+      claim?.settle(answer)
+    }
+    if (this.count === 0) this.nextDeadlineMs = Infinity
+  }
+
+  #end(waiter: Waiter, answer: RequestResult | undefined): void {
+    this.#waiters.delete(ticketOf(waiter.query.peer, waiter.query.ticket))
+    for (const line of waiter.lines) {
+      line.waiters.splice(line.waiters.indexOf(waiter), 1)
+      if (line.waiters.length > 0) continue
+      this.#lines.delete(line.name)
+      this.#due.delete(line)
+    }
+    if (answer !== undefined) waiter.work.settle(answer)
+  }
+
+  /** The element may be left for the next command. */
+  #endOffer(name: string): void {
+    const offer = this.#offers.get(name)
+    const line = offer && this.#lines.get(offer.line.name)
+    this.#offers.delete(name)
+    if (line !== undefined) this.#due.add(line)
+  }
+}

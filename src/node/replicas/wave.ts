@@ -1,0 +1,138 @@
+import { BUCKET_COUNT, toRevision } from '../../base/index.js'
+import type { Bucket, Generation, PeerId } from '../../base/index.js'
+import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
+import type { Changes, Host, Moment } from '../../core/programs/index.js'
+import { changesBytes, commandOf, encodeProgramOutput } from '../../../protocols/kv/index.js'
+import type { Command, OriginCommands, Program } from '../../../protocols/kv/index.js'
+import type { KvMachine } from './kv-machine.js'
+import type { Stamp } from './partition-clock.js'
+import type { PendingWrite } from './pending-request.js'
+import { ProgramSource } from './program-source.js'
+
+/** No further program runs once a wave has this many programs, or logs this many bytes. */
+const WAVE_MAX = { count: 1024, bytes: 512 * 1024 } as const
+/** What a program adds to its entry besides its changes and its output, at most, if it begins a run of its origin. */
+const PROGRAM_OVERHEAD_BYTES = 256
+
+/** A program needs the time, which its master does not know yet. */
+export class UnknownTime extends Error {
+  override readonly name = 'UnknownTime'
+}
+
+interface Ran {
+  readonly work: PendingWrite
+  readonly program: Program
+  readonly changes: Changes
+  readonly output: Uint8Array
+}
+
+/**
+ * Programs that run one after the other on a state that has applied its whole log, and become the next entry of that
+ * log. Raft's log matching then ensures that each replica applies their effects to the state that they saw.
+ */
+export class Wave {
+  readonly work = new Work()
+  readonly #machine: KvMachine
+  readonly #host: Host
+  readonly #hasFreeSpace: boolean
+  readonly #moment: Moment
+  readonly #keyspaces = new Map<number, Keyspace>()
+  readonly #ran: Ran[] = []
+  /** The sequence numbers of the programs that have run, by origin. */
+  readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
+  #revision: number
+  #bytes = 0
+
+  /** @param stamp the time that the entry will carry */
+  constructor(machine: KvMachine, host: Host, stamp: Stamp | undefined, hasFreeSpace: boolean) {
+    this.#machine = machine
+    this.#host = host
+    this.#hasFreeSpace = hasFreeSpace
+    this.#revision = machine.revision
+    const loggedMs = machine.counts.timeMs
+    const timeMs = (): number => {
+      if (stamp?.timeMs === undefined) throw new UnknownTime()
+      return Math.max(loggedMs, stamp.timeMs)
+    }
+    this.#moment = { timeMs, hasPassed: (ms) => ms <= loggedMs || ms <= timeMs(), aheadMs: stamp?.aheadMs ?? 0 }
+  }
+
+  get isFull(): boolean {
+    return this.#ran.length >= WAVE_MAX.count || this.#bytes >= WAVE_MAX.bytes
+  }
+
+  /** The requests whose programs have run. */
+  get requests(): PendingWrite[] {
+    return this.#ran.map(({ work }) => work)
+  }
+
+  /** Whether the request has to wait until this wave is applied: it is a repetition, or from another process. */
+  collidesWith({ peer, generation, sequence }: PendingWrite): boolean {
+    const origin = this.#origins.get(peer)
+    return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
+  }
+
+  /** The state after the programs so far. */
+  readonly keyspaceOf = (bucket: Bucket, database: number): Keyspace => {
+    const id = database * BUCKET_COUNT + bucket
+    let keys = this.#keyspaces.get(id)
+    if (keys === undefined) {
+      keys = new Keyspace(new ProgramSource(this.#machine, bucket, database), this.#moment, this.work)
+      this.#keyspaces.set(id, keys)
+    }
+    return keys
+  }
+
+  /**
+   * @returns what the program has changed, or undefined if it needs free space
+   * @throws {UnknownTime | DiskError | DecodeError} and has then changed nothing
+   */
+  run(work: PendingWrite, program: Program): Changes | undefined {
+    const keys = this.keyspaceOf(program.bucket, program.database)
+    keys.beginProgram(this.#revision)
+    let outcome: ReturnType<typeof runProgram>
+    try {
+      outcome = runProgram(program, keys, this.#host, { isLogged: true, hasFreeSpace: this.#hasFreeSpace })
+    } catch (error) {
+      keys.undoProgram()
+      throw error
+    }
+    if (outcome === 'disk-full') {
+      keys.undoProgram()
+      return undefined
+    }
+    const changes = keys.takeChanges()
+    const output = encodeProgramOutput(outcome)
+    this.#revision = changes.revision
+    this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
+    this.#ran.push({ work, program, changes, output })
+    const origin = this.#origins.get(work.peer) ?? { generation: work.generation, sequences: new Set() }
+    this.#origins.set(work.peer, origin)
+    origin.sequences.add(work.sequence)
+    return changes
+  }
+
+  /**
+   * The commands of the entry, in the order in which the programs ran. So an origin may occur several times.
+   * @param offered the buckets in which blocked commands are about to run
+   */
+  origins(offered: ReadonlySet<Bucket>): OriginCommands[] {
+    const origins: Array<{ peer: PeerId; generation: Generation; floor: number; commands: Command[] }> = []
+    for (const { work, program, changes, output } of this.#ran) {
+      const { peer, generation, floor } = work
+      const { bucket, database, received = [] } = program
+      const { keys, trees, treeBytes, garbageCount } = changes
+      const revision = toRevision(changes.revision)
+      const result = { kind: 'program', revision, output, hasOffers: offered.has(bucket) } as const
+      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, received, result }
+      const command = commandOf(work.sequence, { op: 'effects', effects }, work.beganMs)
+      const last = origins.at(-1)
+      if (last?.peer !== peer) origins.push({ peer, generation, floor, commands: [command] })
+      else {
+        last.commands.push(command)
+        last.floor = Math.max(last.floor, floor)
+      }
+    }
+    return origins
+  }
+}
