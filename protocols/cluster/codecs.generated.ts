@@ -420,7 +420,8 @@ export const mapTokenCodec = message<MapToken>('map token', {
       list: 'repeated',
       countMax: TOKEN_PATTERN_COUNT_MAX
     },
-    { number: 8, name: 'databases', codec: uint(), list: 'repeated', countMax: TOKEN_DATABASE_COUNT_MAX }
+    { number: 8, name: 'databases', codec: uint(), list: 'repeated', countMax: TOKEN_DATABASE_COUNT_MAX },
+    { number: 9, name: 'mayRunScripts', codec: bool, absent: 'omitted', zeroIsNone: true }
   ]
 })
 

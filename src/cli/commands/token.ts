@@ -15,6 +15,7 @@ export interface TokenRequest {
   readonly admin: boolean
   readonly read: readonly string[]
   readonly write: readonly string[]
+  readonly scripts: boolean
   readonly db: readonly number[] | undefined
   readonly ttl: number | undefined
 }
@@ -32,7 +33,7 @@ interface Listed extends Omit<TokenRequest, 'ttl'> {
 }
 
 const ACTIONS = ['create', 'list', 'revoke'] as const
-const CREATE_FLAGS = ['read', 'write', 'admin', 'db', 'ttl'] as const
+const CREATE_FLAGS = ['read', 'write', 'scripts', 'admin', 'db', 'ttl'] as const
 const EXAMPLE = "gokeydb token create web --write 'session:*'"
 
 export const tokenCommand = defineCommand({
@@ -54,6 +55,7 @@ See docs/reference/security.md.`,
       help: 'the token may read this key, or with * at the end all keys with this prefix; repeatable'
     },
     write: { value: 'KEYS', repeatable: true, help: 'the token may write and read these keys; repeatable' },
+    scripts: { help: 'the token may run Lua scripts on its keys, as job queues do' },
     admin: { help: 'the token may do everything, also make tokens and change the cluster' },
     db: { value: 'NUMBER', help: 'the token holds only in these databases, with commas between them (in all)' },
     ttl: { value: 'TIME', help: 'the token expires after this time, such as 12h or 90d (never)' },
@@ -95,6 +97,7 @@ function readTokenAction(args: Arguments, words: string[]): TokenAction | undefi
       admin: args.has('admin'),
       read: args.texts('read'),
       write: args.texts('write'),
+      scripts: args.has('scripts'),
       db: databases?.split(',').map(Number),
       ttl: ttlMs && ttlMs / 1000
     }
@@ -127,14 +130,14 @@ async function tokenText(
     : tableText([['NAME', 'RIGHTS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
 }
 
-function rowOf({ name, admin, read, write, db = [], createdAt, expiresAt, expired }: Listed): string[] {
+function rowOf({ name, admin, read, write, scripts, db = [], createdAt, expiresAt, expired }: Listed): string[] {
   const rights = Object.entries({ write, read }).flatMap(([right, patterns]) =>
     patterns.length === 0 ? [] : `${right} ${patterns.map((each) => JSON.stringify(each)).join(' ')}`
   )
   const expiry = expiresAt === null ? 'never' : `${expired ? 'expired ' : ''}${timeText(expiresAt)}`
   return [
     name,
-    admin ? 'admin' : rights.join(', '),
+    admin ? 'admin' : [...rights, ...(scripts ? ['scripts'] : [])].join(', '),
     db.length === 0 ? 'all' : db.join(','),
     timeText(createdAt),
     expiry

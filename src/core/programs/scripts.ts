@@ -24,6 +24,8 @@ export interface ScriptCall {
 export interface ScriptEngine {
   /** False until the interpreter is loaded. The first call begins to load it. */
   isReady(): boolean
+  /** Compiles a script, as soon as the interpreter is loaded. The error begins with its code. */
+  check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
   /** Keeps a script under its SHA-1. It may push out others, but not those of the present program. */
   add(sum: string, text: ByteString): void

@@ -3,11 +3,12 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { isSentinelEvent, readableKey } from '../../ports/index.js'
 import type { Topic } from '../../ports/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
+import type { ScriptRights } from '../../../protocols/kv/index.js'
 
 /** `write` includes `read`: conditions, sums and `GETSET` would tell a writer the values anyway. */
 export type Right = 'read' | 'write'
 
-export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>
+export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases' | 'mayRunScripts'>
 
 interface Pattern {
   readonly bytes: Uint8Array
@@ -50,10 +51,11 @@ export class Principal {
   /** The same for all principals that may read and write the same keys. */
   readonly #rightsText: string
 
-  constructor(name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
+  constructor(name: string, rights: Rights, lapse?: () => KvErrorDetail | undefined) {
+    const { isAdmin, read, write, databases, mayRunScripts } = rights
     this.name = name
     this.isAdmin = isAdmin
-    this.rights = { isAdmin, read, write, databases }
+    this.rights = { isAdmin, read, write, databases, ...(mayRunScripts && { mayRunScripts }) }
     this.lapse = lapse
     this.#writable = write.map(patternOf)
     this.#readable = [...this.#writable, ...read.map(patternOf)]
@@ -123,6 +125,21 @@ export class Principal {
     return this.#coversPrefix('write', database, NO_BYTES)
       ? key
       : createHash('sha256').update(this.#rightsText).update(key).digest()
+  }
+
+  /** A script can keep a master busy, and a flaw in the interpreter would show it what other scripts have read. */
+  scriptProblem(): KvErrorDetail | undefined {
+    return this.isAdmin || this.rights.mayRunScripts === true
+      ? undefined
+      : this.forbidden('run scripts; that needs a token made with --scripts')
+  }
+
+  /** What its scripts may touch, for the node that runs them. Undefined for everything. */
+  scriptRights(database: number): ScriptRights | undefined {
+    if (this.isAdmin) return undefined
+    const latin1 = (text: string): string => Buffer.from(text).toString('latin1')
+    const granted = (patterns: readonly string[]): string[] => (this.#holdsIn(database) ? patterns.map(latin1) : [])
+    return { who: latin1(this.name), read: granted(this.rights.read), write: granted(this.rights.write) }
   }
 
   adminProblem(): KvErrorDetail | undefined {

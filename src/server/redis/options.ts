@@ -1,3 +1,4 @@
+import type { ScriptEngine } from '../../core/programs/index.js'
 import type { Surroundings } from '../metrics/index.js'
 import { REDIS_TIMEOUT_MS_DEFAULT } from '../../ports/index.js'
 import type { NodeApi } from '../../ports/index.js'
@@ -62,6 +63,8 @@ export interface RedisOptions {
   readonly stalledMsMax: number
   /** Whether each command is logged, without its arguments (`network.access_log`). */
   readonly hasAccessLog: boolean
+  /** The node's interpreter, with which `SCRIPT LOAD` finds errors of syntax. */
+  readonly scripts?: Pick<ScriptEngine, 'check'> | undefined
 }
 
 export const redisOptionsDefault: RedisOptions = {

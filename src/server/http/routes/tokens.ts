@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import type { MapToken } from '../../../../protocols/cluster/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { isOwnSecret, newSecret } from '../../access/index.js'
+import { type Rights, isOwnSecret, newSecret } from '../../access/index.js'
 import { type Input, answerChange, errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { quote } from '../request/refusal.js'
@@ -25,6 +25,7 @@ const rights = {
   admin: s.described(s.expecting(v.boolean(), 'true or false'), 'May do everything.'),
   read: s.list(pattern, `The keys that may be read. ${prefixRule}`),
   write: s.list(pattern, `The keys that may be written and read. ${prefixRule}`),
+  scripts: s.described(s.expecting(v.boolean(), 'true or false'), 'May run Lua scripts on those keys.'),
   db: s.list(s.database, 'The databases in which `read` and `write` hold. By default all.')
 }
 const listedToken = {
@@ -47,6 +48,7 @@ const newToken = {
   read: s.optional(rights.read),
   write: s.optional(rights.write),
   admin: s.optional(rights.admin),
+  scripts: s.optional(rights.scripts),
   // A list that a program has computed may be empty by mistake, and must not give the token all databases.
   db: s.optional(v.pipe(rights.db, v.nonEmpty('is empty; leave it out for all databases'))),
   ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the token expires. By default it never does.'))
@@ -122,15 +124,11 @@ export const tokenRoutes = [
   })
 ]
 
-const rightsOf = ({
-  isAdmin,
-  read,
-  write,
-  databases
-}: Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>): object => ({
+const rightsOf = ({ isAdmin, read, write, databases, mayRunScripts = isAdmin }: Rights): object => ({
   admin: isAdmin,
   read,
   write,
+  scripts: mayRunScripts,
   db: databases
 })
 
@@ -150,7 +148,17 @@ function createToken(exchange: Exchange, asked: Input<typeof newToken>, timeoutM
   const { secret, hash } = newSecret()
   const createdAtMs = timeMsOf(exchange)
   const expiresAtMs = ttlMs === undefined ? undefined : createdAtMs + ttlMs
-  const token: MapToken = { name, isAdmin, read, write, databases, hash, createdAtMs, expiresAtMs }
+  const token: MapToken = {
+    name,
+    isAdmin,
+    read,
+    write,
+    databases,
+    hash,
+    createdAtMs,
+    expiresAtMs,
+    ...(asked.scripts === true && { mayRunScripts: true })
+  }
   exchange.act = `create the token ${quote(token.name)} ${JSON.stringify({ ...rightsOf(token), ttlMs })}`
   exchange.runInOrder(undefined, () => {
     exchange.api.changeTokens(
