@@ -79,6 +79,8 @@ export type KvFailureCode =
   | 'storage_failed'
   /** Nothing was changed. The reason is the key, in readable form. */
   | 'value_lost'
+  /** A plain get has found a collection. The reason is its type. */
+  | 'wrong_type'
   | 'read_timeout'
   | 'stopping'
 

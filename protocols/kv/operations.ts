@@ -4,7 +4,8 @@
  */
 import type { Revision } from '../types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
-import type { StoredValue } from './stored-value.js'
+import { collectionTypeOf } from './stored-value.js'
+import type { CollectionType, StoredValue } from './stored-value.js'
 
 /**
  * When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole
@@ -19,7 +20,8 @@ export const INVALID_REASONS = {
   answer_too_large: {
     number: 3,
     text: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
-  }
+  },
+  wrong_type: { number: 4, text: 'the key holds a hash, list, set, sorted set or stream, not a plain value' }
 } as const
 
 export type InvalidReason = keyof typeof INVALID_REASONS
@@ -27,6 +29,13 @@ export type InvalidReason = keyof typeof INVALID_REASONS
 /** The result of one operation. `expiresAtMs` is in ms since 1970, and absent if the key does not end. */
 export type OperationResult =
   | { readonly kind: 'value'; readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
+  /** A `get` has found a collection, whose elements only programs can read. */
+  | {
+      readonly kind: 'collection'
+      readonly type: CollectionType
+      readonly revision: Revision
+      readonly expiresAtMs?: number
+    }
   /** A `get`, `expire` or `persist` found no key. */
   | { readonly kind: 'missing' }
   | { readonly kind: 'set'; readonly created: boolean; readonly expiresAtMs?: number }
@@ -104,15 +113,19 @@ const invalid = (reason: InvalidReason): OperationResult => ({ kind: 'invalid', 
 const OPERATIONS = {
   get: define({
     number: 1,
-    description: 'Returns the value.',
+    description: 'Returns the value, or the `type` of a collection.',
     fields: {},
     isWrite: false,
     needsFreeSpace: false,
     foundBytes: 'returned',
-    evaluate: (_operation, found) =>
-      found === undefined
-        ? MISSING
-        : withExpiry({ kind: 'value', value: found.value, revision: found.revision }, found.expiresAtMs)
+    evaluate(_operation, found) {
+      if (found === undefined) return MISSING
+      const { revision, expiresAtMs } = found
+      const type = collectionTypeOf(found.typeTag)
+      return type === undefined
+        ? withExpiry({ kind: 'value', value: found.value, revision }, expiresAtMs)
+        : withExpiry({ kind: 'collection', type, revision }, expiresAtMs)
+    }
   }),
   set: define({
     number: 2,
@@ -148,6 +161,7 @@ const OPERATIONS = {
     needsFreeSpace: true,
     foundBytes: 'read',
     evaluate({ by, expiry }, found, key) {
+      if (found?.typeTag !== undefined) return invalid('wrong_type')
       const before = found === undefined ? 0n : integerOf(found.value)
       if (before === undefined) return invalid('not_an_integer')
       const sum = before + by

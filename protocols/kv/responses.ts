@@ -30,7 +30,8 @@ const numberByFailure = {
   storage_failed: 6,
   read_timeout: 8,
   stopping: 9,
-  value_lost: 10
+  value_lost: 10,
+  wrong_type: 11
 } as const satisfies Record<KvFailureCode, number>
 const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 

@@ -8,6 +8,7 @@ import { readInteger, readValue, writeInteger, writeValue } from './keys-and-val
 import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
 import { INVALID_REASONS, withExpiry } from './operations.js'
 import type { InvalidReason, OperationResult } from './operations.js'
+import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
 import type { StoreResult } from './transaction.js'
 
 const numberByKind = {
@@ -29,7 +30,8 @@ const numberByOperation = {
   delete: 4,
   add: 5,
   expiry: 6,
-  invalid: 7
+  invalid: 7,
+  collection: 8
 } as const satisfies Record<OperationResult['kind'], number>
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
 const reasonByNumber: InvalidReason[] = []
@@ -91,6 +93,9 @@ function writeOperationResult(writer: Writer, result: OperationResult): void {
   switch (result.kind) {
     case 'value':
       writer.uint(2, result.revision)
+      break
+    case 'collection':
+      writer.uint(2, result.revision).uint(3, VALUE_TYPES.indexOf(result.type))
       break
     case 'set':
       writer.bool(3, result.created)
@@ -185,6 +190,11 @@ function readOperationResult(reader: Reader): OperationResult {
   switch (known(operationByNumber[kind])) {
     case 'value':
       return withExpiry({ kind: 'value', value: known(value), revision: revisionFrom(revision) }, expiresAtMs)
+    case 'collection':
+      return withExpiry(
+        { kind: 'collection', type: known(collectionTypeOf(third)), revision: revisionFrom(revision) },
+        expiresAtMs
+      )
     case 'missing':
       return { kind: 'missing' }
     case 'set':

@@ -11,6 +11,9 @@ export type CollectionType = Exclude<ValueType, 'string'>
 export const STRING_TAG = 0
 
 export const typeOfTag = (typeTag = STRING_TAG): ValueType => VALUE_TYPES[typeTag] as ValueType
+/** Undefined for a string, and for an unknown tag. */
+export const collectionTypeOf = (typeTag = STRING_TAG): CollectionType | undefined =>
+  typeTag === STRING_TAG ? undefined : (VALUE_TYPES[typeTag] as CollectionType | undefined)
 
 /**
  * The value of a collection is the root of its trees. This bit of its last byte is set if they may have records of

@@ -29,6 +29,8 @@ export type KvErrorDetail =
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /** The operation with this index is impossible. */
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
+  /** The key, which is in readable form, holds a collection of this type, and so has no value to read. */
+  | { readonly code: 'wrong_type'; readonly key: string; readonly type: string }
   /** Of a watch, unless it says that it is of a subscription. */
   | { readonly code: 'reader_too_slow'; readonly of?: 'messages' }
   | {
@@ -82,6 +84,7 @@ export const outcomeByCode = {
   idempotency_key_reused: 'unchanged',
   condition_failed: 'unchanged',
   operation_invalid: 'unchanged',
+  wrong_type: 'unchanged',
   reader_too_slow: 'unchanged',
   client_limited: 'unchanged',
   overloaded: 'unchanged',
@@ -159,6 +162,8 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
     case 'operation_invalid':
       return `operation ${detail.operation} is impossible: ${detail.reason}`
+    case 'wrong_type':
+      return `the key ${detail.key} holds a ${detail.type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
     case 'reader_too_slow':
       if (detail.of === 'messages')
         return 'the messages were not read fast enough, and those that waited are lost; subscribe again'

@@ -698,8 +698,8 @@ export interface NodeApi extends CallMethods, ReportMethods {
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas
-   * are asked, and only once. A key that needs more is left out, with all later keys of its partition: the caller has
-   * to read those the usual way.
+   * are asked, and only once. A collection, or a key that needs more, is left out, with all later keys of its
+   * partition: the caller has to read those the usual way.
    */
   getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void

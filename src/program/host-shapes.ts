@@ -199,6 +199,7 @@ function resultOf(result: OperationResult, revision: number): Host.OperationResu
       return { deleted: result.deleted }
     case 'add':
       return { value: String(result.sum), expiresAtMs: result.expiresAtMs }
+    case 'collection':
     case 'expiry':
       return { revision: result.revision, expiresAtMs: result.expiresAtMs }
     case 'missing':

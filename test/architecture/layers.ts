@@ -111,7 +111,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     pure: false
   },
   'net/sockets': { ...adapter, modules: [...adapter.modules, 'net/certificates'] },
-  'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets'] },
+  'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets', 'core/programs'] },
   'server/metrics': {
     modules: ['base', 'ports', 'net/certificates'],
     packages: ['node:fs', 'node:perf_hooks', 'prom-client'],

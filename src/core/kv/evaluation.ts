@@ -194,6 +194,6 @@ function holds(check: Check, found: StoredValue | undefined): boolean {
         (check.expiresAtMs === undefined || check.expiresAtMs === (found.expiresAtMs ?? 'never'))
       )
     case 'value':
-      return Buffer.compare(found.value, check.value) === 0
+      return found.typeTag === undefined && Buffer.compare(found.value, check.value) === 0
   }
 }

@@ -1,6 +1,6 @@
 import type { LogIndex } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
-import { withExpiry } from '../../../protocols/kv/index.js'
+import { typeOfTag, withExpiry } from '../../../protocols/kv/index.js'
 import type { KvMachine } from './kv-machine.js'
 import type { LargeWrites } from './large-writes.js'
 import { LateReads } from './late-reads.js'
@@ -471,6 +471,7 @@ export class RequestQueue implements ReplicaListener {
     if (stored === undefined || (isLocal && expiresAtMs !== undefined && expiresAtMs <= this.timeMs))
       work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
     else if (isLocal || !this.waitsForTime(work, expiresAtMs)) {
+      if (stored.typeTag !== undefined) return work.settle(failed('wrong_type', typeOfTag(stored.typeTag)))
       this.countRead(stored.value.length)
       work.settle(withExpiry({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax }, expiresAtMs))
     }

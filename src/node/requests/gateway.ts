@@ -12,7 +12,7 @@ import type {
   Query,
   WriteOperation
 } from '../../../protocols/kv/index.js'
-import { Budget, limitWithin, RESOURCES, sessionKeptMsOf } from '../../ports/index.js'
+import { Budget, limitWithin, RESOURCES, sessionKeptMsOf, readableKey } from '../../ports/index.js'
 import type { AnswerCallback, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -632,6 +632,9 @@ export class Gateway implements RequestOwner {
       case 'value_lost':
         if (mayAnswer || !isWrite) this.#finish(request, { kind: 'failed', detail: { code, key: reason } })
         else this.#again(request, `the value of ${reason} is lost`, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
+        return
+      case 'wrong_type':
+        this.#finish(request, { kind: 'failed', detail: { code, key: readableKey(request.key), type: reason } })
         return
       case 'read_timeout':
         this.#again(request, reason)

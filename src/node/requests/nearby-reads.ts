@@ -89,7 +89,7 @@ class Group implements PendingRead {
       if (reads.readBytes >= bytesMax || !machine.owns(bucket)) break
       const stored = machine.read(bucket, keys[at] as Uint8Array, database)
       reads.readBytes += stored?.value.length ?? 0
-      if (queue.mayHaveEnded(stored?.expiresAtMs)) break
+      if (stored?.typeTag !== undefined || queue.mayHaveEnded(stored?.expiresAtMs)) break
       values[at] = stored ?? null
       readCount++
     }

@@ -1,5 +1,6 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
+import { bytesOf, COMMAND_GROUPS, CommandError, fitsArity, PROGRAM_COMMANDS } from '../../core/programs/index.js'
 import { callMethods, passCall, refuseApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
   ApiCall,
@@ -17,7 +18,7 @@ import type {
 } from '../../ports/index.js'
 import { isTokenName } from '../../../protocols/cluster/index.js'
 import { definitionOf, SavedKeyCursor } from '../../../protocols/kv/index.js'
-import type { Block, Transaction } from '../../../protocols/kv/index.js'
+import type { Block, ProgramStep, Transaction, Words } from '../../../protocols/kv/index.js'
 import { guardedPubSub } from './guarded-pubsub.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
@@ -27,7 +28,7 @@ import type { TimeSlice } from './time-slice.js'
  * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
  * cost too little for that, and listings have a limit in the node.
  */
-const COST_MS = { operation: 0.01, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
+const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -40,6 +41,43 @@ export function transactionProblem(
   for (const { op, key } of operations)
     problem ??= principal.keyProblem(definitionOf(op).isWrite ? 'write' : 'read', database, key)
   for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
+  return problem
+}
+
+/**
+ * The keys of a command, in the order of its arguments. There are none if it is unknown or malformed, because it then
+ * fails before it touches any.
+ */
+export function keysOfCommand([name = '', ...args]: Words): Words {
+  const command = PROGRAM_COMMANDS.get(name)
+  try {
+    return command !== undefined && fitsArity(command.arity, args.length + 1) ? command.keys(args) : []
+  } catch (error) {
+    if (error instanceof CommandError) return []
+    throw error
+  }
+}
+
+/**
+ * The first key of these steps for which the principal lacks the right. Nobody knows the keys of a script beforehand.
+ */
+function stepsProblem(
+  principal: Principal,
+  database: number,
+  steps: readonly ProgramStep[]
+): KvErrorDetail | undefined {
+  let problem: KvErrorDetail | undefined
+  for (const { commands, checks } of steps) {
+    for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
+    for (const words of commands) {
+      const command = PROGRAM_COMMANDS.get(words[0] ?? '')
+      if (command === undefined) continue
+      if (COMMAND_GROUPS['scripting']?.includes(command) === true)
+        return { code: 'bad_request', field: 'commands', reason: 'scripts run only at the Redis port' }
+      for (const key of keysOfCommand(words))
+        problem ??= principal.keyProblem(command.isWrite ? 'write' : 'read', database, bytesOf(key))
+    }
+  }
   return problem
 }
 
@@ -149,6 +187,15 @@ function guardedStore(
         answer
       )
     },
+    run: (request, options, answer) => {
+      if (refuses(stepsProblem(principal, request.database, request.steps), answer)) return
+      for (const { commands } of request.steps) slice.charge(commands.length * COST_MS.command)
+      store.run(request, own(options), answer)
+    },
+    runBlocking: (request, options, answer) =>
+      refuses(stepsProblem(principal, request.database, [request.step]), answer)
+        ? () => {}
+        : store.runBlocking(request, own(options), answer),
     writeBlock: (block, options, answer) => {
       if (refuses(blockProblem(principal, block), answer)) return
       slice.charge(COST_MS.block + block.keys.length * COST_MS.blockByte)

@@ -10,6 +10,7 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   unauthorized: { code: 'unauthorized', reason: 'the token is wrong' },
   forbidden: { code: 'forbidden', who: 'web', what: 'write anything' },
   token_unknown: { code: 'token_unknown' },
+  wrong_type: { code: 'wrong_type', key: '"a"', type: 'hash' },
   value_lost: { code: 'value_lost', key: '"a"' },
   export_gone: { code: 'export_gone', reason: 'it was released' },
   batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },

@@ -259,6 +259,7 @@ suite('error statuses', ({ test }) => {
       forbidden: 403,
       token_unknown: 404,
       export_gone: 410,
+      wrong_type: 409,
       value_lost: 500,
       origin_refused: 403,
       host_unknown: 421,

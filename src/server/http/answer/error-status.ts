@@ -13,6 +13,7 @@ export const statusByCode = {
   method_not_allowed: 405,
   change_refused: 409,
   operation_invalid: 409,
+  wrong_type: 409,
   export_gone: 410,
   condition_failed: 412,
   key_too_large: 413,
@@ -82,6 +83,7 @@ function text(detail: KvErrorDetail): string {
   const error = errorObject(detail)
   if (detail.code === 'condition_failed')
     return JSON.stringify({ error, check: detail.check, revision: detail.revision })
+  if (detail.code === 'wrong_type') return JSON.stringify({ error, type: detail.type })
   if (detail.code === 'value_lost') return JSON.stringify({ error, cursor: detail.cursor })
   return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
 }

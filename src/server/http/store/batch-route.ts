@@ -245,6 +245,11 @@ function writeResult(json: JsonWriter, index: number, result: OperationResult, r
         .whole(result.revision)
         .expiresAt(result.expiresAtMs)
         .ascii('}')
+    case 'collection':
+      return json
+        .ascii(`{"type":"${result.type}","revision":${result.revision}`)
+        .expiresAt(result.expiresAtMs)
+        .ascii('}')
     case 'missing':
       return json.ascii('{"missing":true}')
     case 'set':

@@ -5,7 +5,8 @@ import {
   type NodeApi,
   type StoreOptions,
   type TransactionAnswer,
-  isTextKey
+  isTextKey,
+  readableKey
 } from '../../../ports/index.js'
 import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
@@ -35,14 +36,16 @@ export function readKey(
       { database, checks: NO_CHECKS, operations: [{ op: 'get', key }], onFailure: 'abort' },
       options,
       (given) => {
-        answer(asRead(given))
+        answer(asRead(key, given))
       }
     )
 }
 
-function asRead(answer: TransactionAnswer): KvAnswer {
+function asRead(key: Uint8Array, answer: TransactionAnswer): KvAnswer {
   if (answer.kind !== 'committed') return { kind: 'failed', detail: errorOf({ checks: NO_CHECKS }, answer) }
   const result = answer.results?.[0]
+  if (result?.kind === 'collection')
+    return { kind: 'failed', detail: { code: 'wrong_type', key: readableKey(key), type: result.type } }
   assert(result?.kind === 'value' || result?.kind === 'missing', `the node answered a get with "${result?.kind}"`)
   return { ...result, ageMsMax: answer.ageMsMax }
 }
