@@ -219,8 +219,7 @@ export interface WaitQuery {
   /** See `Program.ticket`. */
   readonly ticket: number
   /**
-   * How many ms before the request's deadline the command arrived at that node, and how many ms before it the wait
-   * ends.
+   * How many ms before the request's deadline the command arrived at that node, and how many ms before it the wait ends.
    */
   readonly arrivedBeforeMs: number
   readonly endsBeforeMs: number

@@ -12,9 +12,8 @@ const MIB = 1024 * KIB
  */
 export const SNAPSHOT_KEY_SIZE_BYTES_MAX = 2 * KIB
 /**
- * The maximum size of a record in the database, without its key. The largest records contain a client's value of 1 MiB,
- * its revision and a checksum. The limit also applies to the cluster map and to sessions (the results of recent
- * writes).
+ * The maximum size of a record in the database, without its key. The largest are sessions, which keep up to 3.5 MiB of
+ * programs' outputs.
  */
 export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = 3.75 * MIB
 /**

@@ -56,7 +56,17 @@ import type {
   SnapshotFrame,
   SnapshotRecord
 } from '../../protocols/index.js'
-import { anyBucket, anyKey, query, queryResult, storeResult, storeWrite, timeMs } from './store-arbitraries.js'
+import {
+  effects,
+  program,
+  anyBucket,
+  anyKey,
+  query,
+  queryResult,
+  storeResult,
+  storeWrite,
+  timeMs
+} from './store-arbitraries.js'
 import { watchMessage } from './watch-arbitraries.js'
 
 /**
@@ -323,14 +333,18 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
   fc.record({ kind: fc.constant('end' as const), recordCount: count })
 )
 
-const command: fc.Arbitrary<Command> = fc.record({
-  sequence: count,
-  write: fc.oneof(
-    fc.record({ op: fc.constant('set' as const), key, value: payload }),
-    fc.record({ op: fc.constant('delete' as const), key }),
-    storeWrite
-  )
-})
+/** @param own what only a request may have, or only a log */
+const commandWith = (own: fc.Arbitrary<Command['write']>): fc.Arbitrary<Command> =>
+  fc.record({
+    sequence: count,
+    write: fc.oneof(
+      fc.record({ op: fc.constant('set' as const), key, value: payload }),
+      fc.record({ op: fc.constant('delete' as const), key }),
+      storeWrite,
+      own
+    )
+  })
+const command = commandWith(effects.map((each) => ({ op: 'effects', effects: each })))
 
 export const originCommands: fc.Arbitrary<OriginCommands[]> = fc.array(
   fc.record({ peer, generation, floor: count, commands: fc.array(command, { maxLength: 5 }) }),
@@ -419,7 +433,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
         op: fc.constant('write' as const),
         generation,
         floor: count,
-        command,
+        command: commandWith(program.map((each) => ({ op: 'program', program: each }))),
         origin: peer,
         client: count,
         isTraced: fc.constant(true as const)

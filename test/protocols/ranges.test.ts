@@ -316,11 +316,11 @@ suite('numbers and texts out of range', ({ test }) => {
     const chunk = snapshotPlain(records)
     refused(chunk, [
       ...each('records.records.0.key', [bytes(0), bytes(2049)]),
-      ...each('records.records.1.value', [bytes(1_114_113)])
+      ...each('records.records.1.value', [bytes(3_932_161)])
     ])
     legal(chunk, [
       ...each('records.records.0.key', [bytes(1), bytes(2048)]),
-      ...each('records.records.1.value', [bytes(0), bytes(1_114_112)])
+      ...each('records.records.1.value', [bytes(0), bytes(3_932_160)])
     ])
     expect.throws(
       () => decodeSnapshotFrame(Buffer.alloc(0)),

@@ -15,7 +15,14 @@ import type {
   SnapshotFrame
 } from '../../protocols/index.js'
 import { loadSchemas } from './generator/load.js'
-import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
+import {
+  effectsPlain,
+  programPlain,
+  queryPlain,
+  queryResultPlain,
+  storeResultPlain,
+  transactionPlain
+} from './store-schema.js'
 import { watchPlain } from './watch-schema.js'
 
 /** A message as a plain object for protobufjs, with camel-case field names. */
@@ -204,6 +211,10 @@ function commandPlain({ sequence, write }: Command): Plain {
       }
     case 'block':
       return { sequence, op: 6, block: { ...write.block, mode: write.block.mode === 'keep' ? 0 : 1 } }
+    case 'program':
+      return { sequence, op: 7, program: programPlain(write.program) }
+    case 'effects':
+      return { sequence, op: 8, effects: effectsPlain(write.effects) }
     case 'time':
       return { sequence, op: 5, firstBucket: write.bucket }
   }

@@ -1,14 +1,16 @@
 /** Random transactions, queries and results, within the protocol's limits. */
 import fc from 'fast-check'
-import { toBucket, toRevision } from '../../protocols/types/index.js'
+import { toBucket, toPeerId, toRevision } from '../../protocols/types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, SCAN_BYTES_MAX, SCAN_COUNT_MAX, TIME_MS_MAX } from '../../protocols/index.js'
 import type {
   Check,
+  Effects,
   Expiry,
   InvalidReason,
   LoggedWrite,
   Operation,
   OperationResult,
+  Program,
   Query,
   QueryResult,
   StoreResult,
@@ -75,6 +77,53 @@ const transaction: fc.Arbitrary<Transaction> = fc
     drawn.idempotencyKey === undefined || idempotencySequence === null ? drawn : { ...drawn, idempotencySequence }
   )
 
+const maybe = <Value>(arbitrary: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> =>
+  fc.option(arbitrary, { nil: undefined })
+const few = <Value>(arbitrary: fc.Arbitrary<Value>, minLength = 0): fc.Arbitrary<Value[]> =>
+  fc.array(arbitrary, { minLength, maxLength: 2 })
+const text = value.map((each) => Buffer.from(each).toString('latin1'))
+const words = few(text)
+
+export const program: fc.Arbitrary<Program> = record({
+  bucket: anyBucket,
+  database,
+  protocol: constantFrom(2, 3),
+  steps: few(
+    fc
+      .boolean()
+      .chain((isTransaction) =>
+        record({
+          commands: isTransaction ? few(words) : fc.tuple(words),
+          isTransaction: constant(isTransaction),
+          checks: few(check),
+          tag: maybe(text),
+          answers: few(record({ command: words, reply: text }))
+        })
+      )
+  ),
+  scripts: few(record({ sum: text, text: maybe(text) })),
+  rights: maybe(record({ who: text, read: words, write: words })),
+  ticket: maybe(revision),
+  received: maybe(few(revision, 1)),
+  collectCount: maybe(fc.nat())
+})
+
+const programResult = record({ kind: constant('program'), revision, output: maybe(value), hasOffers: fc.boolean() })
+const patch = maybe(record({ keptStart: fc.nat(4096), keptEnd: fc.nat(4096), bytes: value }))
+
+export const effects: fc.Arbitrary<Effects> = record({
+  bucket: anyBucket,
+  database,
+  keys: few(
+    record({ key: anyKey, patch, typeTag: fc.nat(5), expiresAtMs: maybe(timeMs), keepsRevision: fc.boolean() })
+  ),
+  trees: few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch })),
+  treeBytes: revision,
+  garbageCount: revision,
+  received: few(revision),
+  result: programResult
+})
+
 /** The writes other than a plain set or delete. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
   record({ op: constant('transaction'), transaction }),
@@ -105,12 +154,25 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
     reason: constantFrom('idempotency_key_reused', 'idempotency_full', 'superseded')
   }),
   record({ kind: constant('cleared'), revision, keyCount: fc.maxSafeNat(), last: anyBucket }),
-  record({ kind: constant('time-logged') })
+  record({ kind: constant('time-logged') }),
+  programResult
 )
 
 export const query: fc.Arbitrary<Query> = oneof(
   fc.constant({ kind: 'head' }),
   fc.constant({ kind: 'hold' }),
+  record({ kind: constant('program'), program }),
+  record({
+    kind: constant('wait'),
+    database,
+    keys: few(record({ key: anyKey })),
+    typeTag: fc.nat(5),
+    after: maybe(revision),
+    peer: constant(toPeerId('12D3KooWGRYWM3hGW6ePsZvzVfhEjLbNHRrSzkkYqSGcLTYnD1Qs')),
+    ticket: revision,
+    arrivedBeforeMs: fc.nat(),
+    endsBeforeMs: fc.nat()
+  }),
   record({
     kind: constant('held'),
     exportNumber: revision,
@@ -152,7 +214,8 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
     databases: fc.array(fc.nat(0xffff))
   }),
   record({ kind: constant('held'), keys: fc.uint8Array(), checksum: fc.nat(2 ** 32 - 1), cursor: keyOrNone }),
-  record({ kind: constant('transaction'), result: storeResult }),
+  record({ kind: constantFrom('transaction', 'program'), result: storeResult }),
+  record({ kind: constant('wait'), isReady: fc.boolean() }),
   record({
     kind: constant('scan'),
     keys: fc.array(

@@ -1,8 +1,11 @@
 /** Transactions, queries and their results as plain objects for protobufjs (`schema.ts`). */
 import type {
   Check,
+  Effects,
   Operation,
   OperationResult,
+  Patch,
+  Program,
   Query,
   QueryResult,
   StoreResult,
@@ -64,6 +67,53 @@ function operationResultPlain(result: OperationResult): Plain {
   }
 }
 
+const bytesPlain = (text: string): Buffer => Buffer.from(text, 'latin1')
+const wordsPlain = (words: readonly string[]): Plain => repeated('words', words.map(bytesPlain))
+const given = (fields: Plain): Plain =>
+  Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined))
+
+export const programPlain = ({ steps, scripts, rights, received = [], ...numbers }: Program): Plain => ({
+  ...given(numbers),
+  ...repeated(
+    'steps',
+    steps.map(({ commands, checks, isTransaction, tag, answers }) => ({
+      ...repeated('commands', commands.map(wordsPlain)),
+      ...repeated('checks', checks.map(checkPlain)),
+      ...given({ isTransaction: isTransaction || undefined, tag: tag === undefined ? tag : bytesPlain(tag) }),
+      ...repeated(
+        'answers',
+        answers.map(({ reply, command }) => wordsPlain([reply, ...command]))
+      )
+    }))
+  ),
+  ...repeated(
+    'scripts',
+    scripts.map(({ sum, text }) => wordsPlain(text === undefined ? [sum] : [sum, text]))
+  ),
+  ...(rights && { who: bytesPlain(rights.who), read: wordsPlain(rights.read), write: wordsPlain(rights.write) }),
+  ...repeated('received', received)
+})
+
+const patchPlain = (name: Uint8Array, patch: Patch | undefined): Plain =>
+  given({ name, bytes: patch?.bytes, keptStart: patch?.keptStart || undefined, keptEnd: patch?.keptEnd || undefined })
+
+export const effectsPlain = ({ keys, trees, received, result, ...numbers }: Effects): Plain => ({
+  ...numbers,
+  ...repeated(
+    'keys',
+    keys.map(({ key, patch, typeTag, expiresAtMs, keepsRevision }) => ({
+      ...patchPlain(key, patch),
+      ...given({ typeTag: typeTag || undefined, expiresAtMs, keepsRevision: keepsRevision || undefined })
+    }))
+  ),
+  ...repeated(
+    'trees',
+    trees.map(({ id, patch }) => patchPlain(id, patch))
+  ),
+  ...repeated('received', received),
+  result: storeResultPlain(result)
+})
+
 export function storeResultPlain(result: StoreResult): Plain {
   switch (result.kind) {
     case 'committed':
@@ -88,6 +138,8 @@ export function storeResultPlain(result: StoreResult): Plain {
     }
     case 'untimely':
       return { kind: 8, number: result.timeMs }
+    case 'program':
+      return given({ kind: 9, revision: result.revision, number: Number(result.hasOffers), output: result.output })
     case 'time-logged':
       return { kind: 6 }
   }
@@ -99,6 +151,12 @@ export function queryPlain(query: Query): Plain {
       return { head: {} }
     case 'hold':
       return { hold: {} }
+    case 'program':
+      return { program: programPlain(query.program) }
+    case 'wait': {
+      const { kind: _, keys, ...rest } = query
+      return { wait: { ...given(rest), ...repeated('keys', keys) } }
+    }
     case 'held':
       return {
         held: {
@@ -162,6 +220,10 @@ export function queryResultPlain(result: QueryResult): Plain {
       return { held: { checksum: result.checksum, keys: result.keys, ...(result.cursor && { cursor: result.cursor }) } }
     case 'head':
       return { head: { ...result.range, revision: result.revision } }
+    case 'wait':
+      return { wait: { isReady: result.isReady } }
+    case 'program':
+      return { program: storeResultPlain(result.result) }
     case 'transaction':
       return { transaction: storeResultPlain(result.result) }
     case 'scan':

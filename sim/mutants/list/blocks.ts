@@ -50,8 +50,9 @@ export const blockMutants: readonly Mutant[] = [
     id: 'block-hides-deletions',
     about: 'Watchers are not told of the keys that a block deletes.',
     breaks: 'a watcher gets every change, or a reset',
-    find: 'this.#list(this.changes, place, stored, after)\n      this.#records.replaceInBlock',
-    replace: 'after && this.#list(this.changes, place, stored, after)\n      this.#records.replaceInBlock',
+    find: 'this.#list(this.changes, place, stored, after)\n      this.#records.dropTrees(place, stored)\n      this.#records.replaceInBlock',
+    replace:
+      'after && this.#list(this.changes, place, stored, after)\n      this.#records.dropTrees(place, stored)\n      this.#records.replaceInBlock',
     seedsMax: 40
   },
   {

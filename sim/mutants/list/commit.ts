@@ -40,11 +40,11 @@ export const commitMutants: readonly Mutant[] = [
     about: "A set is acknowledged as soon as it is in the master's log.",
     breaks: 'an acknowledged write survives',
     file: 'src/node/replicas/write-proposer.ts',
-    find: 'for (const work of taken) this.#proposed.add(work)',
+    find: 'for (const work of taken) this.proposed.add(work)',
     replace: lines(
       'for (const work of taken) {',
       "        if (work.operation.op === 'set') work.settle({ kind: 'result', result: { kind: 'set', revision: this.#queue.machine.revision } })",
-      '        else this.#proposed.add(work)',
+      '        else this.proposed.add(work)',
       '      }'
     ),
     seedsMax: 50

@@ -25,8 +25,8 @@ export const storeMutants: readonly Mutant[] = [
       'The logged time is not written to the disk, so a replica that restarts shows keys that have ended at the others.',
     breaks: 'visible-state: replicas with the same applied index show the same keys',
     file: 'src/core/kv/counts.ts',
-    find: 'catalog: { timeMs: this.timeMs, ...this.entries }',
-    replace: 'catalog: { timeMs: 0, ...this.entries }',
+    find: '{ forgottenMs }), timeMs, ...this.entries',
+    replace: '{ forgottenMs }), timeMs: 0, ...this.entries',
     scenario: 'store-expiry',
     scenarioKind: 'store=expiry',
     seedsMax: 20

@@ -275,11 +275,11 @@ export class KvState {
     write: LoggedWrite & { readonly op: 'effects' },
     entry: EntryChanges
   ): AppliedResult {
-    const { bucket, received } = write.effects
-    if (!this.owns(bucket)) return MISROUTED
-    const result = entry.run(write, bucket)
+    const { effects } = write
+    if (!this.owns(effects.bucket)) return MISROUTED
+    const result = entry.run(write, effects.bucket)
     if (session === undefined || session.isExpired(session.generation, sequence)) return result
-    for (const each of received) session.outcomes.release(each)
+    for (const each of effects.received) session.outcomes.release(each)
     if (session.result(sequence) === undefined) session.record(sequence, result)
     return result
   }
