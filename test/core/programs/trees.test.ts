@@ -1,0 +1,124 @@
+import { HAS_TREE_RECORDS, treeRecordBytes, typeOfTag } from '../../../protocols/kv/index.js'
+import type { Patch } from '../../../protocols/kv/index.js'
+import { keyText, Prng, textHash, toRevision } from '../../../src/base/index.js'
+import { patched } from '../../../src/core/kv/records.js'
+import { Keyspace, Work } from '../../../src/core/programs/index.js'
+import type { Source, SourceRecord } from '../../../src/core/programs/index.js'
+import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
+import { expect, suite } from '../../harness.js'
+
+/** Applies the effects of programs to records in memory, as a replica does. */
+class Records implements Source {
+  readonly database = 1
+  treeBytes = 0
+  garbageCount = 0
+  readonly keys = new Map<string, SourceRecord>()
+  readonly trees = new Map<string, SourceRecord>()
+  #revision = 0
+  key = (key: string): SourceRecord | undefined => this.keys.get(key)
+  treeRecord = (id: string): SourceRecord | undefined => this.trees.get(id)
+  hasTag = (): boolean => true
+
+  /** @returns the work that it took */
+  run(program: (keys: Keyspace) => void): number {
+    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => 0, aheadMs: 0 }, new Work())
+    keys.beginProgram(this.#revision)
+    keys.beginStep(undefined)
+    program(keys)
+    keys.endCommand()
+    keys.keepStep()
+    const changes = keys.takeChanges()
+    ;({ revision: this.#revision, treeBytes: this.treeBytes, garbageCount: this.garbageCount } = changes)
+    for (const { key, patch, typeTag } of changes.keys) this.#patch(this.keys, keyText(key), patch, typeTag)
+    for (const { id, patch } of changes.trees) this.#patch(this.trees, keyText(id), patch, undefined)
+    return keys.work.spent
+  }
+
+  #patch(all: Map<string, SourceRecord>, name: string, patch: Patch | undefined, typeTag: number | undefined): void {
+    if (patch === undefined) return void all.delete(name)
+    const [before, revision] = [all.get(name), toRevision(this.#revision)]
+    const value = patched(before && { value: before.read(), revision }, patch)
+    all.set(name, {
+      revision,
+      typeTag,
+      expiresAtMs: undefined,
+      sizeBytes: value.length,
+      isLost: false,
+      read: () => value
+    })
+  }
+
+  expectNoLeak(): void {
+    expect.is(
+      this.treeBytes,
+      [...this.trees.values()].reduce((sum, each) => sum + treeRecordBytes(each.sizeBytes), 0)
+    )
+    this.run((keys) => keys.delete('k'))
+    while (this.garbageCount > 0) this.run((keys) => keys.collectGarbage(16))
+    expect.equal([this.keys.size, this.trees.size, this.treeBytes], [0, 0, 0])
+  }
+}
+
+const itemsOf = (values: string[]): Array<{ key: string; value: string }> => values.map((value) => ({ key: '', value }))
+
+suite('the trees of collections', ({ test }) => {
+  test('follow random splices as an array does, also when steps are undone, and leave no record behind', () => {
+    const [random, records, model] = [new Prng('splices'), new Records(), [] as string[]]
+    for (let round = 0; round < 400; round++) {
+      const rank = [0, model.length, random.between(0, model.length)][random.below(3)] as number
+      const count = random.between(0, Math.min(model.length - rank, random.chance(1, 20) ? 3000 : 10))
+      const values = Array.from({ length: random.below(random.chance(1, 10) ? 600 : 5) }, (_, at) =>
+        `${round} ${at}`.padEnd(random.below(random.chance(1, 20) ? 2000 : 300))
+      )
+      model.splice(rank, count, ...values)
+      records.run((keys) => {
+        keys.delete('k')
+        keys.undoStep()
+        const list = keys.openOrCreate('k', 'list').elements
+        list.splice(rank, count, itemsOf(values))
+        expect.is(list.size, model.length)
+        if (round % 40 === 39) expect.ok(model.every((value, at) => list.valueAt(at) === value))
+      })
+      const root = records.keys.get('k')
+      expect.ok((root?.sizeBytes ?? 0) < 2048 && typeOfTag(root?.typeTag ?? 2) === 'list')
+    }
+    expect.is(records.keys.get('k')!.read().at(-1), HAS_TREE_RECORDS)
+    records.expectNoLeak()
+  })
+
+  test('keep a sorted set in order, with members that differ only far behind', () => {
+    const [random, records, model] = [new Prng('scores'), new Records(), new Map<string, number>()]
+    const member = (): string => String(random.below(600)).padStart([0, 121, 700][random.below(3)] as number)
+    for (let round = 0; round < 150; round++)
+      records.run((keys) => {
+        const set = new SortedSet(keys.openOrCreate('k', 'zset'))
+        const scores = new Map(Array.from({ length: random.below(20) }, () => [member(), random.between(-2, 2) / 2]))
+        set.setAll(scores)
+        for (const [name, score] of scores) model.set(name, score)
+        const gone = member()
+        expect.is(set.delete(gone), model.delete(gone))
+      })
+    const sorted = [...model].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1))
+    records.run((keys) => {
+      const set = new SortedSet(keys.openOrCreate('k', 'zset'))
+      for (const [rank, [name, score]] of sorted.entries())
+        expect.equal([set.memberAt(rank), set.scoreOf(name), set.rankOf(score, name)], [name, score, rank])
+    })
+    records.expectNoLeak()
+  })
+
+  test('cost little to change, rename and delete at any size', () => {
+    const records = new Records()
+    records.run((keys) =>
+      keys.openOrCreate('k', 'list').elements.splice(0, 0, itemsOf(new Array<string>(200_000).fill('x')))
+    )
+    expect.ok(records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(99_999, 1)) < 200)
+    expect.ok(records.run((keys) => keys.rename('k', 'j')) < 100)
+    expect.ok(records.run((keys) => keys.delete('j')) < 100)
+    records.expectNoLeak()
+  })
+
+  test('are ordered by a hash that has not changed', () => {
+    expect.is(textHash('field'), 260961857)
+  })
+})

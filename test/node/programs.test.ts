@@ -1,0 +1,113 @@
+import type { ProgramStep } from '../../protocols/kv/index.js'
+import type { World } from '../../sim/world/world.js'
+import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
+import { decodeReply, type Reply } from '../../src/core/programs/index.js'
+import type { NodeParts } from '../../src/node/assembly.js'
+import type { ProgramAnswer } from '../../src/ports/index.js'
+import { expect, suite } from '../harness.js'
+import { ask, grown, isReady, mapOn } from './scaling-world.js'
+import { called, transact } from './store-world.js'
+
+const OPTIONS = { timeoutMs: 20_000 }
+const stepOf = (words: string[]): ProgramStep => ({
+  commands: [words],
+  isTransaction: false,
+  checks: [],
+  tag: undefined,
+  answers: []
+})
+const replyOf = (answer: ProgramAnswer): Reply =>
+  answer.kind === 'ran' ? decodeReply(answer.replies[0] ?? '') : answer.detail.code
+const run = async (world: World, at: string, ...words: string[]): Promise<Reply> =>
+  replyOf(
+    await called<ProgramAnswer>(world, at, (store, answer) => {
+      store.run({ database: 1, protocol: 2, steps: [stepOf(words)] }, OPTIONS, answer)
+    })
+  )
+
+/** Begins a `BLPOP`, and waits until it has reached the master. */
+async function pop(world: World, at: string, waitMs = Infinity): Promise<{ reply?: Reply; cancel(): void }> {
+  const request = { database: 1, protocol: 2, step: stepOf(['blpop', 'q', '0']), keys: ['q'], type: 'list' } as const
+  const blocked: { reply?: Reply; cancel(): void } = {
+    cancel: world.node(at).driver!.store.runBlocking({ ...request, waitMs }, OPTIONS, (answer) => {
+      blocked.reply = replyOf(answer)
+    })
+  }
+  await world.run(50)
+  return blocked
+}
+
+const queuesOf = (world: World, name: string): NodeParts['replicas']['queues'] =>
+  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues
+const masterOf = (world: World): string =>
+  world.running().find(({ name }) => [...queuesOf(world, name).all()].some(({ replica }) => replica.isMaster))!.name
+const recordCounts = (world: World): number[] =>
+  world.running().map(({ disk }) => [false, true].flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side))).length)
+const elements = (count: number, size: number): string[] =>
+  Array.from({ length: count }, (_, at) => String(at).padStart(size, '.'))
+
+suite('programs in a cluster', ({ test }) => {
+  test('a large list survives a snapshot, a split and a new expiry, and a delete leaves no record of it', async () => {
+    const world = await grown('large list', 'a', 1, { tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1 } })
+    expect.is(await run(world, 'a', 'rpush', 'q', ...elements(3000, 100), ...elements(3, 9000)), 3003)
+    await world.run(2000) // the log has been cut by now
+    for (const name of 'bcd') {
+      world.add(name, { kind: 'joiner' }, [world.node('a').address])
+      world.start(name)
+      await isReady(world, name)
+    }
+    const key = Buffer.from('q')
+    await transact(world, 'b', [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 } }], { database: 1 })
+    expect.ok(await world.until(() => recordCounts(world).filter((count) => count > 100).length >= 3, 60_000))
+    expect.is(await ask(world, 'a', 2), undefined)
+    expect.ok(await world.until(() => mapOn(world, 'a').partitions.length === 2, 60_000))
+    for (const at of 'abcd') expect.is(await run(world, at, 'lindex', 'q', '2999'), '2999'.padStart(100, '.'))
+    expect.is(await run(world, 'b', 'rpop', 'q'), '2'.padStart(9000, '.'))
+    await transact(world, 'c', [{ op: 'delete', key }], { database: 1 })
+    expect.ok(await world.until(() => recordCounts(world).every((count) => count === 0), 60_000))
+  })
+
+  test('blocked commands keep their order through a failover, and a cancelled one takes nothing', async () => {
+    const world = await grown('blocked', 'abcd', 1)
+    const master = masterOf(world)
+    const [first, second, third] = [...'abcd'].filter((name) => name !== master) as [string, string, string]
+    const waiters = [
+      await pop(world, third),
+      await pop(world, first),
+      await pop(world, second),
+      await pop(world, third)
+    ]
+    waiters[1]!.cancel()
+    await world.run(70_000)
+    world.crash(master)
+    expect.is(await run(world, first, 'rpush', 'q', 'x', 'y', 'z', 'left'), 4)
+    expect.ok(await world.until(() => waiters.every(({ reply }) => reply !== undefined), 10_000))
+    expect.equal(
+      waiters.map(({ reply }) => reply),
+      [['q', 'x'], 'stopping', ['q', 'y'], ['q', 'z']]
+    )
+    expect.equal(await run(world, second, 'lrange', 'q', '0', '-1'), ['left'])
+  })
+
+  test('a wait ends in time without a log entry, and one of a dead node takes nothing', async () => {
+    const world = await grown('waits', 'abc', 1)
+    const master = masterOf(world)
+    const other = master === 'a' ? 'b' : 'a'
+    await world.run(2000)
+    const lastIndex = (): number => [...queuesOf(world, master).all()][0]!.replica.group.lastIndex
+    const before = lastIndex()
+    const timed = await pop(world, other, 500)
+    await world.run(400)
+    expect.is(timed.reply, undefined)
+    await world.run(100)
+    expect.is(typeof timed.reply, 'symbol')
+    expect.is(lastIndex(), before)
+
+    for (let count = 0; count < 5; count++) await pop(world, other)
+    const last = await pop(world, master)
+    world.crash(other)
+    await run(world, master, 'rpush', 'q', 'x')
+    expect.ok(await world.until(() => last.reply !== undefined, 1000))
+    expect.equal(last.reply, ['q', 'x'])
+  })
+})
