@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
-import { addDecimals, parseDecimal } from '../../../src/server/redis/commands/decimal.js'
+import { addDecimals, parseDecimal } from '../../../src/core/programs/commands/decimal.js'
 import { globOf } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
@@ -260,7 +260,7 @@ suite('patterns', ({ test }) => {
 
 suite('decimals', ({ test }) => {
   const sum = (a: string, b: string): string | undefined => {
-    const [first, second] = [parseDecimal(bytes(a)), parseDecimal(bytes(b))]
+    const [first, second] = [parseDecimal(a), parseDecimal(b)]
     return first === undefined || second === undefined ? 'no number' : addDecimals(first, second)
   }
 

@@ -1,7 +1,7 @@
 /** Reads arguments as Redis does, and throws its errors. */
 import { INTEGER_MAX, INTEGER_MIN, STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { CommandError, LimitError, NOT_AN_INTEGER, SYNTAX } from '../errors.js'
+import { CommandError, LimitError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import type { Args } from './command.js'
 
 /** No plus sign, no spaces, no leading zeros, no "-0". */
@@ -14,6 +14,9 @@ const ELEMENT_BYTES_MIN = 6
 /** A name or an option, in lower case. */
 export const word = (arg: ByteString | undefined): string =>
   arg === undefined || arg.length > 32 ? '' : arg.toLowerCase()
+
+/** As much of an argument as an error shows. */
+export const shown = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
 
 /** The value of an option, which must be there. */
 export function required(arg: ByteString | undefined): ByteString {
@@ -32,6 +35,21 @@ export function integer(arg: ByteString | undefined, error = NOT_AN_INTEGER): nu
   const text = required(arg)
   if (text.length < 19 ? !INTEGER.test(text) : bigintOf(text) === undefined) throw new CommandError(error)
   return Number(text)
+}
+
+/** A signed 64-bit integer, exactly. */
+export function bigint(arg: ByteString | undefined, error = NOT_AN_INTEGER): bigint {
+  const found = bigintOf(required(arg))
+  if (found === undefined) throw new CommandError(error)
+  return found
+}
+
+/** Names and values in turn. A name that is repeated has its last value. */
+export function pairsOf(args: Args, command: string): Map<ByteString, ByteString> {
+  if (args.length % 2 !== 0) throw new CommandError(wrongArity(command))
+  const pairs = new Map<ByteString, ByteString>()
+  for (let at = 0; at < args.length; at += 2) pairs.set(args[at] as ByteString, args[at + 1] as ByteString)
+  return pairs
 }
 
 /** An integer of at least `min`. */

@@ -1,3 +1,113 @@
-import type { Command } from './command.js'
+/** A hash is one `HashTable`. */
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError } from '../errors.js'
+import { OK } from '../reply.js'
+import type { Reply } from '../reply.js'
+import { HashTable } from '../types/hash-table.js'
+import type { Pair } from '../types/hash-table.js'
+import { bigint, listOf, pairsOf, required } from './arguments.js'
+import { reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
+import { decimal, decimalSum, integerSum } from './counters.js'
+import { randomArguments, randomRanks, scan } from './members.js'
 
-export const HASH_COMMANDS: readonly Command[] = []
+/** Empty if the key is absent. */
+const hashAt = (key: ByteString, { keys }: Context): HashTable => new HashTable(keys.openOrCreate(key, 'hash'))
+
+const valueAt = (key: ByteString, [, field]: Args, context: Context): ByteString | undefined =>
+  hashAt(key, context).get(required(field))
+
+function pairsAt(key: ByteString, context: Context): Pair[] {
+  const hash = hashAt(key, context)
+  return listOf(hash.size, (rank) => hash.at(rank))
+}
+
+function setFields(name: string, key: ByteString, args: Args, context: Context): number {
+  const pairs = pairsOf(args.slice(1), name)
+  return hashAt(key, context).setAll(pairs)
+}
+
+/** Replaces the number in a field, which is 0 if it is absent. */
+function change<Sum extends bigint | ByteString>(
+  [key = '', field = '']: Args,
+  context: Context,
+  sumOf: (old: ByteString) => Sum
+): Sum {
+  const hash = hashAt(key, context)
+  const sum = sumOf(hash.get(field) ?? '0')
+  hash.set(field, String(sum))
+  return sum
+}
+
+function randomFields(key: ByteString, args: Args, context: Context): Reply {
+  const { count, hasOption } = args.length > 1 ? randomArguments(args, 'withvalues') : { count: 1, hasOption: false }
+  const hash = hashAt(key, context)
+  const pairs = randomRanks(hash.size, count, context).map((rank) => hash.at(rank))
+  if (args.length === 1) return pairs[0]?.[0] ?? null
+  return hasOption ? { kind: 'pairs', flat: pairs.flat() } : pairs.map(([field]) => field)
+}
+
+export const HASH_COMMANDS: readonly Command[] = [
+  writing('HSET key field value [field value ...]', -4, 'Sets fields of a hash', (key, args, context) =>
+    setFields('hset', key, args, context)
+  ),
+  writing('HMSET key field value [field value ...]', -4, 'The old form of HSET', (key, args, context) => {
+    setFields('hmset', key, args, context)
+    return OK
+  }),
+  writing('HSETNX key field value', 4, 'Sets a field that does not exist', (key, args, context) =>
+    valueAt(key, args, context) === undefined ? setFields('hsetnx', key, args, context) : 0
+  ),
+  writing('HDEL key field [field ...]', -3, 'Deletes fields of a hash', (key, args, context) => {
+    const hash = hashAt(key, context)
+    return args.slice(1).filter((field) => hash.delete(field)).length
+  }),
+  writing('HINCRBY key field increment', 4, 'Adds to an integer in a field', (_key, args, context) => {
+    const by = bigint(args[2])
+    return change(args, context, (old) => integerSum(bigint(old, 'ERR hash value is not an integer'), by))
+  }),
+  writing('HINCRBYFLOAT key field increment', 4, 'Adds to a decimal number in a field', (_key, args, context) => {
+    const by = decimal(args[2])
+    if (by === 'infinite') throw new CommandError('ERR value is NaN or Infinity')
+    return change(args, context, (old) =>
+      decimalSum(decimal(old, 'ERR hash value is not a float'), by, context.keys.work)
+    )
+  }),
+  reading(
+    'HGET key field',
+    3,
+    'Returns the value of a field',
+    (key, args, context) => valueAt(key, args, context) ?? null
+  ),
+  reading('HMGET key field [field ...]', -3, 'Returns the values of several fields', (key, args, context) => {
+    const hash = hashAt(key, context)
+    return args.slice(1).map((field) => hash.get(field) ?? null)
+  }),
+  reading('HEXISTS key field', 3, 'Returns whether a field exists', (key, args, context) =>
+    Number(valueAt(key, args, context) !== undefined)
+  ),
+  reading(
+    'HSTRLEN key field',
+    3,
+    'Returns the length of the value of a field',
+    (key, args, context) => valueAt(key, args, context)?.length ?? 0
+  ),
+  reading('HLEN key', 2, 'Counts the fields of a hash', (key, _args, context) => hashAt(key, context).size),
+  reading('HGETALL key', 2, 'Returns all fields of a hash with their values', (key, _args, context) => ({
+    kind: 'map',
+    flat: pairsAt(key, context).flat()
+  })),
+  reading('HKEYS key', 2, 'Returns all fields of a hash', (key, _args, context) =>
+    pairsAt(key, context).map(([field]) => field)
+  ),
+  reading('HVALS key', 2, 'Returns all values of a hash', (key, _args, context) =>
+    pairsAt(key, context).map(([, value]) => value)
+  ),
+  reading('HRANDFIELD key [count [WITHVALUES]]', -2, 'Returns fields of a hash by chance', randomFields),
+  reading(
+    'HSCAN key cursor [MATCH pattern] [COUNT count]',
+    -3,
+    'Returns the next fields of a hash with their values',
+    (_key, args, context) => scan('hash', args, context, (found) => found.flat())
+  )
+]

@@ -1,3 +1,156 @@
-import type { Command } from './command.js'
+/** The commands on keys of any type. */
+import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
+import { OK, status } from '../reply.js'
+import type { Reply } from '../reply.js'
+import type { Entry, Keyspace } from '../storage/keyspace.js'
+import type { Tree } from '../storage/tree.js'
+import { integer, required, shown, word } from './arguments.js'
+import { reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
+import { EXPIRY_COMMANDS } from './expiry.js'
 
-export const KEY_COMMANDS: readonly Command[] = []
+const SAMPLE_COUNT = 16
+const ALL = { keys: [1, -1, 1] } as const
+const TWO = { keys: [1, 2, 1] } as const
+
+const countExisting = (_key: ByteString, args: Args, { keys }: Context): number =>
+  args.filter((key) => keys.find(key) !== undefined).length
+
+function deleteAll(key: ByteString, args: Args, context: Context): number {
+  countExisting(key, args, context) // finds an invalid key before any is deleted
+  return args.filter((each) => context.keys.delete(each)).length
+}
+
+/** @returns whether the key has the new name now */
+function rename([from = '', to = '']: Args, replaces: boolean, { keys }: Context): boolean {
+  if (keys.find(from) === undefined) throw new CommandError(NO_SUCH_KEY)
+  if (!replaces && keys.find(to) !== undefined) return false
+  if (from !== to) keys.rename(from, to)
+  return true
+}
+
+function copy(from: ByteString, args: Args, { keys, program }: Context): Reply {
+  const to = required(args[1])
+  let [replaces, target] = [false, program.database]
+  for (let at = 2; at < args.length; at++) {
+    if (word(args[at]) === 'replace') replaces = true
+    else if (word(args[at]) !== 'db') throw new CommandError(SYNTAX)
+    else if ((target = integer(args[++at])) < 0 || target > DATABASE_MAX)
+      throw new CommandError('ERR DB index is out of range')
+  }
+  if (target !== program.database)
+    throw new CommandError(
+      "CROSSSLOT Keys in request don't hash to the same slot: no command is atomic over two databases; use GET, SELECT and SET"
+    )
+  if (from === to) throw new CommandError('ERR source and destination objects are the same')
+  const entry = keys.find(from)
+  if (entry === undefined || (!replaces && keys.find(to) !== undefined)) return 0
+  const { type, content, expiresAtMs } = entry
+  if (type === 'string') keys.setString(to, content.text(keys.work), expiresAtMs)
+  else {
+    keys.delete(to)
+    keys.openOrCreate(to, type).copyFrom(keys.openOrCreate(from, type))
+    keys.setExpiry(to, expiresAtMs)
+  }
+  return 1
+}
+
+/** A command whose first argument says what it tells of the key in the second. Its reply is null without the key. */
+function inspecting(
+  usage: string,
+  summary: string,
+  checkOptions: (options: Args, subcommand: string) => void,
+  subcommands: Readonly<Record<string, (entry: Entry, key: ByteString, keys: Keyspace) => Reply>>
+): Command {
+  const [name = ''] = usage.split(' ')
+  const keyOf = ([first, key, ...options]: Args): ByteString => {
+    if (!Object.hasOwn(subcommands, word(first)))
+      throw new CommandError(
+        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${name} ${Object.keys(subcommands).join(', ').toUpperCase()}.`
+      )
+    const subcommand = `${name.toLowerCase()}|${word(first)}`
+    if (key === undefined) throw new CommandError(wrongArity(subcommand))
+    if (options.length > 0) checkOptions(options, subcommand)
+    return key
+  }
+  const run = (first: ByteString, args: Args, { keys }: Context): Reply => {
+    const key = keyOf(args)
+    const entry = keys.find(key)
+    return (entry && subcommands[word(first)]?.(entry, key, keys)) ?? null
+  }
+  return { ...reading(usage, -2, summary, run, { keys: [2, 2, 1] }), keys: (args) => [keyOf(args)] }
+}
+
+/** The bytes of the trees' items, by evenly spread samples. */
+function estimatedBytes(trees: readonly Tree[]): number {
+  let bytes = 0
+  for (const tree of trees) {
+    const count = Math.min(SAMPLE_COUNT, tree.size)
+    for (let at = 0; at < count; at++) {
+      const rank = Math.floor((at * tree.size) / count)
+      bytes += ((tree.keyAt(rank).length + tree.valueAt(rank).length) * tree.size) / count
+    }
+  }
+  return Math.round(bytes)
+}
+
+/** Redis' names for its general forms. GoKeyDB has one form for each type, whatever the size. */
+const ENCODINGS = {
+  string: 'raw',
+  hash: 'hashtable',
+  list: 'quicklist',
+  set: 'hashtable',
+  zset: 'skiplist',
+  stream: 'stream'
+}
+
+export const KEY_COMMANDS: readonly Command[] = [
+  reading('EXISTS key [key ...]', -2, 'Counts the keys that exist', countExisting, ALL),
+  reading('TOUCH key [key ...]', -2, 'The same as EXISTS, because no key is ever evicted', countExisting, ALL),
+  writing('DEL key [key ...]', -2, 'Deletes keys', deleteAll, ALL),
+  writing('UNLINK key [key ...]', -2, 'The same as DEL', deleteAll, ALL),
+  reading('TYPE key', 2, 'Returns the type of a key, or "none" if it does not exist', (key, _args, { keys }) =>
+    status(keys.find(key)?.type ?? 'none')
+  ),
+  writing(
+    'RENAME key newkey',
+    3,
+    'Renames a key',
+    (_key, args, context) => {
+      rename(args, true, context)
+      return OK
+    },
+    TWO
+  ),
+  writing(
+    'RENAMENX key newkey',
+    3,
+    'Renames a key unless the new name is taken',
+    (_key, args, context) => Number(rename(args, false, context)),
+    TWO
+  ),
+  writing('COPY source destination [REPLACE]', -3, 'Copies a key within its database', copy, TWO),
+  inspecting(
+    'MEMORY USAGE key',
+    'Returns the bytes of a key and its value; for a collection, an estimate',
+    (options) => {
+      if (options.length !== 2 || word(options[0]) !== 'samples' || integer(options[1]) < 0)
+        throw new CommandError(SYNTAX)
+    },
+    {
+      usage: ({ type, content }, key, keys) =>
+        key.length + (type === 'string' ? content.length : estimatedBytes(keys.openOrCreate(key, type).trees))
+    }
+  ),
+  inspecting(
+    'OBJECT ENCODING|REFCOUNT key',
+    'Returns the name that Redis has for a large value of this type, or 1',
+    (_options, subcommand) => {
+      throw new CommandError(wrongArity(subcommand))
+    },
+    { encoding: ({ type }) => ENCODINGS[type], refcount: () => 1 }
+  ),
+  ...EXPIRY_COMMANDS
+]

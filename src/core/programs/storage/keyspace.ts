@@ -100,6 +100,13 @@ export class Keyspace {
     return this.peek(key)
   }
 
+  /** `find`. @throws {CommandError} for another type */
+  findAs(key: ByteString, type: ValueType): Entry | undefined {
+    const entry = this.find(key)
+    if (entry !== undefined && entry.type !== type) throw new CommandError(WRONG_TYPE)
+    return entry
+  }
+
   /** `find`, for a key that is known to lie here, and outside a step too. */
   peek(key: ByteString): Entry | undefined {
     const entry = this.#keys.get(key)
@@ -118,16 +125,26 @@ export class Keyspace {
 
   /** A string's value. @throws {CommandError} for another type */
   getString(key: ByteString): ByteString | undefined {
-    return this.#typed(key, 'string')?.content.text(this.work)
+    return this.findAs(key, 'string')?.content.text(this.work)
   }
 
   /** Replaces a key of any type. If `expiresAtMs` has passed, that deletes it. @throws {CommandError} if too long */
   setString(key: ByteString, value: ByteString, expiresAtMs: number | undefined): void {
-    if (value.length > VALUE_SIZE_BYTES_MAX)
-      throw new CommandError(`ERR string exceeds maximum allowed size (${VALUE_SIZE_BYTES_MAX} bytes)`)
+    this.checkString(key, value.length)
     if (this.#isPast(expiresAtMs)) return void this.delete(key)
-    this.find(key)
     this.#replace(key, { type: 'string', revision: this.#trees.revision, expiresAtMs, content: Content.of(value) })
+  }
+
+  /** `setString` that keeps the key's expiry. */
+  changeString(key: ByteString, value: ByteString): void {
+    this.setString(key, value, this.find(key)?.expiresAtMs)
+  }
+
+  /** Throws what `setString` would throw for a value of this length. */
+  checkString(key: ByteString, length: number): void {
+    if (length > VALUE_SIZE_BYTES_MAX)
+      throw new CommandError(`ERR string exceeds maximum allowed size (${VALUE_SIZE_BYTES_MAX} bytes)`)
+    this.find(key)
   }
 
   /** @returns whether the key existed */
@@ -161,7 +178,7 @@ export class Keyspace {
 
   /** Undefined if the key is absent. @throws {CommandError} for another type */
   open(key: ByteString, type: CollectionType): Collection | undefined {
-    return this.#typed(key, type) === undefined ? undefined : this.openOrCreate(key, type)
+    return this.findAs(key, type) === undefined ? undefined : this.openOrCreate(key, type)
   }
 
   /**
@@ -169,7 +186,7 @@ export class Keyspace {
    * @throws {CommandError} for another type
    */
   openOrCreate(key: ByteString, type: CollectionType): Collection {
-    const entry = this.#typed(key, type)
+    const entry = this.findAs(key, type)
     let collection = this.#open.get(key)
     if (collection?.type === type) return collection
     const root = entry === undefined ? emptyRoot(type) : decodeRoot(entry.content.text(this.work))
@@ -181,12 +198,6 @@ export class Keyspace {
   readonly #onChange = (collection: Collection, hasShrunk: boolean): void => {
     this.#changed.add(collection)
     if (hasShrunk && collection.type !== 'stream') this.#hasRemoved = true
-  }
-
-  #typed(key: ByteString, type: ValueType): Entry | undefined {
-    const entry = this.find(key)
-    if (entry !== undefined && entry.type !== type) throw new CommandError(WRONG_TYPE)
-    return entry
   }
 
   #isPast(expiresAtMs: number | undefined): boolean {

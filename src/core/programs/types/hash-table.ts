@@ -59,15 +59,18 @@ export class HashTable {
     return rank < 0 ? undefined : this.at(rank)[1]
   }
 
-  /** Writes the fields, even those that have the value already. @returns how many are new */
-  setAll(pairs: ReadonlyMap<ByteString, ByteString>): number {
+  /**
+   * @param replaces whether fields that exist are written, even those that have the value already
+   * @returns how many are new
+   */
+  setAll(pairs: ReadonlyMap<ByteString, ByteString>, replaces = true): number {
     const tree = this.#tree
     const added: Array<Item & { readonly rank: number }> = []
     for (const [field, value] of pairs) {
       const rank = this.rankOf(field)
       const item = itemOf(field, value)
-      if (rank >= 0) tree.splice(rank, 1, [item])
-      else added.push({ key: item.key, value: item.value, rank: ~rank })
+      if (rank < 0) added.push({ key: item.key, value: item.value, rank: ~rank })
+      else if (replaces) tree.splice(rank, 1, [item])
     }
     if (this.#isSorted) tree.insertAll(added.sort(byKey))
     else if (tree.size + added.length <= SMALL_COUNT_MAX) tree.splice(tree.size, 0, added)

@@ -8,7 +8,7 @@ import type { Reply } from '../resp/reply.js'
 import { integer, required } from './arguments.js'
 import { writing } from './command.js'
 import type { Args, Command } from './command.js'
-import { addDecimals, parseDecimal } from './decimal.js'
+import { addDecimals, parseDecimal } from '../../../core/programs/commands/decimal.js'
 import { replace } from './steps.js'
 
 const NOT_A_FLOAT = new ErrorReply('ERR value is not a valid float')
@@ -24,10 +24,10 @@ function subtract(key: Buffer, args: Args): Step {
 }
 
 function addFraction(key: Buffer, args: Args): Action['plan'] {
-  const by = parseDecimal(required(args[1]))
+  const by = parseDecimal(required(args[1]).toString('latin1'))
   if (by === undefined) throw new CommandError(NOT_A_FLOAT.text)
   return (keys) => {
-    const old = parseDecimal(keys.get(key)?.value ?? Buffer.from('0'))
+    const old = parseDecimal(Buffer.from(keys.get(key)?.value ?? '0').toString('latin1'))
     if (old === undefined) return only(NOT_A_FLOAT)
     const sum = addDecimals(old, by)
     return sum === undefined ? only(NOT_FINITE) : replace(key, Buffer.from(sum), sum)

@@ -2,7 +2,6 @@
  * The numbers of `INCRBYFLOAT`. Redis adds them as long doubles and prints 17 decimals, so that 0.1 + 0.2 is 0.3.
  * JavaScript's doubles would give 0.30000000000000004. So they are added exactly here, and rounded to as many decimals.
  */
-import { latin1 } from '../resp/reply-writer.js'
 
 /** `digits` × 10 ^ `exponent` */
 export type Decimal = { readonly digits: bigint; readonly exponent: number } | 'infinite'
@@ -13,9 +12,9 @@ const EXPONENT_MAX = 4932
 const TEXT_BYTES_MAX = 5119
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
 
-/** Undefined if the bytes are not a decimal number within that range. */
-export function parseDecimal(bytes: Uint8Array): Decimal | undefined {
-  const text = bytes.length > TEXT_BYTES_MAX ? '' : latin1(bytes)
+/** Undefined if the text is not a decimal number within that range. */
+export function parseDecimal(text: string): Decimal | undefined {
+  if (text.length > TEXT_BYTES_MAX) return undefined
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return 'infinite'
   const [all, sign, whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   if (all === undefined) return undefined

@@ -1,0 +1,101 @@
+/** When keys end. */
+import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString, Expiry } from '../../../../protocols/kv/index.js'
+import { CommandError } from '../errors.js'
+import type { Keyspace } from '../storage/keyspace.js'
+import { bigint, shown, word } from './arguments.js'
+import { reading, writing } from './command.js'
+import type { Args, Command } from './command.js'
+
+/** The four ways to say when a key ends. */
+const TIME_UNITS = {
+  ex: { kind: 'after', ms: 1000n },
+  px: { kind: 'after', ms: 1n },
+  exat: { kind: 'at', ms: 1000n },
+  pxat: { kind: 'at', ms: 1n }
+} as const
+
+export type TimeUnit = keyof typeof TIME_UNITS
+
+export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(TIME_UNITS, option)
+
+const invalidTime = (command: string): CommandError =>
+  new CommandError(`ERR invalid expire time in '${command}' command`)
+
+/**
+ * A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years
+ * away.
+ */
+function anyExpiry(arg: ByteString | undefined, unit: TimeUnit, command: string): Expiry {
+  const { kind, ms: factor } = TIME_UNITS[unit]
+  const ms = bigint(arg) * factor
+  if (ms < INTEGER_MIN || ms > INTEGER_MAX - (kind === 'after' ? BigInt(TIME_MS_MAX) : 0n)) throw invalidTime(command)
+  return { kind, ms: Math.min(TIME_MS_MAX, Math.max(0, Number(ms))) }
+}
+
+export function positiveExpiry(arg: ByteString | undefined, unit: TimeUnit, command: string): Expiry {
+  const expiry = anyExpiry(arg, unit, command)
+  if (expiry.ms === 0) throw invalidTime(command)
+  return expiry
+}
+
+/** When each option lets the expiry change from `old` to `wanted`. A key without an expiry ends at Infinity. */
+const OPTIONS: Readonly<Record<string, (old: number, wanted: number) => boolean>> = {
+  nx: (old) => old === Infinity,
+  xx: (old) => old !== Infinity,
+  gt: (old, wanted) => wanted > old,
+  lt: (old, wanted) => wanted < old
+}
+
+function parseOptions(args: Args): string[] {
+  const unknown = args.find((arg) => !Object.hasOwn(OPTIONS, word(arg)))
+  if (unknown !== undefined) throw new CommandError(`ERR Unsupported option ${shown(unknown)}`)
+  const options = new Set(args.map(word))
+  if (options.has('nx') && options.size > 1)
+    throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
+  if (options.has('gt') && options.has('lt'))
+    throw new CommandError('ERR GT and LT options at the same time are not compatible')
+  return [...options]
+}
+
+function expire(name: string, unit: TimeUnit, amount: string): Command {
+  return writing(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key ends', (key, args, { keys }) => {
+    const options = parseOptions(args.slice(2))
+    const expiry = anyExpiry(args[1], unit, name.toLowerCase())
+    const entry = keys.find(key)
+    if (entry === undefined) return 0
+    // Deleting needs no time, which a master may not know.
+    const end = expiry.ms === 0 ? 0 : keys.endOf(expiry)
+    if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
+    if (end === 0) keys.delete(key)
+    else keys.setExpiry(key, end)
+    return 1
+  })
+}
+
+/** -2 without a key, and -1 without an expiry. A key that is still there has at least 1 ms, whatever the clock says. */
+function ending(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
+  return reading(`${name} key`, 2, summary, (key, _args, { keys }) => {
+    const entry = keys.find(key)
+    if (entry?.expiresAtMs === undefined) return entry === undefined ? -2 : -1
+    return Math.round(Math.max(1, entry.expiresAtMs - since(keys)) / unitMs)
+  })
+}
+
+const now = ({ moment }: Keyspace): number => moment.timeMs()
+
+export const EXPIRY_COMMANDS: readonly Command[] = [
+  expire('EXPIRE', 'ex', 'seconds'),
+  expire('PEXPIRE', 'px', 'ms'),
+  expire('EXPIREAT', 'exat', 'unix-seconds'),
+  expire('PEXPIREAT', 'pxat', 'unix-ms'),
+  ending('TTL', 'Returns the seconds until a key ends', 1000, now),
+  ending('PTTL', 'Returns the milliseconds until a key ends', 1, now),
+  ending('EXPIRETIME', 'Returns when a key ends, in seconds since 1970', 1000, () => 0),
+  ending('PEXPIRETIME', 'Returns when a key ends, in milliseconds since 1970', 1, () => 0),
+  writing('PERSIST key', 2, 'Removes the expiry of a key', (key, _args, { keys }) => {
+    if (keys.find(key)?.expiresAtMs === undefined) return 0
+    keys.setExpiry(key, undefined)
+    return 1
+  })
+]

@@ -1,0 +1,100 @@
+/** What hashes, sets and sorted sets have in common: scans, and picking by chance. */
+import { Glob } from '../../../base/index.js'
+import type { Prng } from '../../../base/index.js'
+import { INTEGER_MAX, INTEGER_MIN, KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, SYNTAX } from '../errors.js'
+import type { Reply } from '../reply.js'
+import { bytesOf } from '../storage/byte-strings.js'
+import { HashTable } from '../types/hash-table.js'
+import type { Pair } from '../types/hash-table.js'
+import { COST } from '../work.js'
+import type { Work } from '../work.js'
+import { bigint, integer, listOf, required, word } from './arguments.js'
+import type { Args, Context } from './command.js'
+
+const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
+/** `COUNT` is a hint. One step of a scan looks at no more elements, so that it stays within the limit of work. */
+const SCAN_COUNT_MAX = 10_000
+
+/** @param options what follows the cursor */
+export function scanArguments(
+  options: Args,
+  work: Work
+): { readonly count: number; readonly matches: (member: ByteString) => boolean } {
+  let count = 10
+  let pattern = '*'
+  for (let at = 0; at < options.length; at += 2) {
+    const [option, value] = [word(options[at]), required(options[at + 1])]
+    if (option === 'match') pattern = value
+    else if (option !== 'count' || (count = integer(value)) < 1) throw new CommandError(SYNTAX)
+  }
+  count = Math.min(count, SCAN_COUNT_MAX)
+  if (pattern === '*') return { count, matches: () => true }
+  if (pattern.length > PATTERN_BYTES_MAX)
+    throw new CommandError(`ERR the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
+  work.spend(COST.item * pattern.length)
+  const glob = new Glob(bytesOf(pattern))
+  const matches = (member: ByteString): boolean => {
+    work.spend(4 * COST.item + COST.byte * member.length * (1 + glob.searchedLength))
+    return glob.matches(bytesOf(member))
+  }
+  return { count, matches }
+}
+
+/**
+ * Runs `HSCAN`, `SSCAN` or `ZSCAN`. As in Redis, wrong options are only an error if the key exists.
+ * @param elementsOf makes the reply's elements of the entries of the key's `HashTable` that were found
+ */
+export function scan(
+  type: 'hash' | 'set' | 'zset',
+  [key = '', cursor = '', ...options]: Args,
+  { keys }: Context,
+  elementsOf: (found: Pair[]) => readonly Reply[]
+): Reply {
+  if (!/^(?:[+-]?\d{1,20})?$/.test(cursor) || BigInt(cursor.replace('-', '')) >= 2n ** 64n)
+    throw new CommandError('ERR invalid cursor')
+  const collection = keys.open(key, type)
+  if (collection === undefined) return ['0', []]
+  const { count, matches } = scanArguments(options, keys.work)
+  const table = new HashTable(collection)
+  const { from, to, next } = table.scan(Number(cursor) < 0 ? Infinity : Number(cursor), count)
+  const found = listOf(to - from, (at) => table.at(from + at)).filter(([member]) => matches(member))
+  return [String(next), elementsOf(found)]
+}
+
+/**
+ * The count of `HRANDFIELD`, `SRANDMEMBER` or `ZRANDMEMBER`, and whether the option follows it.
+ * @param args all, with the key
+ */
+export function randomArguments(args: Args, option?: string): { readonly count: number; readonly hasOption: boolean } {
+  const count = bigint(args[1])
+  if (count === INTEGER_MIN)
+    throw new CommandError(`ERR value is out of range, value must between ${-INTEGER_MAX} and ${INTEGER_MAX}`)
+  const hasOption = args.length > 2
+  if (args.length > 3 || (hasOption && word(args[2]) !== option)) throw new CommandError(SYNTAX)
+  if (hasOption && (count < 0 ? -count : count) > INTEGER_MAX / 2n) throw new CommandError('ERR value is out of range')
+  return { count: Number(count), hasOption }
+}
+
+/**
+ * Ranks below `size`, by chance: `count` different ones, or all in their order if there are no more. For a negative
+ * count, exactly so many, which may repeat.
+ */
+export function randomRanks(size: number, count: number, { host, keys }: Context): number[] {
+  if (size === 0) return []
+  keys.work.spend(COST.item * (count < 0 ? -count : Math.min(size, count)))
+  if (count < 0) return listOf(-count, () => host.random.below(size))
+  return count >= size ? listOf(size, (rank) => rank) : differentRanks(size, count, host.random)
+}
+
+/** The first steps of a Fisher–Yates shuffle, which keeps only the places that it has changed. */
+function differentRanks(size: number, count: number, random: Prng): number[] {
+  const moved = new Map<number, number>()
+  return listOf(count, (at) => {
+    const other = random.between(at, size - 1)
+    const rank = moved.get(other) ?? other
+    moved.set(other, moved.get(at) ?? at)
+    return rank
+  })
+}
