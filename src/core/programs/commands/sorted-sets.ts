@@ -1,3 +1,168 @@
-import type { Command } from './command.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, SYNTAX } from '../errors.js'
+import { NO_ARRAY } from '../reply.js'
+import type { Reply } from '../reply.js'
+import type { SortedSet } from '../types/sorted-set.js'
+import { count, floatOf, listOf, multiPop, required, timeoutMs, word } from './arguments.js'
+import { blocked, reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
+import { double } from './double.js'
+import { SORTED_SET_ALGEBRA_COMMANDS } from './sorted-set-algebra.js'
+import { scoredAt, scoredReply, SORTED_SET_RANGE_COMMANDS, sortedSetAt } from './sorted-set-ranges.js'
+import type { Scored } from './sorted-set-ranges.js'
 
-export const SORTED_SET_COMMANDS: readonly Command[] = []
+const ENDS = ['min', 'max'] as const
+const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
+
+const scoreReply = (score: number | undefined): Reply => (score === undefined ? null : double(score))
+const pairReply = ([member, score]: Scored): Reply[] => [member, double(score)]
+
+/** The options and the members of `ZADD`. @param args those after the key */
+function additions(args: Args): { readonly options: ReadonlySet<string>; readonly members: Scored[] } {
+  const options = new Set<string>()
+  let first = 0
+  while (ADD_OPTIONS.has(word(args[first]))) options.add(word(args[first++]))
+  const length = (args.length - first) / 2
+  if (length === 0 || !Number.isInteger(length)) throw new CommandError(SYNTAX)
+  if (options.has('nx') && options.has('xx'))
+    throw new CommandError('ERR XX and NX options at the same time are not compatible')
+  if (Number(options.has('nx')) + Number(options.has('gt')) + Number(options.has('lt')) > 1)
+    throw new CommandError('ERR GT, LT, and/or NX options at the same time are not compatible')
+  if (options.has('incr') && length > 1)
+    throw new CommandError('ERR INCR option supports a single increment-element pair')
+  const members = listOf(length, (at): Scored => {
+    const score = floatOf(required(args[first + 2 * at]))
+    if (score === undefined) throw new CommandError('ERR value is not a valid float')
+    return [required(args[first + 2 * at + 1]), score]
+  })
+  return { options, members }
+}
+
+function add(key: ByteString, args: Args, context: Context): Reply {
+  const { options, members } = additions(args)
+  const set = sortedSetAt(key, context)
+  const scores = new Map<ByteString, number>()
+  let counted = 0
+  for (const [member, given] of members) {
+    const old = scores.get(member) ?? set.scoreOf(member)
+    if (options.has(old === undefined ? 'xx' : 'nx')) continue
+    const score = old !== undefined && options.has('incr') ? old + given : given
+    if (Number.isNaN(score)) throw new CommandError('ERR resulting score is not a number (NaN)')
+    if (old !== undefined && ((options.has('gt') && score <= old) || (options.has('lt') && score >= old))) continue
+    if (old === undefined || (options.has('ch') && score !== old)) counted++
+    scores.set(member, score)
+  }
+  set.setAll(scores)
+  return options.has('incr') ? scoreReply([...scores.values()][0]) : counted
+}
+
+function pop(set: SortedSet, isLast: boolean, wanted: number): Scored[] {
+  const { size } = set
+  const members = listOf(Math.min(wanted, size), (at) => scoredAt(set, isLast ? size - 1 - at : at))
+  set.deleteAt(isLast ? size - members.length : 0, members.length)
+  return members
+}
+
+/** Pops from the first of the sets that exists. */
+function popFirst(
+  { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
+  context: Context
+): readonly [ByteString, Reply[][]] | undefined {
+  for (const key of keys) {
+    const set = sortedSetAt(key, context)
+    if (set.size > 0) return [key, pop(set, isLast, wanted).map(pairReply)]
+  }
+  return undefined
+}
+
+/** The rows of a command that pops at one end, and of its blocking form. */
+function popping(name: string, isLast: boolean): Command[] {
+  const score = `the ${isLast ? 'highest' : 'lowest'} score`
+  return [
+    writing(`${name} key [count]`, -2, `Removes and returns the members with ${score}s`, (key, args, context) => {
+      if (args.length > 2) throw new CommandError(SYNTAX)
+      const wanted = args.length === 2 ? count(args[1]) : undefined
+      const members = pop(sortedSetAt(key, context), isLast, wanted ?? 1)
+      return wanted === undefined ? members.flatMap(pairReply) : scoredReply(members, true)
+    }),
+    writing(
+      `B${name} key [key ...] timeout`,
+      -3,
+      `Removes and returns the member with ${score} of one of the sorted sets, or waits for one`,
+      (_key, args, context) => {
+        timeoutMs(args.at(-1))
+        const found = popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)
+        return found === undefined ? blocked(context, NO_ARRAY) : [found[0], ...found[1].flat()]
+      },
+      {
+        keys: [1, -2, 1],
+        blocking: (args) => ({ keys: args.slice(0, -1), type: 'zset', timeoutMs: timeoutMs(args.at(-1)) })
+      }
+    )
+  ]
+}
+
+const ranking = (name: string, isReverse: boolean): Command =>
+  reading(
+    `${name} key member`,
+    3,
+    `Returns the rank of a member, counted from the ${isReverse ? 'highest' : 'lowest'} score`,
+    (key, [, member = ''], context) => {
+      const set = sortedSetAt(key, context)
+      const score = set.scoreOf(member)
+      if (score === undefined) return null
+      const rank = set.rankOf(score, member)
+      return isReverse ? set.size - 1 - rank : rank
+    }
+  )
+
+export const SORTED_SET_COMMANDS: readonly Command[] = [
+  writing(
+    'ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]',
+    -4,
+    'Adds members to a sorted set, or changes their scores',
+    (key, args, context) => add(key, args.slice(1), context)
+  ),
+  writing('ZINCRBY key increment member', 4, 'Adds a number to the score of a member', (key, args, context) =>
+    add(key, ['incr', ...args.slice(1)], context)
+  ),
+  writing('ZREM key member [member ...]', -3, 'Removes members', (key, args, context) => {
+    const set = sortedSetAt(key, context)
+    return args.slice(1).filter((member) => set.delete(member)).length
+  }),
+  reading('ZCARD key', 2, 'Returns the number of members', (key, _args, context) => sortedSetAt(key, context).size),
+  reading('ZSCORE key member', 3, 'Returns the score of a member', (key, args, context) =>
+    scoreReply(sortedSetAt(key, context).scoreOf(required(args[1])))
+  ),
+  reading('ZMSCORE key member [member ...]', -3, 'Returns the scores of members', (key, args, context) => {
+    const set = sortedSetAt(key, context)
+    return args.slice(1).map((member) => scoreReply(set.scoreOf(member)))
+  }),
+  ranking('ZRANK', false),
+  ranking('ZREVRANK', true),
+  ...popping('ZPOPMIN', false),
+  ...popping('ZPOPMAX', true),
+  writing(
+    'ZMPOP numkeys key [key ...] MIN|MAX [COUNT count]',
+    -4,
+    'Removes and returns members of the first sorted set that has any',
+    (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
+    { keys: (args) => multiPop(args, ENDS).keys }
+  ),
+  writing(
+    'BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]',
+    -5,
+    'Removes and returns members of the first sorted set that has any, or waits for one',
+    (timeout, args, context) => {
+      const wanted = multiPop(args.slice(1), ENDS)
+      timeoutMs(timeout)
+      return popFirst(wanted, context) ?? blocked(context, NO_ARRAY)
+    },
+    {
+      keys: (args) => multiPop(args.slice(1), ENDS).keys,
+      blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'zset', timeoutMs: timeoutMs(args[0]) })
+    }
+  ),
+  ...SORTED_SET_RANGE_COMMANDS,
+  ...SORTED_SET_ALGEBRA_COMMANDS
+]

@@ -1,0 +1,164 @@
+/** Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are all 1. */
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, SYNTAX } from '../errors.js'
+import { HashTable } from '../types/hash-table.js'
+import { COST } from '../work.js'
+import { atLeast, floatOf, integer, word } from './arguments.js'
+import { reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
+import { scoredAt, scoredReply, sortedSetAt, storeScored } from './sorted-set-ranges.js'
+import type { Scored } from './sorted-set-ranges.js'
+
+interface Input {
+  readonly size: number
+  weight: number
+  at(rank: number): Scored
+  scoreOf(member: ByteString): number | undefined
+}
+
+type Aggregate = (left: number, right: number) => number
+
+interface Operands {
+  readonly inputs: Input[]
+  aggregate: Aggregate
+  withScores: boolean
+  limit: number
+}
+
+/** Infinity times 0, and infinity minus infinity, count as 0. */
+const orZero = (score: number): number => score || 0
+const sum: Aggregate = (left, right) => orZero(left + right)
+const AGGREGATES = new Map<string, Aggregate>([
+  ['sum', sum],
+  ['min', (left, right) => (right < left ? right : left)],
+  ['max', (left, right) => (right > left ? right : left)]
+])
+
+function inputAt(key: ByteString, context: Context): Input {
+  if (context.keys.find(key)?.type !== 'set') {
+    const set = sortedSetAt(key, context)
+    return { size: set.size, weight: 1, at: (rank) => scoredAt(set, rank), scoreOf: (member) => set.scoreOf(member) }
+  }
+  const table = new HashTable(context.keys.openOrCreate(key, 'set'))
+  return {
+    size: table.size,
+    weight: 1,
+    at: (rank) => [table.at(rank)[0], 1],
+    scoreOf: (member) => (table.rankOf(member) < 0 ? undefined : 1)
+  }
+}
+
+/** @param args from the number of keys on, here and in `operandsOf` */
+function inputKeys(name: string, args: Args): Args {
+  const count = integer(args[0])
+  if (count < 1) throw new CommandError(`ERR at least 1 input key is needed for '${name.toLowerCase()}' command`)
+  if (count >= args.length) throw new CommandError(SYNTAX)
+  return args.slice(1, 1 + count)
+}
+
+function weightOf(arg: ByteString | undefined): number {
+  const weight = floatOf(arg ?? '')
+  if (weight === undefined) throw new CommandError('ERR weight value is not a float')
+  return weight
+}
+
+function operandsOf(name: string, args: Args, context: Context, allowed: readonly string[]): Operands {
+  const inputs = inputKeys(name, args).map((key) => inputAt(key, context))
+  const operands: Operands = { inputs, aggregate: sum, withScores: false, limit: Infinity }
+  for (let at = 1 + inputs.length; at < args.length; at++) {
+    const option = allowed.find((each) => each === word(args[at]))
+    const aggregate = AGGREGATES.get(word(args[at + 1]))
+    if (option === 'withscores') operands.withScores = true
+    else if (option === 'limit') operands.limit = atLeast(0, args[++at], "ERR LIMIT can't be negative") || Infinity
+    else if (option === 'weights' && at + inputs.length < args.length)
+      for (const input of inputs) input.weight = weightOf(args[++at])
+    else if (option === 'aggregate' && aggregate !== undefined) [operands.aggregate, at] = [aggregate, at + 1]
+    else throw new CommandError(SYNTAX)
+  }
+  return operands
+}
+
+/** Redis adds scores in this order, which decides how a sum is rounded. */
+const smallestFirst = (inputs: readonly Input[]): Input[] => inputs.toSorted((left, right) => left.size - right.size)
+
+function union({ inputs, aggregate }: Operands): Scored[] {
+  const scores = new Map<ByteString, number>()
+  for (const input of smallestFirst(inputs))
+    for (let rank = 0; rank < input.size; rank++) {
+      const [member, score] = input.at(rank)
+      const [known, weighted] = [scores.get(member), orZero(score * input.weight)]
+      scores.set(member, known === undefined ? weighted : aggregate(known, weighted))
+    }
+  return [...scores]
+}
+
+function intersection({ inputs, aggregate, limit }: Operands): Scored[] {
+  const [first, ...others] = smallestFirst(inputs) as [Input, ...Input[]]
+  const members: Scored[] = []
+  for (let rank = 0; rank < first.size && members.length < limit; rank++) {
+    const [member, score] = first.at(rank)
+    let total = orZero(score * first.weight)
+    const isInAll = others.every((other) => {
+      const found = other.scoreOf(member)
+      if (found !== undefined) total = aggregate(total, found * other.weight)
+      return found !== undefined
+    })
+    if (isInAll) members.push([member, total])
+  }
+  return members
+}
+
+function difference({ inputs }: Operands): Scored[] {
+  const first = inputs[0] as Input
+  const others = inputs.slice(1).filter(({ size }) => size > 0)
+  const members: Scored[] = []
+  for (let rank = 0; rank < first.size; rank++) {
+    const scored = first.at(rank)
+    if (others.every((other) => other.scoreOf(scored[0]) === undefined)) members.push(scored)
+  }
+  return members
+}
+
+const byScore = (left: Scored, right: Scored): number => left[1] - right[1] || (left[0] < right[0] ? -1 : 1)
+
+/** The rows of a command that returns the result, and of the one that stores it. */
+function combining(name: string, what: string, combine: (operands: Operands) => Scored[]): Command[] {
+  const isWeighted = combine !== difference
+  const options = isWeighted ? ['weights', 'aggregate'] : []
+  const syntax = `numkeys key [key ...]${isWeighted ? ' [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]' : ''}`
+  const storing = `${name}STORE`
+  return [
+    reading(
+      `${name} ${syntax} [WITHSCORES]`,
+      -3,
+      `Returns the ${what} of sorted sets`,
+      (_key, args, context) => {
+        const operands = operandsOf(name, args, context, [...options, 'withscores'])
+        const members = combine(operands)
+        context.keys.work.spend(COST.item * members.length * Math.log2(members.length + 1))
+        return scoredReply(members.sort(byScore), operands.withScores)
+      },
+      { keys: (args) => inputKeys(name, args) }
+    ),
+    writing(
+      `${storing} destination ${syntax}`,
+      -4,
+      `Stores the ${what} of sorted sets`,
+      (key, args, context) => storeScored(key, combine(operandsOf(storing, args.slice(1), context, options)), context),
+      { keys: (args) => [...args.slice(0, 1), ...inputKeys(storing, args.slice(1))] }
+    )
+  ]
+}
+
+export const SORTED_SET_ALGEBRA_COMMANDS: readonly Command[] = [
+  ...combining('ZUNION', 'union', union),
+  ...combining('ZINTER', 'intersection', intersection),
+  ...combining('ZDIFF', 'difference', difference),
+  reading(
+    'ZINTERCARD numkeys key [key ...] [LIMIT limit]',
+    -3,
+    'Counts the members of the intersection of sorted sets',
+    (_key, args, context) => intersection(operandsOf('ZINTERCARD', args, context, ['limit'])).length,
+    { keys: (args) => inputKeys('ZINTERCARD', args) }
+  )
+]

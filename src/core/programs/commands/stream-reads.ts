@@ -1,0 +1,130 @@
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
+import { inPairs, NO_ARRAY } from '../reply.js'
+import type { Reply } from '../reply.js'
+import { FIRST_ID, Stream } from '../types/stream.js'
+import { integer, listOf, word } from './arguments.js'
+import { blocked, reading } from './command.js'
+import type { Args, Blocking, Command, Context } from './command.js'
+import { above, boundOf, idOf, idText } from './stream-ids.js'
+
+/** How many entries `XINFO STREAM FULL` shows, unless it is told. */
+const INFO_ENTRY_COUNT = 10
+
+/** An absent key is an empty stream, and is created only if that is changed. */
+export const streamAt = (key: ByteString, { keys }: Context): Stream => new Stream(keys.openOrCreate(key, 'stream'))
+
+export function existingStream(key: ByteString, context: Context): Stream {
+  if (context.keys.find(key) === undefined) throw new CommandError(NO_SUCH_KEY)
+  return streamAt(key, context)
+}
+
+const entryAt = (stream: Stream, rank: number): Reply => [idText(stream.entries.keyAt(rank)), stream.fieldsAt(rank)]
+
+/** @param count 0 for all */
+const entriesFrom = (stream: Stream, from: number, count: number): Reply[] =>
+  listOf(Math.min(stream.entries.size - from, count || Infinity), (at) => entryAt(stream, from + at))
+
+const ranging = (usage: string, isReverse: boolean): Command =>
+  reading(
+    `${usage} [COUNT count]`,
+    -4,
+    `Returns the entries between two ids, ${isReverse ? 'newest' : 'oldest'} first`,
+    (key, args, context) => {
+      const [, first = '', last = ''] = args
+      const [start, end] = [boundOf(isReverse ? last : first, 'start'), boundOf(isReverse ? first : last, 'end')]
+      let count = Infinity
+      for (let at = 3; at < args.length; at += 2) {
+        if (word(args[at]) !== 'count') throw new CommandError(SYNTAX)
+        count = integer(args[at + 1])
+      }
+      const stream = streamAt(key, context)
+      if (count <= 0 && context.keys.find(key) !== undefined) return NO_ARRAY
+      const [from, to] = [stream.entries.rankOf(start), stream.entries.rankOf(end)]
+      return listOf(Math.min(to - from, count), (at) => entryAt(stream, isReverse ? to - 1 - at : from + at))
+    }
+  )
+
+/** The arguments of `XREAD`. Its ids follow its keys. */
+function readArguments(args: Args): { keys: Args; count: number; blocking: Blocking | undefined } {
+  let [count, at] = [0, 0]
+  let blockMs: number | undefined
+  for (; word(args[at]) !== 'streams'; at += 2) {
+    if (word(args[at]) === 'count') count = Math.max(0, integer(args[at + 1]))
+    else if (word(args[at]) !== 'block') throw new CommandError(SYNTAX)
+    else if ((blockMs = integer(args[at + 1], 'ERR timeout is not an integer or out of range')) < 0)
+      throw new CommandError('ERR timeout is negative')
+  }
+  const keyCount = (args.length - ++at) / 2
+  if (keyCount === 0) throw new CommandError(SYNTAX)
+  if (!Number.isInteger(keyCount))
+    throw new CommandError("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.")
+  const keys = args.slice(at, at + keyCount)
+  return {
+    keys,
+    count,
+    blocking: blockMs === undefined ? undefined : { keys, type: 'stream', timeoutMs: blockMs || Infinity }
+  }
+}
+
+function read(_key: ByteString, args: Args, context: Context): Reply {
+  const { keys, count, blocking } = readArguments(args)
+  const flat: Reply[] = []
+  // A command that waits is tried again with the ids for which `$` stands now.
+  const words = ['xread', ...args.slice(0, -keys.length)]
+  for (const key of keys) {
+    const [stream, given] = [streamAt(key, context), args[words.length - 1]]
+    const id = given === '$' ? stream.history.lastId : given === '-' ? FIRST_ID : idOf(given)
+    const entries = entriesFrom(stream, stream.entries.rankOf(above(id)), count)
+    if (entries.length > 0) flat.push(key, entries)
+    words.push(idText(id))
+  }
+  if (flat.length > 0) return context.protocol === 3 ? { kind: 'map', flat } : inPairs(flat)
+  return blocking === undefined ? NO_ARRAY : blocked(context, NO_ARRAY, words)
+}
+
+function info(subcommand: ByteString, [, key, ...options]: Args, context: Context): Reply {
+  if (word(subcommand) !== 'stream')
+    throw new CommandError(
+      `ERR unknown subcommand '${subcommand.slice(0, 128)}'. There are no consumer groups; try XINFO STREAM.`
+    )
+  if (key === undefined) throw new CommandError(wrongArity('xinfo|stream'))
+  const stream = existingStream(key, context)
+  if (!['', 'full', 'full count'].includes(options.slice(0, 2).map(word).join(' ')) || options.length > 3)
+    throw new CommandError(SYNTAX)
+  const count = options.length > 1 ? integer(options[2]) : -1
+  const { size } = stream.entries
+  const { lastId, maxDeletedId, addedCount } = stream.history
+  const fields: Record<string, Reply> = {
+    length: size,
+    // There is no radix tree, but some clients read this reply by position.
+    'radix-tree-keys': 0,
+    'radix-tree-nodes': 0,
+    'last-generated-id': idText(lastId),
+    'max-deleted-entry-id': idText(maxDeletedId),
+    'entries-added': addedCount,
+    'recorded-first-entry-id': idText(size === 0 ? FIRST_ID : stream.entries.keyAt(0)),
+    ...(options.length > 0
+      ? { entries: entriesFrom(stream, 0, count < 0 ? INFO_ENTRY_COUNT : count), groups: [] }
+      : {
+          groups: 0,
+          'first-entry': size === 0 ? null : entryAt(stream, 0),
+          'last-entry': size === 0 ? null : entryAt(stream, size - 1)
+        })
+  }
+  return { kind: 'map', flat: Object.entries(fields).flat() }
+}
+
+export const STREAM_READ_COMMANDS: readonly Command[] = [
+  reading('XLEN key', 2, 'Returns the number of entries', (key, _args, context) => streamAt(key, context).entries.size),
+  ranging('XRANGE key start end', false),
+  ranging('XREVRANGE key end start', true),
+  reading(
+    'XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]',
+    -4,
+    'Returns the entries of streams after these ids, or waits for one',
+    read,
+    { keys: (args) => readArguments(args).keys, blocking: (args) => readArguments(args).blocking }
+  ),
+  reading('XINFO STREAM key [FULL [COUNT count]]', -2, 'Describes a stream', info, { keys: [2, 2, 1] })
+]
