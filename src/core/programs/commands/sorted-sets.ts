@@ -2,11 +2,13 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import { NO_ARRAY } from '../reply.js'
 import type { Reply } from '../reply.js'
+import { decodeScore } from '../types/sorted-set.js'
 import type { SortedSet } from '../types/sorted-set.js'
 import { count, floatOf, listOf, multiPop, required, timeoutMs, word } from './arguments.js'
 import { blocked, reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
-import { double } from './double.js'
+import { double, formatDouble } from './double.js'
+import { randomArguments, randomRanks, scan } from './members.js'
 import { SORTED_SET_ALGEBRA_COMMANDS } from './sorted-set-algebra.js'
 import { scoredAt, scoredReply, SORTED_SET_RANGE_COMMANDS, sortedSetAt } from './sorted-set-ranges.js'
 import type { Scored } from './sorted-set-ranges.js'
@@ -116,6 +118,13 @@ const ranking = (name: string, isReverse: boolean): Command =>
     }
   )
 
+function randomMembers(key: ByteString, args: Args, context: Context): Reply {
+  const wanted = args.length > 1 ? randomArguments(args, 'withscores') : undefined
+  const set = sortedSetAt(key, context)
+  const members = randomRanks(set.size, wanted?.count ?? 1, context).map((rank) => scoredAt(set, rank))
+  return wanted === undefined ? (members[0]?.[0] ?? null) : scoredReply(members, wanted.hasOption)
+}
+
 export const SORTED_SET_COMMANDS: readonly Command[] = [
   writing(
     'ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]',
@@ -162,6 +171,16 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
       keys: (args) => multiPop(args.slice(1), ENDS).keys,
       blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'zset', timeoutMs: timeoutMs(args[0]) })
     }
+  ),
+  reading('ZRANDMEMBER key [count [WITHSCORES]]', -2, 'Returns members of a sorted set by chance', randomMembers),
+  reading(
+    'ZSCAN key cursor [MATCH pattern] [COUNT count]',
+    -3,
+    'Returns the next members of a sorted set with their scores',
+    (_key, args, context) =>
+      scan('zset', args, context, (found) =>
+        found.flatMap(([member, score]) => [member, formatDouble(decodeScore(score))])
+      )
   ),
   ...SORTED_SET_RANGE_COMMANDS,
   ...SORTED_SET_ALGEBRA_COMMANDS
