@@ -298,7 +298,7 @@ suite('limits', ({ test }) => {
       () =>
         encodeSnapshotFrame({
           kind: 'records',
-          records: times(3, () => ({ key: new Uint8Array(1), value: new Uint8Array(700_000) }))
+          records: times(3, () => ({ key: new Uint8Array(1), value: new Uint8Array(1_600_000) }))
         })
     ]
     for (const [place, bug] of cases.entries()) expect.throws(bug, isAssertionError, `case ${place}`)
