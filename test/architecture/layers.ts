@@ -125,7 +125,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   'server/redis': {
     ...adapter,
-    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'core/placement']
+    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'core/placement', 'core/programs']
   },
   config: {
     modules: ['base', 'protocols', 'ports', 'net/certificates'],

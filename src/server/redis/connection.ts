@@ -178,6 +178,7 @@ export class Connection implements ReplyListener {
    */
   endAt(point: EndPoint): void {
     this.#endPoint = point
+    this.#dispatcher.endBlocking()
     this.changed()
   }
 
@@ -252,6 +253,7 @@ export class Connection implements ReplyListener {
   /** Commands that were read go on unless they are held up: a client may leave without waiting for its replies. */
   #left(): void {
     this.#session.presence.hasLeft = true
+    this.#dispatcher.endBlocking()
     this.checkWait(performance.now())
     if (this.#isHeldUp) this.#session.presence.heldUp()
   }

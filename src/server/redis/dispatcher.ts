@@ -1,27 +1,36 @@
+import { TLSSocket } from 'node:tls'
 import { describeKvError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
+import { fitsArity } from '../../core/programs/index.js'
+import type { Blocking } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
-import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { ByteString, Words } from '../../../protocols/kv/index.js'
+import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
-import type { Args, Command, Context } from './commands/command.js'
+import type { Args, Command, Context, Exclusive } from './commands/command.js'
 import { isSignIn } from './commands/connection.js'
 import { unknownCommand } from './commands/missing.js'
 import { actionProblem, rightsProblem } from './commands/needs.js'
 import { subscriberProblem } from './commands/pubsub.js'
 import { COMMANDS } from './commands/table.js'
 import {
-  ANSWER_LOST,
   attempt,
   CLIENT_LEFT,
   CommandError,
+  crossSlot,
   errorOf,
   failureReply,
   notAtomic,
   wrongArity
 } from './errors.js'
+import { plainAction, strayKey, wordsOf } from './execution/action.js'
 import type { Action } from './execution/action.js'
+import { firstKey, stepOf } from './execution/batch.js'
+import type { Job } from './execution/batch.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
+import type { JobHost } from './execution/lane.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import { Publisher } from './pubsub/publisher.js'
@@ -29,18 +38,25 @@ import type { PendingCommand, ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
-import { ErrorReply, isList, Status } from './resp/reply.js'
+import { elementsOf, EncodedReply, ErrorReply, programReply, Status } from './resp/reply.js'
 import type { Reply } from './resp/reply.js'
+import { encodedText } from './resp/reply-writer.js'
+import { Addresses } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
-const GET = COMMANDS.get('get') as Command & { readonly kind: 'keyed' }
+const KEYS = COMMANDS.get('keys') as Command & { readonly kind: 'exclusive' }
+const NO_REPLY = new EncodedReply('')
+const ANSWER_TOO_LARGE = new ErrorReply('ERR the reply is too large for a script; use SCAN instead of KEYS')
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
 const QUEUED = new Status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
-/** More than this cannot become one transaction. The commands are counted with what they take in memory. */
-const QUEUED_BYTES_MAX = TRANSACTION_SIZE_BYTES_MAX + 256 * 1024
+/**
+ * The memory of a transaction's commands. A short argument takes several times as much here as in a step, whose size
+ * the store checks.
+ */
+const QUEUED_BYTES_MAX = 4 * STEP_SIZE_BYTES_MAX
 /** The most commands without keys in a transaction. Their replies are all made at once. */
 const LOCAL_COUNT_MAX = 128
 
@@ -59,7 +75,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
  * Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or
  * passed on to the store.
  */
-export class Dispatcher implements Context {
+export class Dispatcher implements Context, JobHost {
   readonly session: Session
   readonly server: ServerState
   readonly #replies: ReplyQueue
@@ -69,19 +85,23 @@ export class Dispatcher implements Context {
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
   /** The burst of `GET`s that is under way. */
   #burst: GetBurst<PendingCommand> | undefined
+  /** False once the client has left, or has to. */
+  #mayBlock = true
+  /** That of database 1 at this node, once an error has needed it. */
+  #url: string | undefined
   readonly #burstHost: BurstHost<PendingCommand>
 
   constructor(server: ServerState, session: Session, replies: ReplyQueue) {
     this.server = server
     this.session = session
     this.#replies = replies
-    this.#lanes = new Lanes(server.hotKeys, replies.budget, server.writes)
+    this.#lanes = new Lanes(this, replies.budget, server.writes)
     this.#publisher = new Publisher(server, session, replies)
     this.#burstHost = {
       budget: replies.budget,
       divide: (whole, count) => replies.divide(whole, count),
       fallBack: (pending, key, database) => {
-        pending.actions = [GET.action([key], database)]
+        pending.actions = [plainAction({ op: 'get', key })]
         this.#lanes.add(database, pending)
       },
       ended: () => {
@@ -149,7 +169,7 @@ export class Dispatcher implements Context {
         this.take([GET_WORD, keys[at] as Buffer], pending)
       return
     }
-    whole.name = GET.name
+    whole.name = 'get'
     whole.store = session.store
     this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
     this.#burst.begin(this.server.node)
@@ -166,6 +186,38 @@ export class Dispatcher implements Context {
       return
     for (const [at, pending] of commands.entries())
       this.take([SET_WORD, keys[at] as Buffer, values[at] as Buffer], pending)
+  }
+
+  /**
+   * Ends the connection at a command that blocks, now or later, without a reply to it. It has changed nothing, and
+   * clients send it again when they have reconnected.
+   */
+  endBlocking(): void {
+    this.#mayBlock = false
+    this.session.unblock?.()
+  }
+
+  crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply {
+    if (this.#url === undefined) {
+      const { socket } = this.session.caller
+      const self = this.server.node.members().find((member) => member.self)
+      const { host, port } = new Addresses(socket, self, this.server.options.clientAddress).own
+      this.#url = `${socket instanceof TLSSocket ? 'rediss' : 'redis'}://${host.includes(':') ? `[${host}]` : host}:${port}/1`
+    }
+    return new ErrorReply(crossSlot(first, second, this.#url))
+  }
+
+  answer({ store }: Job, database: number, words: Words, done: (reply: ByteString) => void): void {
+    const { session, server } = this
+    let bytes = 0
+    runForScript(words, {
+      session,
+      server,
+      store,
+      database,
+      reserve: (more) => ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX ? ANSWER_TOO_LARGE : undefined),
+      done: (reply) => setImmediate(done, encodedText(reply))
+    })
   }
 
   /** Gives this reply to all commands that have none. */
@@ -195,8 +247,7 @@ export class Dispatcher implements Context {
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
     const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending) : undefined
     if (excess !== undefined) return this.#deny(pending, excess)
-    if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity)
-      return this.#refuse(pending, wrongArity(command.name))
+    if (!fitsArity(command.arity, words.length)) return this.#refuse(pending, wrongArity(command.name))
     const misplaced = session.isInSubscribedMode ? subscriberProblem(command.name) : undefined
     if (misplaced !== undefined) return this.#refuse(pending, misplaced)
     try {
@@ -249,21 +300,8 @@ export class Dispatcher implements Context {
   #run(command: Command, args: Args, pending: PendingCommand): void {
     const { session } = this
     switch (command.kind) {
-      case 'keyed': {
-        const action = command.action(args, session.database)
-        const problem = this.#actionProblem(action)
-        if (problem !== undefined) return this.#refuse(pending, problem)
-        pending.actions = [action]
-        if (action.keys.length <= WINDOW_KEY_COUNT) return this.#lanes.add(action.database ?? session.database, pending)
-        // Its keys enter their lanes little by little, so a later command could overtake some of them.
-        this.#exclusive = {
-          pending,
-          begin: () => {
-            this.#lanes.add(action.database ?? session.database, pending)
-          }
-        }
-        return
-      }
+      case 'keyed':
+        return this.#runKeyed(command, args, pending)
       case 'exec':
         return this.#exec(pending)
       case 'publish':
@@ -280,24 +318,58 @@ export class Dispatcher implements Context {
     }
   }
 
-  #runAlone(command: Pick<Command & { readonly kind: 'exclusive' }, 'run'>, args: Args, pending: PendingCommand): void {
-    const { session, server } = this
-    const begin = (): void => {
-      try {
-        command.run(args, {
-          session,
-          server,
-          store: pending.store,
-          reserve: (bytes) => pending.reserve(bytes),
-          done: (reply) => {
-            pending.done(reply)
-          }
-        })
-      } catch (thrown) {
-        pending.done(errorOf(thrown))
-      }
+  #runKeyed(command: Command & { readonly kind: 'keyed' }, args: Args, pending: PendingCommand): void {
+    const { database } = this.session
+    const action = command.action(args, this)
+    const problem = this.#actionProblem(action)
+    if (problem !== undefined) return this.#refuse(pending, problem)
+    const { keys, spread } = action
+    pending.actions = [action]
+    const blocking = command.row.blocking?.(wordsOf(action).slice(1))
+    // A later command could overtake one whose keys enter their lanes little by little, or whose lane is not known.
+    if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
+    else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && spread !== undefined)
+      this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
+    else this.#lanes.add(database, pending)
+  }
+
+  #block({ keys, type, timeoutMs }: Blocking, pending: PendingCommand): void {
+    const { session } = this
+    const { database } = session
+    const named = (pending.actions[0] as Action).keys
+    const stray = database === 0 ? strayKey(named) : undefined
+    if (stray !== undefined) return pending.done(this.crossSlot(named[0] as Uint8Array, stray))
+    let instead: Reply | undefined
+    const end = (reply: Reply | undefined): void => {
+      session.unblock = undefined
+      if (reply === undefined) session.isEnding = true
+      pending.done(reply ?? NO_REPLY)
     }
-    this.#exclusive = { pending, begin }
+    if (!this.#mayBlock) return end(undefined)
+    pending.isBlocking = true
+    session.unblock = (reply) => {
+      instead = reply
+      cancel()
+    }
+    const step = stepOf(database, pending)
+    const request = { database, protocol: pending.protocol, step, keys, type, waitMs: timeoutMs }
+    const cancel = pending.store.runBlocking(request, (answer) => {
+      if (answer.kind === 'failed')
+        return end(answer.detail.code === 'stopping' ? instead : failureReply(answer.detail))
+      if (answer.hasOffers) this.#lanes.offered(database, named[0])
+      end(programReply(answer.replies[0] as ByteString))
+    })
+  }
+
+  #runAlone(command: Pick<Command & { readonly kind: 'exclusive' }, 'run'>, args: Args, pending: PendingCommand): void {
+    const context = this.#exclusiveOf(pending, (reply) => pending.done(reply))
+    this.#exclusive = { pending, begin: () => runExclusive(context, () => command.run(args, context)) }
+  }
+
+  #exclusiveOf(pending: PendingCommand, done: Exclusive['done']): Exclusive {
+    const { session, server } = this
+    const { store } = pending
+    return { session, server, store, database: session.database, reserve: (bytes) => pending.reserve(bytes), done }
   }
 
   /**
@@ -309,6 +381,7 @@ export class Dispatcher implements Context {
     if (
       command.kind !== 'keyed' &&
       command.kind !== 'publish' &&
+      command !== KEYS &&
       (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)
     ) {
       return this.#refuse(pending, NOT_IN_TRANSACTION)
@@ -321,25 +394,17 @@ export class Dispatcher implements Context {
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
+    if (command === KEYS) queued.listings.set(queued.entries.length, args)
     const entry =
       command.kind === 'keyed'
-        ? attempt(() => command.action(args, session.database))
+        ? attempt(() => command.action(args, this))
         : () =>
-            command.kind === 'publish' ? null : attempt(() => command.reply(args, { session, server, isQueued: true }))
-    const problem =
-      entry instanceof ErrorReply || typeof entry === 'function'
-        ? undefined
-        : (this.#actionProblem(entry) ?? this.#databaseProblem(entry.database))
+            command.kind === 'local' ? attempt(() => command.reply(args, { session, server, isQueued: true })) : null
+    const problem = entry instanceof ErrorReply || typeof entry === 'function' ? undefined : this.#actionProblem(entry)
     if (problem !== undefined) return this.#refuse(pending, problem)
     queued.entries.push(entry instanceof ErrorReply ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes
     pending.done(QUEUED)
-  }
-
-  #databaseProblem(database: number | undefined): string | undefined {
-    return database === undefined || database === this.session.database
-      ? undefined
-      : notAtomic('no transaction is atomic over two databases')
   }
 
   #exec(pending: PendingCommand): void {
@@ -348,34 +413,46 @@ export class Dispatcher implements Context {
     this.session.endTransaction()
     if (queued.isAborted || watched?.hasFailed === true)
       throw new CommandError('EXECABORT Transaction discarded because of previous errors.')
-    const { entries, publications } = queued
+    const { entries, publications, localCount } = queued
     const actions = entries.filter((entry) => typeof entry !== 'function')
-    const problem = actions.length === 0 ? undefined : this.#databaseProblem(watched?.database)
-    if (problem !== undefined) throw new CommandError(problem)
+    if (actions.length > 0 && watched !== undefined && watched.database !== database)
+      throw new CommandError(notAtomic('no transaction is atomic over two databases'))
     pending.actions = actions
     pending.watched = [...(watched?.checks.values() ?? [])]
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
-    pending.finish = (replies) => {
-      let at = 0
-      const all = isList(replies)
-        ? entries.map((entry) => (typeof entry === 'function' ? entry() : (replies[at++] as Reply)))
-        : undefined
-      const isCommitted = all !== undefined || replies === ANSWER_LOST
-      if (!isCommitted || publications.size === 0) return all ?? replies
-      this.#publisher.publishAll(pending, publications, all ?? [], () => {
-        pending.done(all ?? replies)
-      })
-      return undefined
-    }
+    if (actions.length < entries.length) pending.finish = (reply) => this.#finishExec(queued, pending, reply)
     const begin = (): void => {
       if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
     // Commands without keys are carried out when the others are done, and no later command may come before them.
-    // Messages also follow the connection's earlier commands.
-    if (queued.localCount > 0) this.#exclusive = { pending, begin: publications.size > 0 ? begin : undefined }
-    if (publications.size === 0) begin()
+    // Messages, `KEYS`, and scripts whose lane is not known also follow the connection's earlier commands.
+    const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
+    const follows = publications.size + queued.listings.size > 0 || hasNoLane
+    if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }
+    if (!follows) begin()
+  }
+
+  /** Adds the replies of the commands without keys to the program's. See `PendingCommand.finish`. */
+  #finishExec({ entries, publications, listings }: Queued, pending: PendingCommand, reply: Reply): Reply | undefined {
+    const replies = elementsOf(reply)
+    if (replies === undefined) return reply
+    let next = 0
+    const all = entries.map((entry) => (typeof entry === 'function' ? entry() : (replies[next++] as Reply)))
+    const unlisted = [...listings]
+    const list = (): void => {
+      const [at, args] = unlisted.shift() ?? []
+      if (at === undefined || args === undefined) return pending.done(all)
+      const context = this.#exclusiveOf(pending, (found) => {
+        all[at] = found
+        list()
+      })
+      runExclusive(context, () => KEYS.run(args, context))
+    }
+    if (publications.size > 0) this.#publisher.publishAll(pending, publications, all, list)
+    else list()
+    return undefined
   }
 
   /**
@@ -390,6 +467,7 @@ export class Dispatcher implements Context {
       queued.isAborted = true
       queued.entries.length = queued.sizeBytes = 0
       queued.publications.clear()
+      queued.listings.clear()
     }
     if (pending.name === 'exec') this.session.endTransaction()
     this.#fail(

@@ -3,9 +3,8 @@ import { NO_CONNECTIONS_LEFT } from '../access/index.js'
 import { describeKvError, outcomeByCode } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail } from '../../base/index.js'
 import { readableKey } from '../../ports/index.js'
-import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { InvalidReason } from '../../../protocols/kv/index.js'
-import { ErrorReply } from './resp/reply.js'
+import { CommandError as ProgramError, WRONG_TYPE } from '../../core/programs/index.js'
+import { ErrorReply, programError } from './resp/reply.js'
 
 /** Thrown while a command's arguments are read. The client gets the message as an error reply. */
 export class CommandError extends Error {
@@ -15,6 +14,7 @@ export class CommandError extends Error {
 /** Anything but a `CommandError` is a bug, and is thrown again. */
 export function errorOf(thrown: unknown): ErrorReply {
   if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
+  if (thrown instanceof ProgramError) return programError(thrown.message)
   throw thrown
 }
 
@@ -26,10 +26,9 @@ export function attempt<Result>(work: () => Result): Result | ErrorReply {
   }
 }
 
-export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
-export const SYNTAX = 'ERR syntax error'
-export const wrongArity = (name: string): string => `ERR wrong number of arguments for '${name}' command`
+export { NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/programs/index.js'
 
+export const WRONG_TYPE_REPLY = new ErrorReply(WRONG_TYPE)
 export const ANSWER_LOST = new ErrorReply(
   'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
 )
@@ -45,20 +44,13 @@ export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_L
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
 export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|UNKNOWN)/.test(error.text)
 
-export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
-  not_an_integer: new ErrorReply(NOT_AN_INTEGER),
-  overflow: new ErrorReply('ERR increment or decrement would overflow'),
-  answer_too_large: new ErrorReply(
-    'ERR one transaction may read at most 4 MiB of values, and change the expiry of another 4 MiB'
-  )
-}
-
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
 
-export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
+/** @param url that of database 1 at this node */
+export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
-    `give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0 (SELECT 1, or network.redis_database)`
+    `give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
   )
 
 const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
@@ -88,12 +80,9 @@ export function failureReply(detail: KvErrorDetail): ErrorReply {
   if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)
   if (detail.code === 'overloaded' || detail.code === 'client_limited')
     return new ErrorReply(`BUSY ${describeKvError(detail)}`)
-  if (detail.code === 'batch_too_large') {
-    const limit =
-      detail.what === 'bytes' ? `${detail.countMax} bytes` : `${TRANSACTION_OPERATION_COUNT_MAX} ${detail.what}`
+  if (detail.code === 'batch_too_large')
     return new ErrorReply(
-      `ERR the transaction has ${detail.count} ${detail.what}, but at most ${limit} are atomic; nothing was changed, divide it`
+      `ERR the command or transaction has ${detail.count} ${detail.what}, but at most ${detail.countMax} are atomic; nothing was changed, divide it`
     )
-  }
   return new ErrorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${describeKvError(detail)}`)
 }

@@ -31,9 +31,13 @@ export class PendingCommand implements WholeJob {
   isCounted = false
   /** Whether it has got an error without being tried. */
   isRefused = false
+  /** Whether it may take long because its client wants that. */
+  isBlocking = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
   watched: readonly Check[] | undefined
+  foundKey: WholeJob['foundKey']
+  answers: WholeJob['answers']
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined until it has one. */
@@ -80,7 +84,7 @@ export class PendingCommand implements WholeJob {
     this.answer(reply)
     // The command may wait behind a slow one, and its arguments are no longer counted.
     this.actions = NO_ACTIONS
-    this.watched = undefined
+    this.watched = this.answers = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */
@@ -185,7 +189,8 @@ export class ReplyQueue implements ReplyOrder {
       this.budget.hold(-heldBytes)
       if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
       if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
-      if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
+      if (nowMs - sinceMs >= SLOW_MS && name !== '' && !command.isBlocking)
+        this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
     }
     if (count === 0) return
     this.#commands.splice(0, count)

@@ -1,14 +1,13 @@
-import { Semaphore } from '../../base/index.js'
 import type { Gate } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { RESOURCES } from '../../ports/index.js'
 import type { Budget } from '../../ports/index.js'
-import { HotKeys } from './execution/hot-keys.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import { Outboxes } from './pubsub/outbox.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
+import { ScriptCache } from './script-cache.js'
 import { Outlooks } from './sentinel/outlook.js'
 import type { Session } from './session.js'
 
@@ -20,11 +19,9 @@ export const REDIS_VERSION = '7.0.15'
  */
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
-/** Composed values may take this share of `commandsBytesMax`, in addition to the commands. */
-const COMPOSED_SHARE = 1 / 8
 /**
- * Input that is read ahead may take this share of it, as part of the commands. From one half on, pipelines are slowed
- * down.
+ * Input that is read ahead may take this share of `commandsBytesMax`, as part of the commands. From one half on,
+ * pipelines are slowed down.
  */
 const READ_AHEAD_SHARE = 3 / 8
 /** Unread messages may take this share of `repliesBytesMax`, in addition, so that they never hold up a reply. */
@@ -37,7 +34,7 @@ export class ServerState {
   readonly gate: Gate
   /** Undefined unless each command is logged. */
   readonly accessLog: Logger | undefined
-  readonly hotKeys: HotKeys
+  readonly scripts = new ScriptCache()
   readonly writes: WriteBudget
   /** Connections whose client has been admitted. */
   readonly connections: Budget
@@ -71,7 +68,6 @@ export class ServerState {
     this.node = node
     this.options = options
     this.outlooks = new Outlooks(node)
-    this.hotKeys = new HotKeys(new Semaphore((heldBytes) => heldBytes < COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.outboxes = new Outboxes(MESSAGES_SHARE * options.repliesBytesMax, gate)

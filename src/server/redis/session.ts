@@ -17,6 +17,8 @@ export interface Queued {
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
+  /** The arguments of `KEYS`, by its places in `entries`. It runs once the transaction is committed. */
+  readonly listings: Map<number, readonly Buffer[]>
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number
@@ -71,6 +73,11 @@ export class Session {
   name = ''
   queued: Queued | undefined
   watched: Watched | undefined
+  /**
+   * Only while a command blocks. Ends it with this reply, unless it has just found something. Without a reply, the
+   * connection ends too.
+   */
+  unblock: ((reply?: Reply) => void) | undefined
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 

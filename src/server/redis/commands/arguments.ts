@@ -1,6 +1,5 @@
 /** Reads arguments as Redis does, and throws its errors. */
-import { DATABASE_MAX, INTEGER_MAX, INTEGER_MIN, integerOf, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
-import type { Expiry } from '../../../../protocols/kv/index.js'
+import { DATABASE_MAX, integerOf } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import type { Reply } from '../resp/reply.js'
 import type { Args, Context } from './command.js'
@@ -30,38 +29,6 @@ export function databaseNumber(arg: Buffer | undefined): number {
   const number = integer(arg)
   if (number < 0 || number > DATABASE_MAX) throw new CommandError('ERR DB index is out of range')
   return Number(number)
-}
-
-/** The four ways to say when a key ends. */
-export const TIME_UNITS = {
-  ex: { kind: 'after', ms: 1000n },
-  px: { kind: 'after', ms: 1n },
-  exat: { kind: 'at', ms: 1000n },
-  pxat: { kind: 'at', ms: 1n }
-} as const
-
-export type TimeUnit = keyof typeof TIME_UNITS
-
-export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(TIME_UNITS, option)
-
-const invalidTime = (command: string): CommandError =>
-  new CommandError(`ERR invalid expire time in '${command}' command`)
-
-/**
- * A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years
- * away.
- */
-export function anyExpiry(arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
-  const { kind, ms: factor } = TIME_UNITS[unit]
-  const ms = integer(arg) * factor
-  if (ms < INTEGER_MIN || ms > INTEGER_MAX - (kind === 'after' ? BigInt(TIME_MS_MAX) : 0n)) throw invalidTime(command)
-  return { kind, ms: Math.min(TIME_MS_MAX, Math.max(0, Number(ms))) }
-}
-
-export function positiveExpiry(arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
-  const expiry = anyExpiry(arg, unit, command)
-  if (expiry.ms === 0) throw invalidTime(command)
-  return expiry
 }
 
 /** By name: the least and the most arguments after it, and what it does with them. */

@@ -1,10 +1,11 @@
-/** `CLIENT LIST` and `CLIENT INFO`. */
+/** `CLIENT LIST`, `CLIENT INFO` and `CLIENT UNBLOCK`. */
 import type { Principal } from '../../access/index.js'
 import type { NamedClient } from '../../../../protocols/cluster/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
-import { TextReply } from '../resp/reply.js'
+import { ErrorReply, NO_ARRAY, TextReply } from '../resp/reply.js'
 import type { Session } from '../session.js'
-import type { Args, Exclusive } from './command.js'
+import { integer, word } from './arguments.js'
+import type { Args, Context, Exclusive } from './command.js'
 
 /**
  * Each node counts its connections from 1. Those of other nodes are shown with a multiple of this number added. With
@@ -16,7 +17,7 @@ const IDS_PER_NODE = 1e12
 export function clientOf(session: Session, nowMs = performance.now()): NamedClient {
   const { id, address, name, sinceMs, inputMs, database, queued, protocol, library, principal } = session
   const { names, isEmpty, outbox } = session.subscriptions
-  const flags = (isEmpty ? '' : 'P') + (queued === undefined ? '' : 'x')
+  const flags = (isEmpty ? '' : 'P') + (queued === undefined ? '' : 'x') + (session.unblock === undefined ? '' : 'b')
   const secondsSince = (ms: number): number => Math.floor((nowMs - ms) / 1000)
   return {
     id,
@@ -66,4 +67,15 @@ export function listClients(args: Args, command: Exclusive): void {
       command.done(new TextReply(text))
     })
   })
+}
+
+/** Only for a connection of this node, and with the same token unless the client is an administrator. */
+export function unblockClient([idArg, how]: Args, { server, session: { principal } }: Context): number {
+  const [id, reason] = [Number(integer(idArg)), how === undefined ? 'timeout' : word(how)]
+  if (reason !== 'timeout' && reason !== 'error')
+    throw new CommandError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
+  const other = [...server.sessions].find((each) => each.id === id)
+  if (other?.unblock === undefined || !(principal.isAdmin || other.principal.name === principal.name)) return 0
+  other.unblock(reason === 'error' ? new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK') : NO_ARRAY)
+  return 1
 }

@@ -1,4 +1,5 @@
 /** How a command is declared. `table.ts` has them all. */
+import type { Command as Row } from '../../../core/programs/index.js'
 import type { Publication } from '../../../ports/index.js'
 import type { Action } from '../execution/action.js'
 import type { PatientStore } from '../execution/patient-store.js'
@@ -22,6 +23,8 @@ export interface Context {
 /** A command that is carried out alone: after all earlier ones of its connection, and before all later ones. */
 export interface Exclusive extends Context {
   readonly store: PatientStore
+  /** The connection's when the command was sent. One that a script calls may run after a later `SELECT`. */
+  readonly database: number
   /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
   reserve(bytes: number): ErrorReply | undefined
   done(reply: Reply): void
@@ -36,8 +39,7 @@ interface Description {
   readonly syntax: string
   readonly summary: string
   /**
-   * The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none, and
-   * the first for `keyed`.
+   * The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none.
    */
   readonly keys?: readonly [first: number, last: number, step: number]
   /**
@@ -50,7 +52,12 @@ interface Description {
 /** Each function may throw a `CommandError`. */
 export type Command = Description &
   (
-    | { readonly kind: 'keyed'; readonly isWrite: boolean; action(args: Args, database: number): Action }
+    | {
+        readonly kind: 'keyed'
+        readonly isWrite: boolean
+        readonly row: Row
+        action(args: Args, context: Context): Action
+      }
     /**
      * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and
      * nor can one whose reply is costly: `EXEC` makes all its replies at once.
@@ -60,7 +67,7 @@ export type Command = Description &
         readonly need: Need
         readonly changesConnection?: true
         readonly isCostly?: (args: Args) => boolean
-        /** For a subcommand that has to wait: what carries it out like an `exclusive` command. It must be costly. */
+        /** For a subcommand that has to wait: what carries it out like an `exclusive` command. Not in a transaction. */
         readonly alone?: (args: Args) => ((args: Args, exclusive: Exclusive) => void) | undefined
         reply(args: Args, context: Context): Reply
       }
@@ -77,38 +84,11 @@ export type Command = Description &
     | { readonly kind: 'exec'; readonly need: Need }
   )
 
-type Keyed = Command & { readonly kind: 'keyed' }
-
 /** @param usage the name, and the syntax after it */
 function described(usage: string, arity: number, summary: string): Description {
   const [name = '', ...syntax] = usage.split(' ')
   return { name: name.toLowerCase(), arity, syntax: syntax.join(' '), summary }
 }
-
-/** A command on the key that is its first argument. */
-function onKey(isWrite: boolean) {
-  return (
-    usage: string,
-    arity: number,
-    summary: string,
-    plan: (key: Buffer, args: Args) => Action['plan']
-  ): Command => ({
-    ...described(usage, arity, summary),
-    kind: 'keyed',
-    isWrite,
-    action: (args) => ({ keys: [args[0] as Buffer], isWrite, plan: plan(args[0] as Buffer, args) })
-  })
-}
-
-export const reading = onKey(false)
-export const writing = onKey(true)
-
-export const keyed = (
-  usage: string,
-  arity: number,
-  summary: string,
-  rest: Pick<Keyed, 'isWrite' | 'action'> & Required<Pick<Keyed, 'keys'>>
-): Command => ({ ...described(usage, arity, summary), kind: 'keyed', ...rest })
 
 export const local = (
   usage: string,

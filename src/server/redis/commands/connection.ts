@@ -7,7 +7,7 @@ import type { Reply } from '../resp/reply.js'
 import { REDIS_VERSION } from '../server-state.js'
 import { integerOf } from '../../../../protocols/kv/index.js'
 import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
-import { clientOf, fieldsOf, listClients } from './client-list.js'
+import { clientOf, fieldsOf, listClients, unblockClient } from './client-list.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { anyToken } from './needs.js'
@@ -121,6 +121,7 @@ const client = subcommands(
         return OK
       }
     ],
+    unblock: [1, 2, unblockClient],
     info: [0, 0, (_args, { session }) => new TextReply(`${fieldsOf(clientOf(session))}\n`)]
   },
   ['list']
@@ -170,7 +171,7 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   },
   {
     ...local(
-      'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST',
+      'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|UNBLOCK id|INFO|LIST',
       -2,
       'Names a connection, and lists those of this node and the named ones of all nodes',
       anyToken,

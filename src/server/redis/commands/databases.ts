@@ -26,7 +26,8 @@ function page(
   request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
   use: (keys: readonly ScannedKey[], cursor: string | undefined) => void
 ): void {
-  const { principal, database } = command.session
+  const { database } = command
+  const { principal } = command.session
   const problem = principal.lapse?.() ?? principal.prefixProblem('read', database, request.prefix)
   if (problem !== undefined) return command.done(failureReply(problem))
   command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
@@ -60,12 +61,7 @@ function withoutEnded(
     const found = doubtful.pop()
     if (found === undefined) return use(keys.filter((each) => !ended.has(each)))
     command.store.transact(
-      {
-        database: command.session.database,
-        checks: [{ kind: 'absent', key: found.key }],
-        operations: [],
-        onFailure: 'abort'
-      },
+      { database: command.database, checks: [{ kind: 'absent', key: found.key }], operations: [], onFailure: 'abort' },
       (answer) => {
         if (answer.kind === 'failed') return command.done(failureReply(answer.detail))
         if (answer.kind === 'committed') ended.add(found)
@@ -219,7 +215,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
   exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', anyToken, false, allKeys),
   exclusive('RANDOMKEY', 1, 'Returns some key', wholeDatabase('read'), false, randomKey),
   exclusive('DBSIZE', 1, 'Counts the keys of the database', wholeDatabase('read'), false, (_args, command) => {
-    command.store.count(command.session.database, (answer) => {
+    command.store.count(command.database, (answer) => {
       command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount)
     })
   }),

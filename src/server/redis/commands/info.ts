@@ -37,7 +37,7 @@ function defaultSections(
     Clients: {
       connected_clients: server.sessions.size,
       maxclients: server.options.connectionsMax,
-      blocked_clients: 0,
+      blocked_clients: [...server.sessions].filter(({ unblock }) => unblock !== undefined).length,
       pubsub_clients: [...server.sessions].filter(({ subscriptions }) => !subscriptions.isEmpty).length
     },
     Memory: {
@@ -83,7 +83,8 @@ const textOf = (name: string, fields: InfoSection): string =>
 export function info(args: Args, command: Exclusive): void {
   const {
     server,
-    session: { database, principal, slot }
+    database,
+    session: { principal, slot }
   } = command
   const { node } = server
   const asked = args.map(word)

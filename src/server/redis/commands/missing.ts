@@ -3,16 +3,14 @@ import { shown, SHOWN_BYTES_MAX, word } from './arguments.js'
 import type { Args } from './command.js'
 
 const NAMES: Readonly<Record<string, string>> = {
-  lists:
-    'lpush rpush lpushx rpushx lpop rpop lmpop blpop brpop blmpop llen lrange lindex linsert lset lrem ltrim lpos lmove blmove rpoplpush brpoplpush sort',
-  hashes:
-    'hset hsetnx hmset hget hmget hgetall hdel hexists hincrby hincrbyfloat hkeys hvals hlen hscan hstrlen hrandfield',
-  sets: 'sadd srem smembers sismember smismember scard spop srandmember smove sinter sunion sdiff sinterstore sunionstore sdiffstore sscan',
-  'sorted sets':
-    'zadd zrem zcard zcount zscore zincrby zrank zrevrank zrange zrevrange zrangebyscore zrevrangebyscore zremrangebyscore zremrangebyrank zpopmin zpopmax bzpopmin bzpopmax zscan',
-  streams: 'xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xgroup xack xinfo xpending xclaim xautoclaim',
-  'bitmaps or HyperLogLogs': 'setbit getbit bitcount bitop bitpos bitfield pfadd pfcount pfmerge',
-  'geospatial indexes': 'geoadd geodist geohash geopos geosearch geosearchstore georadius georadiusbymember',
+  'consumer groups; read streams with XREAD or XRANGE': 'xgroup xreadgroup xack xackdel xpending xclaim xautoclaim',
+  'functions; send the script with EVAL': 'fcall fcall_ro',
+  bitmaps: 'setbit getbit bitcount bitop bitpos bitfield bitfield_ro',
+  'HyperLogLogs; count with SADD and SCARD': 'pfadd pfcount pfmerge',
+  'geospatial indexes':
+    'geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro',
+  'expiry of single fields': 'hexpire hpexpire hexpireat hpexpireat httl hpttl hpersist hgetex hsetex',
+  'SORT; use a sorted set, or sort in the client': 'sort sort_ro',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
   'digests of values; SET and DELEX compare the value itself with IFEQ or IFNE': 'digest',
   'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',

@@ -15,6 +15,7 @@ export type Need =
 
 export const anyToken: Need = () => undefined
 export const admin: Need = (principal) => principal.adminProblem()
+export const mayRunScripts: Need = (principal) => principal.scriptProblem()
 export const wholeDatabase =
   (right: Right): Need =>
   (principal, _args, database) =>
@@ -32,4 +33,4 @@ export function rightsProblem(
 }
 
 export const actionProblem = (principal: Principal, action: Action, database: number): KvErrorDetail | undefined =>
-  rightsProblem(principal, action.isWrite ? 'write' : 'read', action.database ?? database, action.keys)
+  rightsProblem(principal, action.isWrite ? 'write' : 'read', database, action.keys)

@@ -1,21 +1,18 @@
 /** All commands by name, and `COMMAND`, which describes them. */
+import { COMMAND_GROUPS } from '../../../core/programs/index.js'
 import { MapReply, Status } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
 import { subcommands, word } from './arguments.js'
 import { local } from './command.js'
 import type { Args, Command } from './command.js'
 import { CONNECTION_COMMANDS } from './connection.js'
-import { COUNTER_COMMANDS } from './counters.js'
 import { DATABASE_COMMANDS } from './databases.js'
-import { EXPIRY_COMMANDS } from './expiry.js'
-import { KEY_COMMANDS } from './keys.js'
+import { keyedCommand } from './keyed.js'
 import { anyToken } from './needs.js'
 import { PUBSUB_COMMANDS } from './pubsub.js'
 import { SCRIPT_COMMANDS } from './scripts.js'
 import { SENTINEL_COMMANDS } from './sentinel.js'
 import { SERVER_COMMANDS } from './server.js'
-import { SET_COMMANDS } from './set.js'
-import { STRING_COMMANDS } from './strings.js'
 import { TRANSACTION_COMMANDS } from './transactions.js'
 
 /** More names than this in one `COMMAND INFO` or `COMMAND DOCS` are refused. Redis has fewer commands. */
@@ -53,9 +50,8 @@ const COMMAND: Command = {
 }
 
 /** By the names that Redis has for its groups. */
-const GROUPS: Readonly<Record<string, readonly Command[]>> = {
-  string: [...SET_COMMANDS, ...STRING_COMMANDS, ...COUNTER_COMMANDS],
-  generic: [...KEY_COMMANDS, ...EXPIRY_COMMANDS, ...DATABASE_COMMANDS],
+const OWN_GROUPS: Readonly<Record<string, readonly Command[]>> = {
+  generic: DATABASE_COMMANDS,
   transactions: TRANSACTION_COMMANDS,
   pubsub: PUBSUB_COMMANDS,
   scripting: SCRIPT_COMMANDS,
@@ -63,6 +59,10 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   sentinel: SENTINEL_COMMANDS,
   server: [...SERVER_COMMANDS, COMMAND]
 }
+
+const GROUPS: Record<string, readonly Command[]> = { ...OWN_GROUPS }
+for (const [group, rows] of Object.entries(COMMAND_GROUPS))
+  GROUPS[group] = [...rows.map(keyedCommand), ...(OWN_GROUPS[group] ?? [])]
 
 /** By name, in lower case. */
 export const COMMANDS: ReadonlyMap<string, Command> = new Map(
@@ -78,16 +78,7 @@ const named = (names: Args): Array<Command | undefined> =>
 function infoOf(command: Command): Reply {
   const access = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
   const flags = PUBSUB_COMMANDS.includes(command) ? [new Status('pubsub')] : access
-  return [
-    command.name,
-    command.arity,
-    flags,
-    ...(command.keys ?? (command.kind === 'keyed' ? [1, 1, 1] : [0, 0, 0])),
-    [],
-    [],
-    [],
-    []
-  ]
+  return [command.name, command.arity, flags, ...(command.keys ?? [0, 0, 0]), [], [], [], []]
 }
 
 function docsOf(command: Command): Reply {

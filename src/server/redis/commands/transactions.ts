@@ -1,8 +1,8 @@
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import type { Check, OperationResult } from '../../../../protocols/kv/index.js'
 import { describeKvError } from '../../../base/index.js'
 import { keyProblem } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic } from '../errors.js'
-import { unchanged } from '../execution/draft.js'
 import { OK } from '../resp/reply.js'
 import type { ErrorReply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
@@ -14,6 +14,12 @@ import { anyToken, rightsProblem } from './needs.js'
 const READ_COUNT_MAX = 4
 /** What a watched key takes in memory besides two copies of its bytes. */
 const WATCHED_KEY_BYTES = 100
+
+/** The check that a key is still as it was read. */
+const unchanged = (key: Uint8Array, read: OperationResult | undefined): Check =>
+  read?.kind === 'value' || read?.kind === 'collection'
+    ? { kind: 'revision', key, revision: read.revision, expiresAtMs: read.expiresAtMs ?? 'never' }
+    : { kind: 'absent', key }
 
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
 function watch(args: Args, command: Exclusive): void {
@@ -39,7 +45,7 @@ function watch(args: Args, command: Exclusive): void {
     if (text !== undefined && key !== undefined) {
       watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
       return store.transact(
-        { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+        { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'continue' },
         (answer) => {
           if (answer.kind === 'committed')
             watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
@@ -58,7 +64,14 @@ function watch(args: Args, command: Exclusive): void {
 export const TRANSACTION_COMMANDS: readonly Command[] = [
   control('MULTI', 1, 'Begins a transaction', anyToken, (_args, { session }) => {
     if (session.queued !== undefined) throw new CommandError('ERR MULTI calls can not be nested')
-    session.queued = { entries: [], publications: new Map(), localCount: 0, sizeBytes: 0, isAborted: false }
+    session.queued = {
+      entries: [],
+      publications: new Map(),
+      listings: new Map(),
+      localCount: 0,
+      sizeBytes: 0,
+      isAborted: false
+    }
     return OK
   }),
   {

@@ -2,7 +2,6 @@ import type { NearbyValue } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 import { encodedSize, encodeValues } from '../resp/runs.js'
 import { EncodedReply } from '../resp/reply.js'
-import type { Protocol } from '../resp/reply.js'
 import type { Job } from './batch.js'
 import type { ReplyBudget } from './reply-budget.js'
 
@@ -34,7 +33,7 @@ export interface BurstHost<Get> {
  * `NodeApi.getNearby`. If that reads all keys, the whole run is one command with one reply. Otherwise it is divided
  * into its `GET`s.
  */
-export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
+export class GetBurst<Get extends Job> {
   readonly #host: BurstHost<Get>
   readonly #whole: Get
   readonly #database: number

@@ -1,26 +1,44 @@
-import { givenValueBytes, TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
-import { INVALID, isTransient, tryAgain } from '../errors.js'
-import { replyBytes } from '../resp/reply.js'
-import type { ErrorReply, Reply } from '../resp/reply.js'
-import { Batch, isWrite, WITHHELD_BYTES_MAX } from './batch.js'
-import type { Attempt, BatchHost, Job } from './batch.js'
+import { bytesOf } from '../../../core/programs/index.js'
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString, ProgramStop, Words } from '../../../../protocols/kv/index.js'
+import { isTransient, tryAgain } from '../errors.js'
+import { ErrorReply, replyBytes } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { actionBytes } from './action.js'
+import { firstKey, isWrite, runBatch } from './batch.js'
+import type { Attempt, Job, Outcome } from './batch.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 
-/** No job is added to a batch whose keys and values have this many bytes. */
+/** No job is added to a batch that would have more bytes with it. */
 const BATCH_BYTES_MAX = 256 * 1024
-/** With fewer jobs to choose from, reads and writes get batches of their own. A batch of both takes two rounds, too. */
+/** With fewer jobs to choose from, reads and writes get batches of their own, so that the replies are not logged. */
 const MIXED_COUNT_MIN = 8
-const CONTENDED = tryAgain('other clients kept changing the keys while the command was being worked out')
+/** Reads that bring no more bytes than this let the next batch be larger. */
+const SMALL_REPLIES_BYTES = 8 * 1024
+/** How many commands a job's scripts may ask of this node. They run again from their start for each. */
+const ANSWER_COUNT_MAX = 64
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
+const TOO_MANY_ANSWERS = new ErrorReply(
+  `ERR a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
+)
+const NO_SCRIPTS = new ErrorReply('ERR the master of these keys cannot run scripts; nothing was changed')
 
-/** What differs between a connection's lanes and those of hot keys. */
-export interface LaneHost extends BatchHost {
-  /**
-   * Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it
-   * has done.
-   */
+/** What jobs need of their connection. */
+export interface JobHost {
+  /** The error for two keys of database 0 with different tags. */
+  crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
+  /** Runs a command for a job's script. `done` gets the reply in RESP2, and is not called at once. */
+  answer(job: Job, database: number, words: Words, done: (reply: ByteString) => void): void
+}
+
+/** A lane's connection. */
+export interface LaneHost {
+  readonly jobHost: JobHost
+  /** Whether these jobs have to wait. If so, the host calls `resume` later. */
   intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean
+  /** Whether the batch that begins now has to run after the blocked commands that this connection has woken. */
+  takesOrder(lane: Lane): boolean
   /**
    * Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining
    * keys are read again.
@@ -39,22 +57,17 @@ export interface LaneHost extends BatchHost {
 export class Lane {
   readonly database: number
   /** The host's name for this lane. */
-  readonly id: number | string
+  readonly id: number
   readonly #host: LaneHost
   #jobs: WholeJob[]
   /**
-   * The most jobs in the next batch. It falls when a batch fails, and doubles when a full one succeeds, or one that
-   * read little.
+   * The most jobs in the next batch. It falls when a batch fails or stops, and doubles when a full one succeeds, or one
+   * that read little.
    */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
-  /**
-   * The first conflict since a batch has succeeded. The time for which a job has only waited for its turn is no reason
-   * to give up.
-   */
-  #contendedSinceMs = Infinity
 
   /** The lane does nothing until `resume` is called. */
-  constructor(host: LaneHost, database: number, id: number | string, first: WholeJob) {
+  constructor(host: LaneHost, database: number, id: number, first: WholeJob) {
     this.#host = host
     this.database = database
     this.id = id
@@ -65,39 +78,44 @@ export class Lane {
     this.#jobs.push(job)
   }
 
-  /** Begins the next batch. @param doneCount how many jobs the host has carried out itself */
+  /** Begins the next batch. @param doneCount how many jobs have got their replies */
   resume(doneCount = 0): void {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
     if (!this.#host.intercepts(this, jobs))
-      new Batch(this.#host, this.database, jobs, (attempt) => {
+      runBatch(this.database, jobs, this.#host.takesOrder(this), (attempt) => {
         this.#ended(jobs, attempt)
-      }).begin()
+      })
   }
 
-  /** Goes on after a failure in this bucket. @param count how many of the lane's jobs it is the reply to */
+  /**
+   * Goes on after a failure in this bucket. If the cluster is the cause, the jobs that are overdue fail too: otherwise
+   * each batch would wait for its own timeout in turn.
+   * @param count how many of the lane's jobs it is the reply to
+   */
   resumeAfter(failure: ErrorReply, count: number): void {
-    this.#fail(count, failure, isTransient(failure) ? OVERDUE : undefined)
+    let doneCount = 0
+    for (const job of this.#jobs) {
+      if (doneCount < count) job.done(failure)
+      else if (isTransient(failure) && performance.now() - job.sinceMs >= job.store.timeoutMs) job.done(OVERDUE)
+      else break
+      doneCount++
+    }
+    this.resume(doneCount)
   }
 
   #batchCount(): number {
     const jobs = this.#jobs
+    if (jobs.length === 1) return 1
     const first = jobs[0] as Job
-    if (jobs.length === 1 || isWatching(first)) return 1
     const [isFirstWrite, mixes] = [isWrite(first), Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN]
-    let [count, operations, bytes] = [0, 0, 0]
+    let [count, bytes] = [0, 0]
     for (const job of jobs) {
-      for (const { keys, plan } of job.actions) {
-        operations += typeof plan === 'function' ? 2 * keys.length : plan.operations.length
-        if (typeof plan !== 'function') for (const each of plan.operations) bytes += givenValueBytes(each)
-      }
-      const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
-      if (
-        count > 0 &&
-        (!fits || isWatching(job) || !job.store.canShare(first.store) || (!mixes && isWrite(job) !== isFirstWrite))
-      )
-        break
+      for (const action of job.actions) bytes += actionBytes(action)
+      const fits = bytes <= BATCH_BYTES_MAX && count < this.#countMax
+      const isAlike = job.store === first.store && job.protocol === first.protocol
+      if (count > 0 && (!fits || !isAlike || (!mixes && isWrite(job) !== isFirstWrite))) break
       count++
     }
     return count
@@ -105,25 +123,13 @@ export class Lane {
 
   #ended(jobs: readonly WholeJob[], attempt: Attempt): void {
     const { outcome } = attempt
-    const first = jobs[0] as WholeJob
     this.#host.tried(this, attempt)
-    for (const job of jobs) job.tried?.(attempt)
     switch (outcome.kind) {
       case 'replies':
-        return this.#answer(jobs, outcome.replies)
+        return this.#answer(jobs, outcome)
       case 'fewer':
         this.#countMax = outcome.count
         return this.resume()
-      case 'conflict':
-        this.#contendedSinceMs = Math.min(this.#contendedSinceMs, performance.now())
-        if (this.#isOverdue(first.sinceMs) && this.#isOverdue(this.#contendedSinceMs))
-          return this.#fail(0, CONTENDED, CONTENDED)
-        // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains
-        // nothing.
-        if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
-        return this.resume()
-      case 'too-large':
-        return this.#spread(first)
       case 'failed':
         return this.resumeAfter(outcome.reply, jobs.length)
     }
@@ -133,52 +139,54 @@ export class Lane {
    * Each read needs capacity of its own. The first may have some only because it is sent next, while the others have to
    * wait for other lanes.
    */
-  #answer(jobs: readonly Job[], replies: readonly Reply[]): void {
-    this.#contendedSinceMs = Infinity
-    const canBePutOff = !jobs.some(isWrite)
-    for (let at = 0; at < jobs.length; at++) {
-      const job = jobs[at] as Job
-      if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(replies[at] as Reply))) {
+  #answer(jobs: readonly WholeJob[], { replies, stop, hasPublished }: Outcome & { readonly kind: 'replies' }): void {
+    const canBePutOff = hasPublished !== true && !jobs.some(isWrite)
+    for (let at = 0; at < replies.length; at++) {
+      const [job, reply] = [jobs[at] as WholeJob, replies[at] as Reply]
+      if (canBePutOff && reply instanceof ErrorReply && this.#spreads(at)) return this.resume(at)
+      if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
         this.#countMax = Math.max(1, at)
         return
       }
-      job.done(replies[at] as Reply)
+      job.done(reply)
     }
-    if (jobs.length >= this.#countMax || (canBePutOff && replyBytes(replies) * MIXED_COUNT_MIN <= WITHHELD_BYTES_MAX)) {
+    if (stop !== undefined) {
+      this.#jobs.splice(0, replies.length)
+      this.#countMax = Math.max(1, replies.length)
+      return this.#stopped(this.#jobs[0] as WholeJob, stop)
+    }
+    if (jobs.length >= this.#countMax || (canBePutOff && replyBytes(replies) <= SMALL_REPLIES_BYTES))
       this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
-    }
     this.resume(jobs.length)
   }
 
-  #spread(job: WholeJob): void {
-    const action = job.watched === undefined ? job.actions[0] : undefined
-    if (action?.spread === undefined || action.keys.length === 1)
-      return this.#fail(1, INVALID.answer_too_large, undefined)
-    spreadJobs(job, action, action.spread, (parts) => {
-      this.#jobs.splice(0, 1, ...parts)
-    }) // the keys of one transaction fit into one window
-    this.resume()
-  }
-
-  /**
-   * Fails the first `count` jobs. Those behind them that are overdue get `overdue`: otherwise each batch would wait for
-   * its own timeout in turn.
-   */
-  #fail(count: number, reply: ErrorReply, overdue: ErrorReply | undefined): void {
-    let doneCount = 0
-    for (const job of this.#jobs) {
-      if (doneCount < count) job.done(reply)
-      else if (overdue !== undefined && this.#isOverdue(job.sinceMs)) job.done(overdue)
-      else break
-      doneCount++
+  /** Goes on with the first job, at which a program has stopped. */
+  #stopped(job: WholeJob, stop: ProgramStop): void {
+    const { jobHost } = this.#host
+    if (stop.kind === 'scripts') return this.resumeAfter(NO_SCRIPTS, 1)
+    if (stop.kind === 'key') {
+      const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
+      if (known !== undefined) return this.resumeAfter(jobHost.crossSlot(known, found), 1)
+      job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
     }
-    this.resume(doneCount)
+    if (stop.kind !== 'command') return this.resume()
+    const { answers = [] } = job
+    if (answers.length === ANSWER_COUNT_MAX) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
+    jobHost.answer(job, this.database, stop.words, (reply) => {
+      job.answers = [...answers, { command: stop.words, reply }]
+      this.resume()
+    })
   }
 
-  #isOverdue(sinceMs: number): boolean {
-    return performance.now() - sinceMs >= (this.#jobs[0] as Job).store.timeoutMs
+  /** Divides an `MGET` whose values are too large for one reply of the store. Its keys fit into one window. */
+  #spreads(at: number): boolean {
+    const job = this.#jobs[at] as WholeJob
+    const action = job.watched === undefined ? job.actions[0] : undefined
+    if (action?.spread === undefined) return false
+    spreadJobs(job, action, action.spread, (parts) => {
+      this.#jobs.splice(at, 1, ...parts)
+    })
+    return true
   }
 }
-
-const isWatching = ({ watched }: Job): boolean => watched !== undefined && watched.length > 0

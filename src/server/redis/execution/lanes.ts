@@ -1,70 +1,64 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
-import type { Semaphore } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
-import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
-import { crossSlot, tryAgain } from '../errors.js'
-import { ErrorReply } from '../resp/reply.js'
 import { strayKey } from './action.js'
 import type { Action } from './action.js'
-import { isWrite, needsRead, withholdsValues } from './batch.js'
+import { isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
-import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
-import type { LaneHost } from './lane.js'
+import type { JobHost, LaneHost } from './lane.js'
 import { ReadWindow } from './read-window.js'
 import type { ReplyBudget } from './reply-budget.js'
 import { independentBuckets, SetBurst } from './set-burst.js'
-import { spreadJobs } from './spread.js'
+import { spreadJobs, WINDOW_KEY_COUNT } from './spread.js'
 import type { WholeJob } from './spread.js'
 import { WriteWindow } from './write-window.js'
 import type { WriteBudget } from './write-window.js'
 
-/** For jobs that have failed in the lane of a hot key because those before them did. */
-const NOT_TRIED: Attempt = {
-  outcome: { kind: 'failed', reply: tryAgain('others have failed') },
-  fetchedBytes: undefined
-}
+const NO_KEY = new Uint8Array()
+
+const laneId = (database: number, key: Uint8Array = NO_KEY): number =>
+  database === 0 ? bucketOf(key) : BUCKET_COUNT + database
 
 /**
  * The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do
  * not wait for each other.
  */
 export class Lanes implements LaneHost {
-  readonly composing: Semaphore
-  readonly #hotKeys: HotKeys
+  readonly jobHost: JobHost
   readonly #budget: ReplyBudget
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
+  /** The lanes whose last batch has woken blocked commands, and whether the connection's last batch has. */
+  readonly #offered = new Set<Lane['id']>()
+  #hasJustOffered = false
   #unstarted: Lane[] = []
   #burst: SetBurst | undefined
 
-  constructor(hotKeys: HotKeys, budget: ReplyBudget, writes: WriteBudget) {
+  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget) {
     this.#writes = new WriteWindow(writes)
-    this.composing = hotKeys.composing
-    this.#hotKeys = hotKeys
+    this.jobHost = jobHost
     this.#budget = budget
   }
 
   /**
-   * Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that commands
+   * Queues a job, or answers it with an error. New lanes wait for `start`, so that commands
    * that arrive together form one batch.
    */
   add(database: number, job: WholeJob): void {
     const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
-    const keys = action?.keys ?? keysOf([job])
+    const keys = action?.keys ?? keysOf(job)
     const first = keys[0] as Uint8Array
     const stray = database === 0 ? strayKey(keys) : undefined
     const spread = action?.spread
-    const isTooMany =
-      keys.length > TRANSACTION_OPERATION_COUNT_MAX && (database === 0 || spread?.isOnlyForDatabase0 !== true)
+    const isTooMany = keys.length > WINDOW_KEY_COUNT && (database === 0 || spread?.isOnlyForDatabase0 !== true)
     if (action !== undefined && spread !== undefined && (stray !== undefined || isTooMany)) {
       spreadJobs(job, action, spread, (parts, isFirst) => {
         for (const part of parts) this.add(database, part)
         if (!isFirst) this.start()
       })
-    } else if (stray !== undefined) job.done(new ErrorReply(crossSlot(first, stray)))
-    else this.#enter(database, database === 0 ? bucketOf(first) : BUCKET_COUNT + database, job)
+    } else if (stray !== undefined) job.done(this.jobHost.crossSlot(first, stray))
+    else this.#enter(database, laneId(database, first), job)
   }
 
   #enter(database: number, id: number, job: WholeJob): void {
@@ -75,8 +69,24 @@ export class Lanes implements LaneHost {
     this.#unstarted.push(lane)
   }
 
+  /** A command on this key has woken blocked ones outside the lanes. */
+  offered(database: number, key: Uint8Array | undefined): void {
+    this.#offer(laneId(database, key))
+  }
+
+  #offer(id: Lane['id']): void {
+    this.#offered.add(id)
+    this.#hasJustOffered = true
+  }
+
+  takesOrder(lane: Lane): boolean {
+    this.#hasJustOffered = false
+    return this.#offered.size > 0 && this.#offered.delete(lane.id)
+  }
+
+  /** Whether a burst may begin. */
   get isIdle(): boolean {
-    return this.#lanes.size === 0 && this.#burst === undefined
+    return this.#lanes.size === 0 && this.#burst === undefined && !this.#hasJustOffered
   }
 
   /**
@@ -104,45 +114,11 @@ export class Lanes implements LaneHost {
 
   intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean {
     if (!this.#budget.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
-    const [writes, readsFirst] = [jobs.some(isWrite), needsRead(jobs)]
+    const writes = jobs.some(isWrite)
     if (writes && !this.#writes.admits(lane)) return true
-    if ((readsFirst || !writes) && !this.#window.enters(lane)) return true
+    if (!jobs.every(isWrite) && !this.#window.enters(lane)) return true
     if (writes) this.#writes.begin(lane, jobs)
-    // In the lane of a hot key, reads could not wait for capacity.
-    return readsFirst && !withholdsValues(jobs) && this.#passesToHotKey(lane, jobs)
-  }
-
-  /** @returns false if the jobs have several keys */
-  #passesToHotKey(lane: Lane, jobs: readonly WholeJob[]): boolean {
-    const keys = keysOf(jobs)
-    const first = keys[0] as Uint8Array
-    if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
-    this.#budget.tried(lane)
-    let missingCount = jobs.length
-    let last = NOT_TRIED
-    const tried = (attempt: Attempt): void => {
-      last = attempt
-    }
-    this.#hotKeys.run(
-      lane.database,
-      first,
-      jobs.map((job) => ({
-        store: job.store,
-        actions: job.actions,
-        watched: job.watched,
-        order: job.order,
-        sinceMs: job.sinceMs,
-        keep: (part) => job.keep(part),
-        tried,
-        done: (reply) => {
-          job.done(reply)
-          if (--missingCount > 0) return
-          this.tried(lane, last)
-          lane.resume(jobs.length)
-        }
-      }))
-    )
-    return true
+    return false
   }
 
   keeps(lane: Lane, order: number, replyBytes: number): boolean {
@@ -152,6 +128,7 @@ export class Lanes implements LaneHost {
   }
 
   tried(lane: Lane, attempt: Attempt): void {
+    if (attempt.outcome.kind === 'replies' && attempt.outcome.hasOffers === true) this.#offer(lane.id)
     this.#budget.tried(lane)
     this.#writes.ended(lane, attempt.outcome)
     this.#window.ended(lane, attempt)
@@ -163,8 +140,7 @@ export class Lanes implements LaneHost {
   }
 }
 
-const keysOf = (jobs: readonly WholeJob[]): Uint8Array[] =>
-  jobs.flatMap(({ actions, watched = [] }) => [
-    ...watched.map(({ key }) => key),
-    ...actions.flatMap(({ keys }) => keys)
-  ])
+const keysOf = ({ actions, watched = [] }: WholeJob): Uint8Array[] => [
+  ...watched.map(({ key }) => key),
+  ...actions.flatMap(({ keys }) => keys)
+]

@@ -1,21 +1,25 @@
 import { toRevision } from '../../../base/index.js'
+import { bytesOf, hasWrites } from '../../../core/programs/index.js'
 import { isTextKey } from '../../../ports/index.js'
 import type {
+  BlockingRequest,
   ClearAnswer,
   ClearRequest,
   CountAnswer,
   Failed,
   KvAnswer,
+  ProgramAnswer,
+  ProgramRequest,
   Requester,
   ScanAnswer,
   ScanRequest,
   TransactionAnswer
 } from '../../../ports/index.js'
 import { isReadOnly } from '../../../../protocols/kv/index.js'
-import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
+import type { OperationResult, ProgramMessage, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
-import { Presence } from './presence.js'
+import type { Presence } from './presence.js'
 
 /** A refused call is repeated after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
@@ -52,20 +56,6 @@ export class PatientStore {
     }
   }
 
-  /**
-   * Whether commands of both may form one transaction: they have the same client and credential, and neither has left.
-   */
-  canShare(other: PatientStore): boolean {
-    if (other === this) return true
-    const [own, { client, lapse }] = [this.requester, other.requester]
-    return client === own.client && lapse === own.lapse && !this.presence.hasLeft && !other.presence.hasLeft
-  }
-
-  /** For a transaction of several connections, which must go on if one of them closes. */
-  shared(): PatientStore {
-    return new PatientStore(this.#node, this.timeoutMs, this.requester, new Presence())
-  }
-
   get requester(): Requester {
     return this.#options.requester
   }
@@ -77,6 +67,36 @@ export class PatientStore {
 
   transact(transaction: Transaction, answer: (answer: TransactionAnswer) => void): void {
     this.#call(this.#transact, transaction, answer)
+  }
+
+  run(request: ProgramRequest, answer: (answer: ProgramAnswer) => void): void {
+    this.#call(this.#run, request, answer)
+  }
+
+  /** @returns cancels the command, as `StoreApi.runBlocking` says */
+  runBlocking(request: BlockingRequest, answer: (answer: ProgramAnswer) => void): () => void {
+    let isCancelled = false
+    let cancel: (() => void) | undefined
+    const send: Send<BlockingRequest, ProgramAnswer> = (asked, options, told) => {
+      if (isCancelled) drop(told)
+      else cancel = this.#node.store.runBlocking({ ...asked }, options, told)
+    }
+    this.#call(send, request, answer)
+    return () => {
+      isCancelled = true
+      cancel?.()
+    }
+  }
+
+  /** Sends the messages of committed scripts, even if the client has left. Nobody waits for their receivers' count. */
+  publish(messages: readonly ProgramMessage[]): void {
+    for (const { isShard, channel, payload } of messages) {
+      this.#node.pubsub.publish(
+        { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
+        { timeoutMs: this.timeoutMs, requester: { ...this.requester, hasLeft: () => false } },
+        () => {}
+      )
+    }
   }
 
   /** The key must be text. */
@@ -101,6 +121,11 @@ export class PatientStore {
     else this.#node.write(operation, options, answer)
   }
 
+  readonly #run: Send<ProgramRequest, ProgramAnswer> = (request, options, answer) => {
+    if (this.presence.isAbandoned && hasWrites(request.steps)) drop(answer)
+    else this.#node.store.run(request, options, answer)
+  }
+
   readonly #clear: Send<ClearRequest, ClearAnswer> = (request, options, answer) => {
     if (this.presence.isAbandoned) drop(answer)
     else this.#node.store.clear(request, options, answer)
@@ -108,7 +133,7 @@ export class PatientStore {
 
   /**
    * A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the
-   * key is new.
+   * key is new. That way fails for a collection, so `WATCH` avoids it with `continue`.
    */
   readonly #transact: Send<Transaction, TransactionAnswer> = (transaction, options, answer) => {
     if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(answer)
@@ -119,6 +144,7 @@ export class PatientStore {
       operations.length === 1 &&
       database === 0 &&
       checks.length === 0 &&
+      transaction.onFailure === 'abort' &&
       isTextKey(operation.key)
     ) {
       const told = (plain: KvAnswer): void => {

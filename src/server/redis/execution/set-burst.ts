@@ -68,7 +68,7 @@ export class SetBurst {
 
   /** Whether a new lane has to wait. If so, the burst resumes it. */
   holdsBack(lane: Lane): boolean {
-    if (typeof lane.id !== 'number' || !this.#buckets.includes(lane.id)) return false
+    if (!this.#buckets.includes(lane.id)) return false
     this.#waiting ??= new Map()
     this.#waiting.set(lane.id, lane)
     return true

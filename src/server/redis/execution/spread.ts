@@ -1,4 +1,4 @@
-import { mayHaveChanged } from '../errors.js'
+import { mayHaveChanged, WRONG_TYPE_REPLY } from '../errors.js'
 import { ErrorReply } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
 import type { Action, Spread } from './action.js'
@@ -28,13 +28,15 @@ export function spreadJobs(
   let [missingCount, hasFailed] = [0, false]
   const jobAt = (at: number): WholeJob => ({
     store: whole.store,
+    protocol: whole.protocol,
     actions: [spread.part(at)],
     watched: undefined,
     order: whole.order,
     sinceMs: whole.sinceMs,
     keep,
     done: (reply) => {
-      replies[at] = keep(reply)
+      // Only a part of `MGET` can find the wrong type.
+      replies[at] = keep(reply instanceof ErrorReply && reply.text === WRONG_TYPE_REPLY.text ? null : reply)
       hasFailed ||= replies[at] instanceof ErrorReply
       if (--missingCount > 0) return
       if (hasFailed) whole.done(errorOf(replies, keys.length, isWrite))

@@ -7,7 +7,7 @@ import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
 import { isTransient } from '../errors.js'
 import type { ErrorReply } from '../resp/reply.js'
-import { givenValueBytes } from '../../../../protocols/kv/index.js'
+import { actionBytes } from './action.js'
 import type { Job, Outcome } from './batch.js'
 
 /** The limit at first, and the lowest. */
@@ -134,12 +134,7 @@ export class WriteWindow {
 
 function costOf(jobs: readonly Job[]): number {
   let cost = 0
-  for (const { actions } of jobs) {
-    for (const { keys, plan } of actions) {
-      cost += keys.length
-      if (typeof plan !== 'function')
-        for (const each of plan.operations) cost += Math.floor(givenValueBytes(each) / BYTES_PER_COST)
-    }
-  }
-  return cost
+  for (const { actions } of jobs)
+    for (const action of actions) cost += action.keys.length + Math.floor(actionBytes(action) / BYTES_PER_COST)
+  return Math.max(1, cost)
 }

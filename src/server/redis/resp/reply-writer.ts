@@ -55,11 +55,25 @@ export class ReplyWriter {
     }
   }
 
-  #pass(bytes: Uint8Array): void {
+  #pass(bytes: Uint8Array | string): void {
+    if (typeof bytes === 'string' && bytes.length < COPIED_BYTES_MAX) {
+      this.#text += bytes
+      return
+    }
     if (this.#text !== '') this.#parts.push(this.#text)
     this.#parts.push(bytes)
     this.#text = ''
   }
+}
+
+/** A reply in RESP2, with one character for each byte. */
+export function encodedText(reply: Reply): string {
+  const writer = new ReplyWriter()
+  writer.add(reply, 2)
+  return writer
+    .take()
+    .map((part) => (typeof part === 'string' ? part : latin1(part)))
+    .join('')
 }
 
 /** What a buffer takes in memory besides its bytes. */

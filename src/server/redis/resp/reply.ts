@@ -39,11 +39,11 @@ export class TextReply {
   }
 }
 
-/** The replies to one or more commands, encoded already. */
+/** The replies to one or more commands, encoded already. A string has one character for each byte. */
 export class EncodedReply {
-  readonly bytes: Uint8Array
+  readonly bytes: Uint8Array | string
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array | string) {
     this.bytes = bytes
   }
 }
@@ -82,4 +82,32 @@ export function replyBytes(reply: Reply): number {
   let bytes = ELEMENT_BYTES
   if (isList(reply)) for (const each of reply) bytes += replyBytes(each)
   return bytes
+}
+
+/** @param text one character for each byte */
+export const programError = (text: string): ErrorReply => new ErrorReply(Buffer.from(text, 'latin1').toString())
+
+/** One of `ProgramOutput.replies`. */
+export const programReply = (text: string): Reply =>
+  text.startsWith('-') ? programError(text.slice(1, -2)) : new EncodedReply(text)
+
+/** The elements of a program's reply to a transaction, or undefined if it is no array. */
+export function elementsOf(reply: Reply): readonly Reply[] | undefined {
+  if (isList(reply)) return reply
+  const text = reply instanceof EncodedReply ? reply.bytes : ''
+  if (typeof text !== 'string' || !/^\*\d/.test(text)) return undefined
+  const elements: Reply[] = []
+  for (let at = text.indexOf('\n') + 1; at < text.length;) {
+    const start = at
+    for (let openCount = 1; openCount > 0; openCount--) {
+      const [type, end] = [text[at], text.indexOf('\r\n', at)]
+      const count = Number(text.slice(at + 1, end))
+      at = end + 2
+      if ((type === '$' || type === '=') && count >= 0) at += count + 2
+      else if ((type === '*' || type === '~' || type === '%') && count > 0)
+        openCount += type === '%' ? 2 * count : count
+    }
+    elements.push(new EncodedReply(text.slice(start, at)))
+  }
+  return elements
 }

@@ -1,0 +1,73 @@
+/** Makes actions of the commands on keys. What they mean is in `src/core/programs/commands`. */
+import { bytesOf } from '../../../core/programs/index.js'
+import type { Command as Row } from '../../../core/programs/index.js'
+import type { Words } from '../../../../protocols/kv/index.js'
+import { CommandError, wrongArity } from '../errors.js'
+import { plainAction } from '../execution/action.js'
+import type { Action, Spread } from '../execution/action.js'
+import { EncodedReply, OK } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { latin1 } from '../resp/reply-writer.js'
+import type { Args, Command } from './command.js'
+import { SCRIPT_CALLS, scriptAction } from './scripts.js'
+
+/** Adds integers, of which some may be encoded. */
+const sum = (replies: readonly Reply[]): number =>
+  replies.reduce<number>((total, each) => total + Number(each instanceof EncodedReply ? each.bytes.slice(1) : each), 0)
+
+const deleting = (key: Buffer): Action => plainAction({ op: 'delete', key })
+const setting = (key: Buffer, value: Buffer): Action => plainAction({ op: 'set', key, value })
+const onKey = (key: Buffer, isWrite: boolean, command: Words): Action => ({ keys: [key], isWrite, command })
+
+/** For a command with several keys. Undefined if it makes no sense key by key. */
+function spreadOf(name: string, args: Args, words: Words, keyCount: number): Spread | undefined {
+  const arg = (at: number): Buffer => args[at] as Buffer
+  switch (name) {
+    case 'mget':
+      return { part: (at) => plainAction({ op: 'get', key: arg(at) }), merge: (values) => values }
+    case 'exists':
+    case 'touch':
+      return { part: (at) => onKey(arg(at), false, ['exists', words[at] as string]), merge: sum }
+    case 'del':
+    case 'unlink':
+      return { part: (at) => deleting(arg(at)), merge: sum }
+    case 'mset':
+      if (args.length % 2 !== 0) throw new CommandError(wrongArity(name))
+      return { part: (at) => setting(arg(2 * at), arg(2 * at + 1)), merge: () => OK, isOnlyForDatabase0: true }
+    case 'msetex': {
+      const options = words.slice(1 + 2 * keyCount)
+      if (options.some((option) => /^[nx]x$/i.test(option))) return undefined
+      const part = (at: number): Action =>
+        onKey(arg(1 + 2 * at), true, [name, '1', ...words.slice(1 + 2 * at, 3 + 2 * at), ...options])
+      return { part, merge: () => 1, isOnlyForDatabase0: true }
+    }
+    default:
+      return undefined
+  }
+}
+
+function actionOf(row: Row, args: Args): Action {
+  const { name, isWrite } = row
+  const key = args[0] as Buffer
+  if (name === 'get') return plainAction({ op: 'get', key })
+  if (name === 'set' && args.length === 2) return setting(key, args[1] as Buffer)
+  if ((name === 'del' || name === 'unlink') && args.length === 1) return deleting(key)
+  const words = args.map(latin1)
+  const keys = row.keys(words).map(bytesOf)
+  const spread = keys.length > 1 ? spreadOf(name, args, words, keys.length) : undefined
+  return { keys, isWrite, command: [name, ...words], spread }
+}
+
+export const keyedCommand = (row: Row): Command => ({
+  name: row.name,
+  arity: row.arity,
+  syntax: row.syntax,
+  summary: row.summary,
+  keys: row.positions,
+  kind: 'keyed',
+  isWrite: row.isWrite,
+  row,
+  action: SCRIPT_CALLS.has(row.name)
+    ? (args, context) => scriptAction(row, args, context)
+    : (args) => actionOf(row, args)
+})

@@ -1,0 +1,38 @@
+import { createHash } from 'node:crypto'
+import type { ByteString } from '../../../protocols/kv/index.js'
+
+/** Beyond this, the scripts that were not used for longest are forgotten. Clients send them again after `NOSCRIPT`. */
+const BYTES_MAX = 16 * 1024 * 1024
+/** What a script takes in memory besides its text. */
+const ENTRY_BYTES = 256
+
+/** The texts of the scripts that this node's clients have sent, by their SHA-1 in hex. */
+export class ScriptCache {
+  readonly #texts = new Map<string, ByteString>()
+  #bytes = 0
+
+  /** @returns the sum */
+  add(text: Buffer): string {
+    const sum = createHash('sha1').update(text).digest('hex')
+    if (this.get(sum) !== undefined) return sum
+    this.#texts.set(sum, text.toString('latin1'))
+    this.#bytes += ENTRY_BYTES + text.length
+    for (const [oldest, { length }] of this.#texts) {
+      if (this.#bytes <= BYTES_MAX) break
+      this.#texts.delete(oldest)
+      this.#bytes -= ENTRY_BYTES + length
+    }
+    return sum
+  }
+
+  get(sum: string): ByteString | undefined {
+    const text = this.#texts.get(sum)
+    if (text !== undefined && this.#texts.delete(sum)) this.#texts.set(sum, text)
+    return text
+  }
+
+  clear(): void {
+    this.#texts.clear()
+    this.#bytes = 0
+  }
+}
