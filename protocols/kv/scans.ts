@@ -9,6 +9,9 @@ import { bucketFrom, fieldSet, markSeen, requireFields, revisionFrom } from '../
 import { bucketRangeFrom } from './changes.js'
 import { readAnyKey, readDatabase, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
 import { KEY_SIZE_BYTES_MAX, SCAN_BYTES_MAX, SCAN_COUNT_MAX } from './limits.js'
+import { withExpiry } from './operations.js'
+import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
+import type { CollectionType } from './stored-value.js'
 
 /**
  * Clients' keys from `from` (included) to `to` (excluded), in byte order. Without `to` there is no upper end. Both have
@@ -39,8 +42,10 @@ export interface ScanQuery {
 export interface FoundKey {
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Absent if the query did not ask for values, if this one is lost, or if there is `valueBytes`. */
+  /** Absent if the query did not ask for values, if this one is lost, or if there is `type` or `valueBytes`. */
   readonly value?: Uint8Array
+  /** Only for a collection. */
+  readonly type?: CollectionType
   /**
    * The size of a large value that was not loaded. Only in the order `bytes` over several buckets, where the key may
    * not get into the page.
@@ -175,6 +180,7 @@ export function writeScanResult(writer: Writer, { keys, last, after }: ScanResul
     if (found.value !== undefined) writeValue(writer, 3, found.value)
     if (found.expiresAtMs !== undefined) writer.uint(4, found.expiresAtMs)
     if (found.valueBytes !== undefined) writer.uint(5, found.valueBytes)
+    if (found.type !== undefined) writer.uint(6, VALUE_TYPES.indexOf(found.type))
     writer.end(begun)
   }
 }
@@ -214,6 +220,7 @@ function readFoundKey(reader: Reader): FoundKey {
   let value: Uint8Array | undefined
   let expiresAtMs: number | undefined
   let valueBytes: number | undefined
+  let type: CollectionType | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -231,6 +238,10 @@ function readFoundKey(reader: Reader): FoundKey {
       case 5:
         valueBytes = reader.uint()
         break
+      case 6:
+        type = collectionTypeOf(reader.uint())
+        if (type === undefined) throw new DecodeError('a scan result has a collection of an unknown type')
+        break
       default:
         reader.skip()
         continue
@@ -238,9 +249,17 @@ function readFoundKey(reader: Reader): FoundKey {
     seen = markSeen(seen, field)
   }
   if (key === undefined || revision === undefined) throw new DecodeError('a scan result lacks a key or its revision')
+  if (type !== undefined) return foundCollection(key, revisionFrom(revision), type, expiresAtMs)
   if (valueBytes !== undefined) return foundHead(key, revisionFrom(revision), valueBytes, expiresAtMs)
   return foundKey(key, revisionFrom(revision), value, expiresAtMs)
 }
+
+export const foundCollection = (
+  key: Uint8Array,
+  revision: Revision,
+  type: CollectionType,
+  expiresAtMs: number | undefined
+): FoundKey => withExpiry({ key, revision, type }, expiresAtMs)
 
 /** A key with the size of its value, in place of the value. */
 export const foundHead = (

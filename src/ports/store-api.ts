@@ -151,8 +151,10 @@ export const SCANNED_KEY_OVERHEAD_BYTES = 300
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Absent unless the request has `withValues`. */
+  /** Absent unless the request has `withValues`, and for a collection. */
   readonly value?: Uint8Array
+  /** Only for a collection. */
+  readonly type?: CollectionType
   readonly expiresAtMs?: number
 }
 
@@ -236,14 +238,15 @@ export interface KeyChange {
   readonly key: Uint8Array
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: Revision
-  /** Only for `set`. */
+  /** A `set` has either a value, or the type of a collection that was created or changed. */
   readonly value?: Uint8Array
+  readonly type?: CollectionType
   readonly expiresAtMs?: number
   /** Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
   /**
-   * The key existed, but `previous` is left out, because the previous values may have 3 MiB in one event, and 16 MiB in
-   * one log entry.
+   * The key existed, but `previous` is left out: it was a collection, or the previous values exceed 3 MiB in one
+   * event, or 16 MiB in one log entry.
    */
   readonly isPreviousOmitted?: true
   /** Only for `cleared` in database 0: the buckets whose keys are gone. Each partition reports its own. */

@@ -1,7 +1,7 @@
 import { BUCKET_COUNT, keyText } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { hasEnded, parseRecordKey, valueRecordRange } from '../../core/kv/index.js'
-import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
+import { foundBytes } from '../../../protocols/kv/index.js'
 import type { FoundKey, KeySpan, ScanQuery } from '../../../protocols/kv/index.js'
 import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
@@ -154,9 +154,7 @@ export class BucketReader {
     if (isLeftOut) return undefined
     this.#read.add(asked.run.source)
     const read = records.map(({ key, stored, damage, valueBytes }) =>
-      damage === undefined
-        ? foundOf(clientKeyOf(key), stored, this.#values, valueBytes)
-        : foundKey(clientKeyOf(key), stored.revision, undefined, stored.expiresAtMs)
+      foundOf(clientKeyOf(key), stored, damage === undefined ? this.#values : 'none', valueBytes)
     )
     const after = rest === undefined || last === undefined ? undefined : clientKeyOf(last)
     if (isKept)

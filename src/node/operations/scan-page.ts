@@ -2,7 +2,7 @@
 import { toBucket } from '../../base/index.js'
 import type { BucketRange } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { foundBytes, foundKey, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { foundBytes, foundCollection, foundKey, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
 import { failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
@@ -187,6 +187,8 @@ export class PageGathering {
           if (answer.kind === 'failed' && answer.detail.code !== 'value_lost') return done(answer.detail)
           const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
           if (result === undefined) loaded[at] = foundKey(key, revision, undefined, expiresAtMs)
+          else if (result.kind === 'collection')
+            loaded[at] = foundCollection(key, result.revision, result.type, result.expiresAtMs)
           else if (result.kind !== 'value') loaded[at] = undefined
           else {
             loaded[at] = foundKey(key, result.revision, result.value, result.expiresAtMs)

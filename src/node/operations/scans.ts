@@ -43,7 +43,7 @@ export class Scans {
       this.page({ ...first, place }, deadline, (page) => {
         if (page.kind === 'failed') return answer(page)
         // A page ends before a lost value. The next one fails, and tells how to go on behind it.
-        const lostAt = request.withValues ? page.keys.findIndex(({ value }) => value === undefined) : -1
+        const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
         if (lostAt < 0) return answer({ kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) })
         const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
         const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })

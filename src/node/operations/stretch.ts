@@ -3,15 +3,23 @@ import type { Bucket, Revision } from '../../base/index.js'
 import { hasEnded } from '../../core/kv/index.js'
 import type { StoredValue } from '../../core/kv/index.js'
 import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
-import { foundBytes, foundHead, foundKey } from '../../../protocols/kv/index.js'
-import type { FoundKey, KeySpan } from '../../../protocols/kv/index.js'
+import {
+  collectionTypeOf,
+  foundBytes,
+  foundCollection,
+  foundHead,
+  foundKey,
+  VALUE_TYPES
+} from '../../../protocols/kv/index.js'
+import type { CollectionType, FoundKey, KeySpan } from '../../../protocols/kv/index.js'
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
 import { compareEdges, compareKeys, endOf, isInSpan, spanAfter, spanBefore, startOf } from './key-spans.js'
 import type { PageLimits } from './page-merge.js'
 
 /** A packed key begins with: key size(2) ‖ value size(4) ‖ form(1) ‖ revision(8) ‖ expiry(8), or NaN for none. */
 const HEAD_BYTES = 23
-const FORM = { key: 0, value: 1, head: 2 } as const
+/** The form of a collection is `collection` plus its type's tag. */
+const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
 /** Estimates, in bytes: a stretch with its span and buffer, a place in its array, and the buffer of a written key. */
 export const STRETCH_BYTES = 800
 const PLACE_BYTES = 8
@@ -47,6 +55,8 @@ export function foundOf(
   valueBytes?: number
 ): FoundKey {
   const { value, revision, expiresAtMs } = stored
+  const type = collectionTypeOf(stored.typeTag)
+  if (type !== undefined) return foundCollection(key, revision, type, expiresAtMs)
   if (values === 'small' && (valueBytes !== undefined || value.length >= LARGE_VALUE_BYTES))
     return foundHead(key, revision, valueBytes ?? value.length, expiresAtMs)
   return foundKey(key, revision, values === 'none' ? undefined : value, expiresAtMs)
@@ -241,10 +251,11 @@ export class Stretch {
 }
 
 /** @returns where the packed key ends */
-function pack({ key, revision, value, valueBytes, expiresAtMs }: FoundKey, packed: Buffer, at: number): number {
+function pack({ key, revision, value, valueBytes, type, expiresAtMs }: FoundKey, packed: Buffer, at: number): number {
   packed.writeUInt16LE(key.length, at)
   packed.writeUInt32LE(value?.length ?? valueBytes ?? 0, at + 2)
   packed[at + 6] = value !== undefined ? FORM.value : valueBytes !== undefined ? FORM.head : FORM.key
+  if (type !== undefined) packed[at + 6] = FORM.collection + VALUE_TYPES.indexOf(type)
   packed.writeDoubleLE(revision, at + 7)
   packed.writeDoubleLE(expiresAtMs ?? NaN, at + 15)
   packed.set(key, at + HEAD_BYTES)
@@ -256,10 +267,12 @@ function unpack(packed: Buffer, at: number): FoundKey {
   const { buffer } = packed
   const key = viewOf(buffer, at + HEAD_BYTES, packed.readUInt16LE(at))
   const valueBytes = packed.readUInt32LE(at + 2)
-  const form = packed[at + 6]
+  const form = packed[at + 6] as number
   const revision = packed.readDoubleLE(at + 7) as Revision
   const expiry = packed.readDoubleLE(at + 15)
   const expiresAtMs = Number.isNaN(expiry) ? undefined : expiry
+  if (form > FORM.collection)
+    return foundCollection(key, revision, VALUE_TYPES[form - FORM.collection] as CollectionType, expiresAtMs)
   if (form === FORM.head) return foundHead(key, revision, valueBytes, expiresAtMs)
   const value = form === FORM.value ? viewOf(buffer, at + HEAD_BYTES + key.length, valueBytes) : undefined
   return foundKey(key, revision, value, expiresAtMs)

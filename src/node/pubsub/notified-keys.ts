@@ -10,7 +10,16 @@ const EVENTS = {
   delete: { name: 'del', flag: 'g' },
   expired: { name: 'expired', flag: 'x' }
 } as const
-const EVENT_NAMES: readonly string[] = Object.values(EVENTS).map(({ name }) => name)
+/** Redis names the command that has changed a collection. A log has only its effects, so each type has one event. */
+const COLLECTION_EVENTS = {
+  hash: { name: 'hchange', flag: 'h' },
+  list: { name: 'lchange', flag: 'l' },
+  set: { name: 'schange', flag: 's' },
+  zset: { name: 'zchange', flag: 'z' },
+  stream: { name: 'xchange', flag: 't' }
+} as const
+const ALL_EVENTS = [...Object.values(EVENTS), ...Object.values(COLLECTION_EVENTS)]
+const EVENT_NAMES: readonly string[] = ALL_EVENTS.map(({ name }) => name)
 
 const COMMON_START = '__key'
 const STARTS = ['__keyspace@', '__keyevent@']
@@ -50,12 +59,13 @@ const hasClass = (flags: string, flag: string): boolean => flags.includes('A') |
 
 /** Whether these letters of `notify-keyspace-events` turn on any notification. */
 export const notifiesAny = (flags: string): boolean =>
-  /[KE]/.test(flags) && Object.values(EVENTS).some(({ flag }) => hasClass(flags, flag))
+  /[KE]/.test(flags) && ALL_EVENTS.some(({ flag }) => hasClass(flags, flag))
 
 /** The notifications of a change, in Redis' order. */
-export function notificationsOf({ database, key, kind }: KeyChange, flags: string): Publication[] {
-  if (kind === 'cleared' || !hasClass(flags, EVENTS[kind].flag)) return []
-  const { name } = EVENTS[kind]
+export function notificationsOf({ database, key, kind, type }: KeyChange, flags: string): Publication[] {
+  if (kind === 'cleared') return []
+  const { name, flag } = type === undefined ? EVENTS[kind] : COLLECTION_EVENTS[type]
+  if (!hasClass(flags, flag)) return []
   const publications: Publication[] = []
   if (flags.includes('K')) {
     const channel = Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key])

@@ -1,5 +1,6 @@
 /** Turns a span of changes into events, and gives each to the watches that it concerns. */
 import type { BucketRange } from '../../base/index.js'
+import { collectionTypeOf } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import type { KeyChange } from '../../ports/index.js'
 import { encodeShortPosition, UNKNOWN } from './position.js'
@@ -143,6 +144,8 @@ function toKeyChange(change: Change, withPrevious: boolean): KeyChange {
   const { database, key, kind, revision, value, expiresAtMs, previous } = change
   const result: { -readonly [Field in keyof KeyChange]: KeyChange[Field] } = { database, key, kind, revision }
   if (value !== undefined) result.value = value
+  const type = collectionTypeOf(change.typeTag)
+  if (type !== undefined) result.type = type
   if (expiresAtMs !== undefined) result.expiresAtMs = expiresAtMs
   if (withPrevious && previous === 'omitted') result.isPreviousOmitted = true
   if (withPrevious && typeof previous === 'object') result.previous = previous

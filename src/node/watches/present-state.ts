@@ -1,4 +1,5 @@
 import { bucketOf } from '../../core/placement/index.js'
+import { foundCollection, foundKey } from '../../../protocols/kv/index.js'
 import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../../ports/index.js'
 import type { Position } from './position.js'
 import { GIVE_UP_MS } from './pulls.js'
@@ -75,19 +76,11 @@ export class PresentState {
       (answer) => {
         const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
         if (answer.kind === 'failed') done(answer)
-        else if (result?.kind !== 'value') found([], undefined)
-        else
-          found(
-            [
-              {
-                key,
-                value: result.value,
-                revision: result.revision,
-                ...(result.expiresAtMs === undefined ? {} : { expiresAtMs: result.expiresAtMs })
-              }
-            ],
-            undefined
-          )
+        else if (result?.kind === 'value')
+          found([foundKey(key, result.revision, result.value, result.expiresAtMs)], undefined)
+        else if (result?.kind === 'collection')
+          found([foundCollection(key, result.revision, result.type, result.expiresAtMs)], undefined)
+        else found([], undefined)
       }
     )
   }

@@ -99,21 +99,22 @@ function match(
 function scan(args: Args, command: Exclusive): void {
   const cursor = word(args[0])
   if (!/^\d+$/.test(cursor)) throw new CommandError(INVALID_CURSOR)
-  let [pattern, limit, isString]: [Buffer, number, boolean] = [Buffer.from('*'), 10, true]
+  let [pattern, limit]: [Buffer, number] = [Buffer.from('*'), 10]
+  let wanted: string | undefined
   for (let at = 1; at < args.length; at += 2) {
     const [option, value] = [word(args[at]), required(args[at + 1])]
     if (option === 'match') pattern = value
-    else if (option === 'type') isString = word(value) === 'string'
+    else if (option === 'type') wanted = word(value)
     else if (option === 'count' && integer(value) > 0) limit = Math.min(PAGE_KEY_COUNT_MAX, Number(integer(value)))
     else throw new CommandError(SYNTAX)
   }
-  if (!isString) return command.done(['0', []])
+  const isWanted = ({ type }: ScannedKey): boolean => wanted === undefined || wanted === (type ?? 'string')
   const glob = globOf(pattern)
   const ask = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
       if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
       else
-        match(command, keys, glob, (found) => {
+        match(command, keys.filter(isWanted), glob, (found) => {
           command.done([next ?? '0', found])
         })
     })

@@ -10,7 +10,7 @@ export const NOTIFICATION_SETTING = 'notify-keyspace-events'
 const CLASSES = 'g$lshzxetd'.split('')
 const LETTERS = [...CLASSES, 'n', 'K', 'E', 'm']
 /** The letters that make a difference here. */
-const EFFECTIVE = 'g$xKE'.split('')
+const EFFECTIVE = 'g$lshzxtKE'.split('')
 
 const expanded = (flags: string): Set<string> => new Set(flags.replace('A', CLASSES.join('')))
 
