@@ -43,22 +43,31 @@ export function askNode(
       else answer(resultOf(found as Answer))
     }
   switch (call.method) {
-    case 'transact':
-      if (tookShortWay(api, call.transaction, options, then(shortAnswerOf))) return
-      api.store.transact(transactionOf(call.transaction), options, (found) => {
-        if (found.kind === 'failed') fail(found.detail)
-        else if (found.kind === 'invalid')
-          fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
-        else if (found.kind === 'conflict') answer({ kind: 'conflict', check: found.check, revision: found.revision })
-        else
-          answer(
-            committed(
-              found.revision,
-              found.results?.map((each) => resultOf(each, found.revision))
+    case 'transact': {
+      const transact = (): void => {
+        api.store.transact(transactionOf(call.transaction), options, (found) => {
+          if (found.kind === 'failed') fail(found.detail)
+          else if (found.kind === 'invalid')
+            fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
+          else if (found.kind === 'conflict') answer({ kind: 'conflict', check: found.check, revision: found.revision })
+          else
+            answer(
+              committed(
+                found.revision,
+                found.results?.map((each) => resultOf(each, found.revision))
+              )
             )
-          )
-      })
+        })
+      }
+      const answerShort = (found: KvAnswer): void => {
+        // Only a transaction tells the revision and the expiry of a collection.
+        if (found.kind !== 'failed') answer(shortAnswerOf(found))
+        else if (found.detail.code === 'wrong_type') transact()
+        else fail(found.detail)
+      }
+      if (!tookShortWay(api, call.transaction, options, answerShort)) transact()
       return
+    }
     case 'scan': {
       const { prefix, lower, upper } = call.request
       const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
@@ -200,6 +209,7 @@ function resultOf(result: OperationResult, revision: number): Host.OperationResu
     case 'add':
       return { value: String(result.sum), expiresAtMs: result.expiresAtMs }
     case 'collection':
+      return { type: result.type, revision: result.revision, expiresAtMs: result.expiresAtMs }
     case 'expiry':
       return { revision: result.revision, expiresAtMs: result.expiresAtMs }
     case 'missing':
@@ -210,10 +220,11 @@ function resultOf(result: OperationResult, revision: number): Host.OperationResu
   }
 }
 
-const entryOf = ({ key, revision, value, expiresAtMs }: ScannedKey): Host.StoredEntry => ({
+const entryOf = ({ key, revision, value, type, expiresAtMs }: ScannedKey): Host.StoredEntry => ({
   key: bytesOut(key),
   revision,
   value: value && bytesOut(value),
+  ...(type && { type }),
   expiresAtMs
 })
 

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { wrongType } from '../../client/database/index.js'
 import { entryLine } from '../../client/transfer/index.js'
 import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
@@ -9,7 +10,7 @@ export const getCommand = defineDataCommand({
   usage: 'get KEY',
   summary: 'prints the value of a key',
   details: `A pipe or a file gets exactly the value's bytes. A terminal gets escapes for control characters, and
-a line break at the end.`,
+a line break at the end. A collection is an error, but --json prints its type.`,
   flags: { escaped: ESCAPED_FLAG, json: { help: 'prints JSON with the value, its revision and its expiry' } },
   wordCountMax: 1,
   parse: (args) => ({ key: keyOf(args, args.words[0]) }),
@@ -17,7 +18,8 @@ a line break at the end.`,
     const { db, json, streams } = session
     const entry = await db.bytes().byteKeys().getEntry(key)
     if (entry === undefined) return missing(session, key)
-    const value = Buffer.from(entry.value)
+    if (entry.type !== undefined && !json) throw wrongType(key, entry.type)
+    const value = Buffer.from(entry.value ?? '')
     if (json) await streams.print(entryLine({ ...entry, expiresAtMs: entry.expiresAt }))
     else if (streams.isTerminal)
       await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)

@@ -65,11 +65,11 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
     if (json) return page.map(entryLine).join('')
     if (!request.withValues) return page.map(({ key }) => `${escapedText(Buffer.from(key))}\n`).join('')
     return table.text(
-      page.map(({ key, revision, expiresAtMs, value }) => [
+      page.map(({ key, revision, expiresAtMs, value, type }) => [
         escapedText(Buffer.from(key)),
         String(revision),
         timeCell(expiresAtMs),
-        Buffer.from(value ?? '')
+        type === undefined ? Buffer.from(value ?? '') : `(${type})`
       ])
     )
   }

@@ -54,11 +54,12 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
     ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious ? ['PREVIOUS'] : [])],
     [0, 'expired'.length, 16]
   )
-  const rowOf = ({ revision, kind, key, value, previous }: StoredChange): Cell[] => [
+  const rowOf = ({ revision, kind, key, value, type, previous }: StoredChange): Cell[] => [
     String(revision),
     kind,
     escapedText(Buffer.from(key)),
-    ...(request.withPrevious ? [value, previous] : [value]).map((bytes) => Buffer.from(bytes ?? ''))
+    type === undefined ? Buffer.from(value ?? '') : `(${type})`,
+    ...(request.withPrevious ? [Buffer.from(previous ?? '')] : [])
   ]
   const folder = request.keys.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
   if (folder !== undefined)
@@ -88,6 +89,7 @@ function eventJson(event: FollowedEvent, database: number): readonly JsonObject[
     ...bytesJson('key', change.key),
     kind: change.kind,
     ...bytesJson('value', change.value),
+    type: change.type,
     revision: change.revision,
     expiresAt: change.expiresAtMs,
     ...bytesJson('previous', change.previous),

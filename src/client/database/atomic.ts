@@ -13,6 +13,7 @@ import type { Check, Operation, OperationResult } from './backend.js'
 import type { Bytes } from './bytes.js'
 import { messageOf } from './errors.js'
 import type {
+  CollectionEntry,
   CommitResult,
   Condition,
   Entry,
@@ -50,7 +51,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   }
 
   /** Reads a key. The result is its entry, or undefined. */
-  get(key: KeyInput): Atomic<Value, Input, Key, [...Results, Entry<Value, Key> | undefined]> {
+  get(key: KeyInput): Atomic<Value, Input, Key, [...Results, Entry<Value, Key> | CollectionEntry<Key> | undefined]> {
     return this.#add(
       key,
       (checked) => ({ op: 'get', key: checked }),
@@ -149,7 +150,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     const name = `conditions[${this.#checks.length}]`
     const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
       condition,
-      ['key', 'revision', 'absent', 'present', 'value', 'expiresAt'],
+      ['key', 'revision', 'absent', 'present', 'value', 'type', 'expiresAt'],
       name
     )
     const key = checkKey(`${name}.key`, given['key'])

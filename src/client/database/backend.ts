@@ -4,6 +4,7 @@
  */
 import type { Bytes } from './bytes.js'
 import type { ErrorCode, Outcome } from './errors.js'
+import type { CollectionType } from './types.js'
 
 /** The default of a call's timeout: three attempts with the nodes' own default deadline. */
 export const TIMEOUT_MS_DEFAULT = 15_000
@@ -49,6 +50,8 @@ export const isWrite = ({ operations }: Transaction): boolean => operations.some
 export interface OperationResult {
   /** Of `get`; and of `add`, the sum in decimal. */
   readonly value?: Bytes | undefined
+  /** Of `get`, in place of the value of a collection. */
+  readonly type?: CollectionType | undefined
   /** Of `get`, `set`, `expire` and `persist`. */
   readonly revision?: number | undefined
   readonly expiresAtMs?: number | undefined
@@ -86,8 +89,10 @@ export interface ScanRequest {
 export interface StoredEntry {
   readonly key: Bytes
   readonly revision: number
-  /** Undefined in a scan without values. */
+  /** Undefined in a scan without values, and for a collection. */
   readonly value?: Bytes | undefined
+  /** Only for a collection. */
+  readonly type?: CollectionType | undefined
   readonly expiresAtMs?: number | undefined
 }
 

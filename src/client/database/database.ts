@@ -32,6 +32,7 @@ import { Subscription } from './subscription.js'
 import { abortable, following, nowMs, sleep, within } from './time.js'
 import type {
   CallOptions,
+  CollectionEntry,
   Entry,
   ExpiryOptions,
   FenceOptions,
@@ -43,7 +44,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { answerLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
+import { answerLost, entryOf, fenceChecks, fenceError, sumOf, wrongType } from './view.js'
 import type { View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -123,13 +124,19 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, encoding: jsonEncoding(schema) })
   }
 
-  /** The value of a key, or undefined if there is none. */
+  /**
+   * The value of a key, or undefined if there is none.
+   * @throws {GoKeyDbError} `wrong_type` if the key holds a collection, as do `getMany` and `update`
+   */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
     return this.#call(async () => this.#valueOf(await this.#read(checkKey('key', key), readOptionsOf(options))))
   }
 
-  /** A key with its value, revision and expiry, or undefined if there is none. */
-  getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | undefined> {
+  /**
+   * A key with its value, revision and expiry, or undefined if there is none. A collection has a `type` instead of a
+   * value.
+   */
+  getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | CollectionEntry<Key> | undefined> {
     return this.#call(async () => {
       const found = await this.#read(checkKey('key', key), readOptionsOf(options))
       return found && entryOf(this.#view, found)
@@ -294,9 +301,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * The entries of a range, in the order of their keys. They are read page by page, not at one moment. A key that
-   * exists throughout comes exactly once, also while nodes fail.
+   * exists throughout comes exactly once, also while nodes fail. A collection has a `type` instead of a value.
    */
-  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
+  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key> | CollectionEntry<Key>, void> {
     for await (const page of this.#pages(options, true))
       for (const stored of page) yield await entryOf(this.#view, stored)
   }
@@ -440,11 +447,12 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const answer = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
     const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
     if (result === undefined) throw refusal('unexpected_answer', 'the answer to a read has no result')
-    const { value, revision, expiresAtMs } = result
-    return revision === undefined ? undefined : { key, value, revision, expiresAtMs }
+    const { value, type, revision, expiresAtMs } = result
+    return revision === undefined ? undefined : { key, value, type, revision, expiresAtMs }
   }
 
   #valueOf(found: StoredEntry | undefined): Value | Promise<Value> | undefined {
+    if (found?.type !== undefined) throw wrongType(found.key, found.type)
     return found && this.#view.encoding.decode(found.value ?? '', found.key)
   }
 

@@ -24,3 +24,4 @@ export { LOCK_TTL_MS_DEFAULT, LOCK_TTL_MS_MAX, LOCK_TTL_MS_MIN } from './lock.js
 export { randomId } from './lock-queue.js'
 export { followMessages } from './subscription.js'
 export * from './time.js'
+export { wrongType } from './view.js'

@@ -9,10 +9,20 @@ export type KeyInput = string | Uint8Array
 export interface Entry<Value = string, Key = string> {
   readonly key: Key
   readonly value: Value
+  /** Only a `CollectionEntry` has one. */
+  readonly type?: undefined
   /** Grows with every write of the key, and is never used again. A change of the expiry alone keeps it. */
   readonly revision: number
   /** Undefined if the key does not expire. */
   readonly expiresAt: number | undefined
+}
+
+/** The types of the collections that Redis clients make. `zset` is a sorted set. */
+export type CollectionType = 'hash' | 'list' | 'set' | 'zset' | 'stream'
+
+/** A key that holds a collection. It can be replaced, deleted and given an expiry, but only Redis commands read it. */
+export interface CollectionEntry<Key = string> extends Omit<Entry<undefined, Key>, 'type'> {
+  readonly type: CollectionType
 }
 
 /** What every call takes. */
@@ -127,7 +137,13 @@ export type WatchEvent<Value = string, Key = string> = {
 } &
   /** The key was written. `previous` needs that option, and is left out of events with more than 3 MiB of them. */
   (
-    | (Entry<Value, Key> & { readonly type: 'set'; readonly previous: Value | undefined })
+    | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
+    /** A collection was created or changed. A change never has a collection as its `previous`. */
+    | (Omit<CollectionEntry<Key>, 'type'> & {
+        readonly type: 'collection'
+        readonly collectionType: CollectionType
+        readonly previous: Value | undefined
+      })
     /** The key is gone. */
     | {
         readonly type: 'delete' | 'expired'
@@ -138,7 +154,7 @@ export type WatchEvent<Value = string, Key = string> = {
       }
     /**
      * `reset`: forget all that you know, because the database was cleared, or the cluster no longer has the changes
-     * that you missed. The present state follows as events of the type `set`, and is complete at `current`.
+     * that you missed. The present state follows as `set` and `collection`, and is complete at `current`.
      */
     | {
         readonly type: 'reset' | 'current'

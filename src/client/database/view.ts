@@ -5,7 +5,7 @@ import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
 import { GoKeyDbError, refusal } from './errors.js'
 import type { Handle } from './handle.js'
-import type { Entry, FenceOptions } from './types.js'
+import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
 
 /** Which database of a store is seen, and in which form. */
 export interface View<Value, Key> {
@@ -17,13 +17,17 @@ export interface View<Value, Key> {
 
 export const entryOf = async <Value, Key>(
   { encoding, decodeKey }: View<Value, Key>,
-  { key, value = '', revision, expiresAtMs }: StoredEntry
-): Promise<Entry<Value, Key>> => ({
-  key: decodeKey(key),
-  value: await encoding.decode(value, key),
-  revision,
-  expiresAt: expiresAtMs
-})
+  { key, value = '', type, revision, expiresAtMs: expiresAt }: StoredEntry
+): Promise<Entry<Value, Key> | CollectionEntry<Key>> =>
+  type === undefined
+    ? { key: decodeKey(key), value: await encoding.decode(value, key), revision, expiresAt }
+    : { key: decodeKey(key), value: undefined, type, revision, expiresAt }
+
+export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
+  refusal(
+    'wrong_type',
+    `the key ${quoted(key)} holds a ${type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
+  )
 
 /** The check that makes a write depend on a lock, if it has one. It comes before all others. */
 export function fenceChecks(database: number, fence: FenceOptions['fence']): Check[] {

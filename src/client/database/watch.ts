@@ -114,7 +114,12 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     const { encoding, decodeKey } = this.#view
     const { kind, key, revision } = change
     const previous = change.previous === undefined ? undefined : await encoding.decode(change.previous, key)
-    if (kind === 'set') return { type: kind, ...(await entryOf(this.#view, change)), previous, position }
+    if (kind === 'set') {
+      const entry = await entryOf(this.#view, change)
+      return entry.type === undefined
+        ? { ...entry, type: kind, previous, position }
+        : { ...entry, type: 'collection', collectionType: entry.type, previous, position }
+    }
     return { type: kind === 'expired' ? kind : 'delete', key: decodeKey(key), revision, previous, position }
   }
 }

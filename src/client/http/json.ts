@@ -81,10 +81,14 @@ export function stepJson(step: Check | Operation, mayBeText = true): JsonObject 
   return json
 }
 
+const typeIn = ({ type }: JsonObject): Pick<StoredEntry, 'type'> | undefined =>
+  type === undefined ? undefined : { type: type as StoredEntry['type'] }
+
 export const entryIn = (json: JsonObject): StoredEntry => ({
   key: bytesIn(json, 'key') ?? '',
   revision: numberIn(json, 'revision'),
   value: bytesIn(json, 'value'),
+  ...typeIn(json),
   expiresAtMs: json['expiresAt'] as number | undefined
 })
 
@@ -110,6 +114,7 @@ export function transactionAnswerIn(json: JsonObject): TransactionAnswer {
       ? undefined
       : objectsIn(json, 'results').map((result) => ({
           value: bytesIn(result, 'value'),
+          ...typeIn(result),
           revision: result['revision'] as number | undefined,
           expiresAtMs: result['expiresAt'] as number | undefined,
           deleted: result['deleted'] as boolean | undefined

@@ -1,6 +1,6 @@
 import { AbstractLevel } from 'abstract-level'
 import type { AbstractDatabaseOptions } from 'abstract-level'
-import { GoKeyDbError } from '../database/index.js'
+import { GoKeyDbError, wrongType } from '../database/index.js'
 import type { Operation } from '../database/index.js'
 import { HttpBackend } from '../http/index.js'
 import type { ConnectOptions } from '../http/index.js'
@@ -158,7 +158,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
         operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
       })
       if (answer.kind === 'committed' && answer.results?.length === keys.length)
-        return answer.results.map(({ value }) => bufferOf(value))
+        return answer.results.map(({ value, type }, at) => {
+          if (type !== undefined) throw wrongType(keys[at] as Buffer, type)
+          return bufferOf(value)
+        })
       throw new GoKeyDbError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
     } catch (error) {
       if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid' || keys.length === 1) throw error

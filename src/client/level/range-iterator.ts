@@ -1,5 +1,5 @@
 import { AbstractIterator } from 'abstract-level'
-import { Handle } from '../database/index.js'
+import { Handle, wrongType } from '../database/index.js'
 import type { Backend, Bound, ScanRequest, StoredEntry } from '../database/index.js'
 import { bufferOf, levelKeyOf, storedKeyOf } from './keys.js'
 
@@ -73,10 +73,13 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   }
 
   async _nextv(count: number): Promise<Pair[]> {
-    if (this.#index === this.#page.length) await this.#turnPage()
+    if (this.#index === this.#page.length || this.#failure !== undefined) await this.#turnPage()
     const entries = this.#page.slice(this.#index, this.#index + count)
     this.#index += entries.length
-    return entries.map(({ key, value }) => [this.#withKeys ? levelKeyOf(Buffer.from(key)) : undefined, bufferOf(value)])
+    return entries.map(({ key, value, type }) => {
+      if (type !== undefined && this.#scan.withValues) throw (this.#failure = { error: wrongType(key, type) }).error
+      return [this.#withKeys ? levelKeyOf(Buffer.from(key)) : undefined, bufferOf(value)]
+    })
   }
 
   _seek(target: Buffer): void {

@@ -25,8 +25,9 @@ function fieldText(given: Bytes, encodingField: string): string {
 }
 
 /** The line of `scan --json` and `get --json`. */
-export function entryLine({ key, revision, value, expiresAtMs }: StoredEntry): string {
-  const valueField = value === undefined ? '' : `,"value":${fieldText(value, 'encoding')}`
+export function entryLine({ key, revision, value, type, expiresAtMs }: StoredEntry): string {
+  const typeField = type === undefined ? '' : `,"type":"${type}"`
+  const valueField = value === undefined ? typeField : `,"value":${fieldText(value, 'encoding')}`
   const expiryField = expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
   return `{"key":${fieldText(key, 'keyEncoding')},"revision":${revision}${valueField}${expiryField}}\n`
 }

@@ -8,7 +8,7 @@ import {
   definitionOf
 } from '../../../../protocols/kv/index.js'
 import { s } from '../declaration/index.js'
-import { answerLost, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
+import { answerLost, collectionType, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
 
 const limited = (items: s.Schema): s.Schema => v.pipe(s.list(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
 
@@ -85,6 +85,7 @@ export const resultSchema = s.named(
   'Result',
   s.anyOf(
     s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
+    s.object({ type: collectionType, revision, expiresAt }, 'Of `get`, for a collection.'),
     s.object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
     s.object({ value: s.text('The sum.'), expiresAt }, 'Of `add`.'),
     s.object({ deleted: s.flag() }, 'Of `delete`.'),

@@ -32,13 +32,14 @@ function encode(changes: readonly KeyChange[]): Buffer {
   const json = new JsonWriter(sizeBytes).ascii('data: {"changes":[')
   for (const [
     index,
-    { database, key, kind, value, revision, expiresAtMs, previous, isPreviousOmitted, buckets }
+    { database, key, kind, value, type, revision, expiresAtMs, previous, isPreviousOmitted, buckets }
   ] of changes.entries()) {
     json
       .ascii(index === 0 ? '{' : ',{')
       .key(key)
       .ascii(`,"kind":"${kind}"`)
     if (value !== undefined) json.ascii(',').value(value)
+    else if (type !== undefined) json.ascii(`,"type":"${type}"`)
     json.ascii(',"revision":').whole(revision).expiresAt(expiresAtMs)
     if (previous !== undefined) json.ascii(',"previous":').string(previous, 'previousEncoding')
     if (isPreviousOmitted === true) json.ascii(',"previousOmitted":true')

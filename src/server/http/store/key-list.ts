@@ -33,9 +33,10 @@ function sizeGuess(keys: readonly ScannedKey[]): number {
   return sizeBytes
 }
 
-function writeKey(json: JsonWriter, { key, revision, value, expiresAtMs }: ScannedKey, end: Literal): void {
+function writeKey(json: JsonWriter, { key, revision, value, type, expiresAtMs }: ScannedKey, end: Literal): void {
   json.literal(KEY).string(key, 'keyEncoding').literal(REVISION).whole(revision)
   if (value !== undefined) json.literal(VALUE).string(value, 'encoding')
+  else if (type !== undefined) json.ascii(`,"type":"${type}"`)
   if (expiresAtMs !== undefined) json.literal(EXPIRES_AT).whole(expiresAtMs)
   json.literal(end)
 }

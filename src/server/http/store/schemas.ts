@@ -1,6 +1,6 @@
 /** The fields, headers and answers that several routes for keys share. */
 import * as v from 'valibot'
-import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
 import { errorAnswer, jsonAnswer, s } from '../declaration/index.js'
 
 export const base64 = (field: string): s.Schema =>
@@ -13,6 +13,10 @@ export const base64 = (field: string): s.Schema =>
 export const keyInJson = { key: s.text('1 to 1024 bytes.'), keyEncoding: base64('key') }
 export const valueInJson = { value: s.text('Up to 1 MiB.'), encoding: base64('value') }
 export const optionalValue = { ...valueInJson, value: s.optional(valueInJson.value) }
+export const collectionType = s.described(
+  s.oneOfWords(...VALUE_TYPES.slice(1)),
+  'Only for a collection, which has no `value`. `POST /v1/commands` reads its elements.'
+)
 export const revision = s.whole("The counter of the key's partition at the change. It only grows.")
 export const expiresAt = s.optional(s.whole('When the key ends, in ms since 1970.'))
 export const answerLost = s.described(
@@ -56,7 +60,13 @@ export const writeHeaders = {
   ...timingHeader
 }
 
-export const entrySchema = s.namedObject('Entry', { ...keyInJson, revision, ...optionalValue, expiresAt })
+export const entrySchema = s.namedObject('Entry', {
+  ...keyInJson,
+  revision,
+  ...optionalValue,
+  type: s.optional(collectionType),
+  expiresAt
+})
 export const writtenSchema = s.namedObject('Written', {
   ...keyInJson,
   revision,
@@ -90,5 +100,9 @@ export const readAnswers = {
     headers: readHeaders,
     content: { 'text/plain': s.text(), 'application/octet-stream': s.binary(), 'application/json': entrySchema }
   },
-  404: errorAnswer('There is no such key.')
+  404: errorAnswer('There is no such key.'),
+  409: jsonAnswer(
+    'The key holds a collection.',
+    s.namedObject('WrongType', { error: s.errorDetailSchema, type: collectionType })
+  )
 }

@@ -19,7 +19,7 @@ import { answersOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { AnswerStream, type StreamOwner } from '../answer/answer-stream.js'
 import { changesData } from './event-data.js'
-import { base64, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
+import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
 /**
  * About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and
@@ -67,11 +67,14 @@ const changeSchema = s.namedObject('Change', {
   key: s.text('Empty for `cleared`.'),
   kind: s.oneOfWords('set', 'delete', 'expired', 'cleared'),
   ...optionalValue,
+  type: s.optional(collectionType),
   revision,
   expiresAt,
   previous: s.optional(s.text('The value before, with `previous=1`.')),
   previousEncoding: base64('previous'),
-  previousOmitted: s.optional(s.flag('There was a value before, but the event has no space for it.')),
+  previousOmitted: s.optional(
+    s.flag('The key existed, but it was a collection, or the event has no space for its value.')
+  ),
   buckets: s.optional(
     s.object(
       { first: s.whole(), last: s.whole() },
