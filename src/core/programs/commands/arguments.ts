@@ -63,14 +63,25 @@ export function atLeast(min: number, arg: ByteString | undefined, error: string)
 export const count = (arg: ByteString | undefined): number =>
   atLeast(0, arg, 'ERR value is out of range, must be positive')
 
+/** Undefined unless the text is a decimal number or infinity. One beyond the range of a double is rounded. */
+function anyFloatOf(text: ByteString): number | undefined {
+  const found = text.length > FLOAT_BYTES_MAX ? null : FLOAT.exec(text)
+  return found === null ? undefined : Number(found[1] === undefined ? text : text.replace(found[1], 'Infinity'))
+}
+
 /** Undefined unless the text is a decimal number within the range of a double, or infinity. */
 export function floatOf(text: ByteString): number | undefined {
-  const found = text.length > FLOAT_BYTES_MAX ? null : FLOAT.exec(text)
-  if (found === null) return undefined
-  if (found[1] !== undefined) return text.startsWith('-') ? -Infinity : Infinity
-  const number = Number(text)
-  return Number.isFinite(number) ? number : undefined
+  const number = anyFloatOf(text)
+  const isRounded = (number === 0 || number === Infinity || number === -Infinity) && /^[^e]*[1-9]/i.test(text)
+  return isRounded ? undefined : number
 }
+
+/** Redis leaves some numbers to C's library, for which a text ends at a NUL. */
+export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0] as ByteString
+
+/** Such a number may also begin with spaces, be beyond the range of a double, or be empty, which means 0. */
+export const looseFloatOf = (text: ByteString): number | undefined =>
+  anyFloatOf((untilNul(text) || '0').replace(/^[ \t-\r]+/, ''))
 
 /** The timeout of a blocking command, which is given in seconds, in ms. Infinity for 0. */
 export function timeoutMs(arg: ByteString | undefined): number {

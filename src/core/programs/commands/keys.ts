@@ -10,6 +10,7 @@ import { integer, required, shown, word } from './arguments.js'
 import { reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { EXPIRY_COMMANDS } from './expiry.js'
+import { SORT_COMMANDS } from './sort.js'
 
 const SAMPLE_COUNT = 16
 const ALL = { keys: [1, -1, 1] } as const
@@ -152,5 +153,6 @@ export const KEY_COMMANDS: readonly Command[] = [
     },
     { encoding: ({ type }) => ENCODINGS[type], refcount: () => 1 }
   ),
-  ...EXPIRY_COMMANDS
+  ...EXPIRY_COMMANDS,
+  ...SORT_COMMANDS
 ]

@@ -8,6 +8,7 @@ import { reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { COUNTER_COMMANDS } from './counters.js'
 import { isTimeUnit, positiveExpiry } from './expiry.js'
+import { SUBSEQUENCE_COMMAND } from './subsequence.js'
 
 /** It does not read the value. */
 const lengthOf = (key: ByteString, { keys }: Context): number => keys.findAs(key, 'string')?.content.length ?? 0
@@ -92,6 +93,7 @@ export const STRING_COMMANDS: readonly Command[] = [
   writing('APPEND key value', 3, 'Appends to a value', (key, [, part], context) =>
     overwrite(key, lengthOf(key, context), required(part), context)
   ),
+  SUBSEQUENCE_COMMAND,
   ...ASSIGNMENT_COMMANDS,
   ...COUNTER_COMMANDS
 ]

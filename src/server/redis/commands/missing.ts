@@ -10,10 +10,10 @@ const NAMES: Readonly<Record<string, string>> = {
   'geospatial indexes':
     'geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro',
   'expiry of single fields': 'hexpire hpexpire hexpireat hpexpireat httl hpttl hpersist hgetex hsetex',
-  'SORT; use a sorted set, or sort in the client': 'sort sort_ro',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
   'digests of values; SET and DELEX compare the value itself with IFEQ or IFNE': 'digest',
   'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
+  'command that is atomic over two databases; use a prefix and RENAME': 'move',
   'users or passwords': 'acl',
   'cluster mode, and needs none: connect to any node as to a single Redis, or to a Sentinel':
     'cluster readonly readwrite asking replicaof slaveof',
