@@ -10,7 +10,7 @@ import { HashTable } from '../types/hash-table.js'
 import type { Pair } from '../types/hash-table.js'
 import { COST } from '../work.js'
 import type { Work } from '../work.js'
-import { bigint, integer, listOf, required, word } from './arguments.js'
+import { bigint, integer, listOf, required, untilNul, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
@@ -48,10 +48,11 @@ export function scanArguments(
  */
 export function scan(
   type: 'hash' | 'set' | 'zset',
-  [key = '', cursor = '', ...options]: Args,
+  [key = '', given = '', ...options]: Args,
   { keys }: Context,
   elementsOf: (found: Pair[]) => readonly Reply[]
 ): Reply {
+  const cursor = untilNul(given)
   if (!/^(?:[+-]?\d{1,20})?$/.test(cursor) || BigInt(cursor.replace('-', '')) >= 2n ** 64n)
     throw new CommandError('ERR invalid cursor')
   const collection = keys.open(key, type)

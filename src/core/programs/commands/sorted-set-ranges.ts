@@ -3,7 +3,7 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
 import { SortedSet } from '../types/sorted-set.js'
-import { floatOf, integer, listOf, ranks, required, word } from './arguments.js'
+import { integer, listOf, looseFloatOf, ranks, required, word } from './arguments.js'
 import { reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { double } from './double.js'
@@ -38,7 +38,7 @@ export function storeScored(key: ByteString, members: readonly Scored[], context
 
 function scoreBound(arg: ByteString, isUpper: boolean): Bound {
   const isOpen = arg.startsWith('(')
-  const score = floatOf(arg.slice(Number(isOpen)) || '0')
+  const score = looseFloatOf(arg.slice(Number(isOpen)))
   if (score === undefined) throw new CommandError('ERR min or max is not a float')
   return (set) => set.rankOfScore(score, isOpen !== isUpper)
 }

@@ -4,17 +4,18 @@ import { CommandError } from '../errors.js'
 import { fixed } from '../storage/byte-strings.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
 import type { StreamId } from '../types/stream.js'
+import { untilNul } from './arguments.js'
 
 const PART_BYTES = 8
 const PART_MAX = 2n ** 64n - 1n
-const ID = /^(\d{1,63})(?:-(\d{1,63}))?$/
+const ID = /^ *\+?(\d{1,63})(?:- *\+?(\d{1,63}))?$/
 const INVALID = 'ERR Invalid stream ID specified as stream command argument'
 
 const scratch = Buffer.alloc(2 * PART_BYTES)
 
 /** @param sequence for an id that has only its first part */
 export function idOf(text: ByteString | undefined, sequence = 0n): StreamId {
-  const found = ID.exec(text ?? '')
+  const found = ID.exec(untilNul(text ?? ''))
   if (found === null) throw new CommandError(INVALID)
   for (const [at, part] of [BigInt(found[1] as string), BigInt(found[2] ?? sequence)].entries()) {
     if (part > PART_MAX) throw new CommandError(INVALID)

@@ -74,7 +74,7 @@ function read(_key: ByteString, args: Args, context: Context): Reply {
   const words = ['xread', ...args.slice(0, -keys.length)]
   for (const key of keys) {
     const [stream, given] = [streamAt(key, context), args[words.length - 1]]
-    const id = given === '$' ? stream.history.lastId : given === '-' ? FIRST_ID : idOf(given)
+    const id = given === '$' ? stream.history.lastId : idOf(given)
     const entries = entriesFrom(stream, stream.entries.rankOf(above(id)), count)
     if (entries.length > 0) flat.push(key, entries)
     words.push(idText(id))
@@ -90,8 +90,11 @@ function info(subcommand: ByteString, [, key, ...options]: Args, context: Contex
     )
   if (key === undefined) throw new CommandError(wrongArity('xinfo|stream'))
   const stream = existingStream(key, context)
-  if (!['', 'full', 'full count'].includes(options.slice(0, 2).map(word).join(' ')) || options.length > 3)
-    throw new CommandError(SYNTAX)
+  if (
+    options.length > 0 &&
+    !['1 full', '3 full count'].includes([options.length, ...options.slice(0, 2).map(word)].join(' '))
+  )
+    throw new CommandError(`ERR unknown subcommand or wrong number of arguments for '${subcommand}'. Try XINFO HELP.`)
   const count = options.length > 1 ? integer(options[2]) : -1
   const { size } = stream.entries
   const { lastId, maxDeletedId, addedCount } = stream.history

@@ -128,7 +128,6 @@ function setId(key: ByteString, args: Args, context: Context): Reply {
   }
   const stream = existingStream(key, context)
   const { entries, history } = stream
-  if (lastId < history.maxDeletedId) throw tooSmall('ID', 'current max_deleted_entry_id')
   if (entries.size > 0 && lastId < entries.keyAt(entries.size - 1)) throw tooSmall('ID', 'the target stream top item')
   if (addedCount !== undefined && addedCount < entries.size) throw tooSmall('entries_added', 'the target stream length')
   stream.history = {
