@@ -148,7 +148,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   'against-redis': row(
     'rest',
     15,
-    acceptance('redis/against-redis'),
+    acceptance('redis/against-redis/main'),
     'random commands here and in a real Redis (needs redis-server)'
   ),
   messages: row(

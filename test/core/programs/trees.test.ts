@@ -1,63 +1,8 @@
-import { HAS_TREE_RECORDS, treeRecordBytes, typeOfTag } from '../../../protocols/kv/index.js'
-import type { Patch } from '../../../protocols/kv/index.js'
-import { keyText, Prng, textHash, toRevision } from '../../../src/base/index.js'
-import { patched } from '../../../src/core/kv/records.js'
-import { Keyspace, Work } from '../../../src/core/programs/index.js'
-import type { Source, SourceRecord } from '../../../src/core/programs/index.js'
+import { HAS_TREE_RECORDS, typeOfTag } from '../../../protocols/kv/index.js'
+import { Prng, textHash } from '../../../src/base/index.js'
 import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
 import { expect, suite } from '../../harness.js'
-
-/** Applies the effects of programs to records in memory, as a replica does. */
-class Records implements Source {
-  readonly database = 1
-  treeBytes = 0
-  garbageCount = 0
-  readonly keys = new Map<string, SourceRecord>()
-  readonly trees = new Map<string, SourceRecord>()
-  #revision = 0
-  key = (key: string): SourceRecord | undefined => this.keys.get(key)
-  treeRecord = (id: string): SourceRecord | undefined => this.trees.get(id)
-  hasTag = (): boolean => true
-
-  /** @returns the work that it took */
-  run(program: (keys: Keyspace) => void): number {
-    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => 0, aheadMs: 0 }, new Work())
-    keys.beginProgram(this.#revision)
-    keys.beginStep(undefined)
-    program(keys)
-    keys.endCommand()
-    keys.keepStep()
-    const changes = keys.takeChanges()
-    ;({ revision: this.#revision, treeBytes: this.treeBytes, garbageCount: this.garbageCount } = changes)
-    for (const { key, patch, typeTag } of changes.keys) this.#patch(this.keys, keyText(key), patch, typeTag)
-    for (const { id, patch } of changes.trees) this.#patch(this.trees, keyText(id), patch, undefined)
-    return keys.work.spent
-  }
-
-  #patch(all: Map<string, SourceRecord>, name: string, patch: Patch | undefined, typeTag: number | undefined): void {
-    if (patch === undefined) return void all.delete(name)
-    const [before, revision] = [all.get(name), toRevision(this.#revision)]
-    const value = patched(before && { value: before.read(), revision }, patch)
-    all.set(name, {
-      revision,
-      typeTag,
-      expiresAtMs: undefined,
-      sizeBytes: value.length,
-      isLost: false,
-      read: () => value
-    })
-  }
-
-  expectNoLeak(): void {
-    expect.is(
-      this.treeBytes,
-      [...this.trees.values()].reduce((sum, each) => sum + treeRecordBytes(each.sizeBytes), 0)
-    )
-    this.run((keys) => keys.delete('k'))
-    while (this.garbageCount > 0) this.run((keys) => keys.collectGarbage(16))
-    expect.equal([this.keys.size, this.trees.size, this.treeBytes], [0, 0, 0])
-  }
-}
+import { Records } from './records.js'
 
 const itemsOf = (values: string[]): Array<{ key: string; value: string }> => values.map((value) => ({ key: '', value }))
 

@@ -1,4 +1,4 @@
-/** Random commands on a few keys, for `pipelines.test.ts` and `against-redis.ts`. The seed determines them. */
+/** Random commands on a few keys, for `pipelines.test.ts` and the suite `against-redis`. The seed determines them. */
 import { Prng } from '../../../src/base/index.js'
 import type { Word } from './resp-client.js'
 import { SUMS } from './script-sums.js'

@@ -38,7 +38,7 @@ function parse(text: string, at: number): Parsed | number {
   if (lineEnd < 0) return text.length + 1
   const [type = '', line] = [text[at], text.slice(at + 1, lineEnd)]
   let end = lineEnd + 2
-  if (type === '+' || type === '-') return { shown: type + line, end }
+  if (type === '+' || type === '-' || type === ',') return { shown: type + line, end }
   if (type === ':') return { shown: line, end }
   if (type === '_' || (type === '$' && line === '-1')) return { shown: 'nil', end }
   if (type === '*' && line === '-1') return { shown: 'nil[]', end }

@@ -1,0 +1,102 @@
+/** Compares replies up to what Redis leaves open: some orders, chance, the time, and how it stores things. */
+import { decodeReply, encodeReply, isList } from '../../../../src/core/programs/index.js'
+import type { Reply } from '../../../../src/core/programs/index.js'
+import type { Words } from '../../../../protocols/kv/index.js'
+
+/** A command that has run, and its replies in RESP. */
+export interface Exchange {
+  readonly words: Words
+  readonly ours: string
+  readonly theirs: string
+}
+
+const childrenOf = (reply: Reply): readonly Reply[] | undefined =>
+  isList(reply) ? reply : typeof reply === 'object' && reply !== null && 'flat' in reply ? reply.flat : undefined
+
+/** All that is no array, in RESP. */
+const leavesOf = (reply: Reply): string[] => childrenOf(reply)?.flatMap(leavesOf) ?? [encodeReply(reply, 3)]
+
+/** The elements of a reply, of which each has `width` leaves. */
+function elementsOf(reply: Reply, width: number): string[] {
+  const leaves = leavesOf(reply)
+  return Array.from({ length: leaves.length / width }, (_, at) => leaves.slice(at * width, (at + 1) * width).join(''))
+}
+
+const headOf = (reply: string): string => reply.slice(0, reply.indexOf('\r\n'))
+const sorted = (reply: string, width: number): string =>
+  headOf(reply) + elementsOf(decodeReply(reply), width).sort().join('')
+
+/** A cursor means something else to each server, so only whole scans are compared. */
+function scanned(reply: string, [name = '', , cursor]: Words): string {
+  const [next, found = []] = decodeReply(reply) as [string, string[]]
+  if (cursor !== '0' || next !== '0') return ''
+  // Here Redis prints a large score in two ways, depending on the size of the set.
+  const isScore = (at: number): boolean => /^z/i.test(name) && at % 2 === 1
+  const plain = found.map((text, at) => (isScore(at) && /\d/.test(text) ? String(Number(text)) : text))
+  return sorted(encodeReply(plain, 2), /^s/i.test(name) ? 1 : 2)
+}
+
+/** What is certain of a draw: its shape, that it is from the listing, and for a positive count that none repeats. */
+function drawn(reply: string, words: Words, listing: string): string {
+  const isPaired = words.length === 4
+  const all = elementsOf(decodeReply(listing), /^s/i.test(words[0] ?? '') ? 1 : 2)
+  const found = elementsOf(decodeReply(reply), isPaired ? 2 : 1)
+  const known = new Set(isPaired ? all : all.map((element) => encodeReply(decodeReply(element), 3)))
+  const repeats = Number(words[2]) > 0 && new Set(found).size < found.length
+  return `${reply.startsWith('$') ? '$' : headOf(reply)} ${repeats} ${found.every((element) => known.has(element))}`
+}
+
+/** @param listing the same server's reply to the command before */
+function canonical(given: string, words: Words, listing: string, keepsOrder: boolean): string {
+  const name = words[0]?.toLowerCase() ?? ''
+  if (given.startsWith('-')) return given
+  // Only large sorted sets of Redis tell -0 from 0.
+  const reply = /^b?z/.test(name) ? given.replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r', ',0\r') : given
+  if (/^s(?:members|inter|union|diff)$/.test(name)) return sorted(reply, 1)
+  if (/^h(?:getall|keys|vals)$/.test(name)) return keepsOrder ? reply : sorted(reply, name === 'hgetall' ? 2 : 1)
+  if (/^[hsz]scan$/.test(name)) return scanned(reply, words)
+  if (/^(?:spop|.rand.*)$/.test(name)) return drawn(given, words, listing)
+  if (name === 'xadd' && words.includes('*')) return reply.replace(/^\$1[56]\r\n\d{13}-\d+/, 'now')
+  return name === 'xinfo' ? reply.replace(/(radix-tree-\w+\r\n):\d+/g, '$1') : reply
+}
+
+/** Puts the commands of each transaction that has run, with their own replies, in place of its `EXEC`. */
+export function unpacked(exchanges: readonly Exchange[]): Exchange[] {
+  let queued: Words[] = []
+  return exchanges.flatMap((exchange) => {
+    const { words, ours, theirs } = exchange
+    if (words[0] === 'MULTI') queued = []
+    if (theirs === '+QUEUED\r\n') queued.push(words)
+    if (words[0] !== 'EXEC' || !theirs.startsWith('*') || headOf(ours) !== headOf(theirs)) return [exchange]
+    const [mine, others] = [partsOf(ours), partsOf(theirs)]
+    return queued.map((each, at) => ({ words: each, ours: mine[at] ?? '', theirs: others[at] ?? '' }))
+  })
+}
+
+/** The elements of an array, as they were sent. */
+function partsOf(array: string): string[] {
+  let at = headOf(array).length + 2
+  const parts: string[] = []
+  while (at < array.length) {
+    const start = at
+    for (let left = 1; left > 0; left--) {
+      const [type = '', end] = [array[at], array.indexOf('\r\n', at)]
+      const length = Number(array.slice(at + 1, end))
+      at = end + 2 + (type === '$' && length >= 0 ? length + 2 : 0)
+      if ('*~%'.includes(type) && length > 0) left += type === '%' ? 2 * length : length
+    }
+    parts.push(array.slice(start, at))
+  }
+  return parts
+}
+
+/** @param keepsOrder whether hashes have to be in the order of insertion */
+export function agrees({ words, ours, theirs }: Exchange, before: Exchange | undefined, keepsOrder: boolean): boolean {
+  if (ours === theirs) return true
+  if (ours[0] !== theirs[0]) return false
+  const [mine, other] = [
+    canonical(ours, words, before?.ours ?? '', keepsOrder),
+    canonical(theirs, words, before?.theirs ?? '', keepsOrder)
+  ]
+  return mine === other || (/^.scan$/i.test(words[0] ?? '') && (mine === '' || other === ''))
+}

@@ -1,0 +1,120 @@
+/**
+ * Sends the same random commands to three nodes and to Redis 7.0, in RESP2 and RESP3, and compares the replies. It
+ * needs `redis-server`. Usage: `npm run suite -- against-redis [COMMANDS [FIRST_ROUND]]`. A round's number is its seed.
+ * The exit code is 1 if a reply differs.
+ *
+ * What `docs/reference/redis.md` lists as different is not sent. Times may differ by as much as has passed between the
+ * two servers.
+ */
+import type { Words } from '../../../../protocols/kv/index.js'
+import { isSameReply, RandomCommands, shownCommand } from '../../../server/redis/random-commands.js'
+import { RespClient } from '../../../server/redis/resp-client.js'
+import { showProgress } from '../../damage/rounds.js'
+import { startRedis } from '../../import/servers.js'
+import { Cluster } from '../../store/cluster.js'
+import { requireProgram } from '../programs.js'
+import { agrees, unpacked } from './comparison.js'
+import type { Exchange } from './comparison.js'
+import { RandomCollections } from './random-collections.js'
+import type { Elements } from './random-collections.js'
+
+/** Rounds take these in turn. Their number is a prime, so each meets every protocol, database and node. */
+const KINDS: ReadonlyArray<Elements | 'strings'> = [
+  ...Array.from({ length: 7 }, () => ['strings', 'short', 'any', 'integers'] as const).flat(),
+  'many'
+]
+/** After each batch, the whole state is compared. */
+const BATCH = { count: 3, commandCount: 400 } as const
+/** In database 0, only keys with a common tag can be in one transaction. */
+const STRING_KEYS = [
+  ['{t}a', '{t}b', '{t}\xff\r\n'],
+  ['a', 'b', '\xff\r\n']
+] as const
+const SHOWN = { count: 6, length: 300 } as const
+
+interface Round {
+  readonly batches: ReadonlyArray<readonly Words[]>
+  agrees(exchange: Exchange, before: Exchange | undefined): boolean
+}
+
+function roundOf(number: number): Round {
+  const [kind = 'strings', seed] = [KINDS[number % KINDS.length], `round ${number}`]
+  if (kind === 'strings') {
+    const keys = STRING_KEYS[number % 2] ?? []
+    const random = new RandomCommands(seed, { keys, timeMs: Date.now(), isForRedis: true })
+    return {
+      batches: [[...random.take(BATCH.commandCount), ...random.inspection].map((words) => words.map(String))],
+      agrees: ({ ours, theirs }) => isSameReply(ours, theirs)
+    }
+  }
+  const random = new RandomCollections(seed, kind, Date.now())
+  return {
+    batches: Array.from({ length: BATCH.count }, () => random.batch(BATCH.commandCount)),
+    agrees: (exchange, before) => agrees(exchange, before, kind === 'short')
+  }
+}
+
+/** The replies as bytes. One round in 31 is sent command by command, and the others as pipelines. */
+async function repliesOf(port: number, number: number, { batches }: Round): Promise<string[]> {
+  const client = new RespClient(port)
+  await client.pipeline([['HELLO', 2 + ((number >> 1) % 2)], ['SELECT', number % 2], ['FLUSHDB']])
+  const isPipelined = number % 31 !== 30
+  const replies: string[] = []
+  for (const batch of batches) {
+    if (isPipelined) client.send(...batch)
+    for (const words of batch) replies.push((await (isPipelined ? client : client.send(words)).next()).raw)
+  }
+  client.socket.destroy()
+  return replies
+}
+
+const shownKinds = new Set<string>()
+
+/** Shows the first difference of a round with the commands that led to it, unless one like it was shown. */
+function report(number: number, exchanges: readonly Exchange[], at: number): void {
+  const { words, ours, theirs } = exchanges[at] as Exchange
+  const kind = `${words[0]?.toLowerCase()} ${ours.slice(0, 20)} ${theirs.slice(0, 20)}`.replace(/\d+/g, '')
+  if (shownKinds.has(kind)) return
+  shownKinds.add(kind)
+  const cut = (text: string): string => text.replace(/(.)\1{40,}/g, '$1…').slice(0, SHOWN.length)
+  const keys = words.filter((word) => word.startsWith('{t}'))
+  const related = exchanges
+    .slice(0, at + 1)
+    .filter((each) => keys.length === 0 || keys.some((key) => each.words.includes(key)))
+    .filter((each) => each.theirs !== '+QUEUED\r\n' || each === exchanges[at])
+  showProgress()
+  console.log(`round ${number}:`)
+  for (const each of related.slice(-SHOWN.count))
+    console.log(`  ${cut(shownCommand(each.words))} → ${cut(JSON.stringify(each.theirs))}`)
+  console.log(`  but GoKeyDB → ${cut(JSON.stringify(ours))}`)
+}
+
+const [wantedCount = 1_000_000, firstRound = 0] = process.argv.slice(2).map(Number)
+requireProgram('redis-server')
+// Redis looks for timeouts `hz` times a second.
+const [redis, cluster] = await Promise.all([startRedis('redis-server', () => '--hz 500'), Cluster.start(3, 4, 1)])
+const ports = cluster.urls.map((url) => Number(new URL(url).port))
+const startMs = Date.now()
+let [number, commandCount, failedCount] = [firstRound, 0, 0]
+for (; commandCount < wantedCount; number++) {
+  showProgress(commandCount / wantedCount, `${commandCount} commands; ${failedCount} rounds differ`)
+  const round = roundOf(number)
+  const [theirs, ours] = await Promise.all([
+    repliesOf(redis.port, number, round),
+    repliesOf(ports[number % ports.length] as number, number, round)
+  ])
+  commandCount += theirs.length
+  const exchanges = unpacked(
+    round.batches.flat().map((words, at) => ({ words, ours: ours[at] as string, theirs: theirs[at] as string }))
+  )
+  const at = exchanges.findIndex((exchange, index) => !round.agrees(exchange, exchanges[index - 1]))
+  if (at < 0) continue
+  failedCount++
+  report(number, exchanges, at)
+}
+showProgress()
+const seconds = Math.round((Date.now() - startMs) / 1000)
+console.log(`${commandCount} commands in rounds ${firstRound} to ${number - 1}, ${seconds} s; ${failedCount} rounds differ`)
+redis.client.socket.destroy()
+await Promise.all([redis.stop(), cluster.stop()])
+process.exitCode = failedCount === 0 ? 0 : 1

@@ -1,0 +1,199 @@
+/** Random commands on keys of all types (`templates.ts`). The seed determines them. */
+import { Prng } from '../../../../src/base/index.js'
+import { CommandError, fitsArity, PROGRAM_COMMANDS } from '../../../../src/core/programs/index.js'
+import type { Words } from '../../../../protocols/kv/index.js'
+import { ADDING, BLOCKING, EXACT, USUAL } from './templates.js'
+
+/** The elements of a round. `short` ones are few too, so Redis keeps a hash in the order of insertion. */
+export type Elements = 'short' | 'integers' | 'any' | 'many'
+
+/** The commands that show all that a key of each type holds. */
+const LISTINGS = {
+  string: ['GET'],
+  hash: ['HGETALL'],
+  list: ['LRANGE', '0', '-1'],
+  set: ['SMEMBERS'],
+  zset: ['ZRANGE', '0', '-1', 'WITHSCORES'],
+  stream: ['XINFO', 'FULL', 'COUNT', '0']
+} as const
+type Type = keyof typeof LISTINGS
+const TYPES = Object.keys(LISTINGS) as Type[]
+const ENDINGS = ['0', '1', '\xff\r\n']
+/** In database 0, the keys of a command need a common tag. */
+const TAG = '{t}'
+const TYPED_KEYS = TYPES.flatMap((type) => ENDINGS.map((ending) => TAG + type + ending))
+const [WORDS_KEY, SCRATCH_KEY] = [`${TAG}words`, `${TAG}scratch`]
+
+const split = (text: string): string[] => text.split(' ')
+const INT64_EDGES = split('9223372036854775807 -9223372036854775807 -9223372036854775808 4294967296 -2147483649')
+const NO_NUMBERS = ['', ' 1', '1 ', 'a', '-', '1\0', 'nan', '1e', '--1']
+const ODD_INTEGERS = [...NO_NUMBERS, ...split('+1 -0 007 1.5 1e2 9223372036854775808')]
+const VALUES = [...split('0 1 -1 7 41 1.5 token ohmytext mynewtext'), ...INT64_EDGES]
+const ODD_MEMBERS = ['', '\0', 'a\r\nb', '\xff\xfe', '\xc3\xa9', '*', '-0', '007', '1.5', ...INT64_EDGES]
+const SCORES = split(
+  'inf -inf +inf Infinity 0.1 0.2 -0.3 1e-7 1e17 1e21 1.7e308 -1.7e308 5e-324 .5 5. +3 007 -0 9007199254740993 7318349394477057 1e400 1e-400'
+)
+const ID_EDGES = split(
+  '0 0-0 0-1 18446744073709551615 1-18446744073709551615 18446744073709551616 1- -1 1-2-3 a 01-01 + - $'
+)
+const ODD_WORDS = [
+  ...ODD_INTEGERS,
+  ...split('0 1 2 -1 nx Xx ch incr count limit withscores rev byscore weights aggregate left min match rank nonsense')
+]
+
+export class RandomCollections {
+  readonly #chance: Prng
+  readonly #elements: Elements
+  readonly #timeMs: number
+  #lastKey = ''
+  #lastId = 0
+
+  constructor(seed: string, elements: Elements, timeMs: number) {
+    this.#chance = new Prng(seed)
+    this.#elements = elements
+    this.#timeMs = timeMs
+  }
+
+  /** About this many commands, and then some that show the whole state. */
+  batch(count: number): Words[] {
+    const commands: Words[] = []
+    if (this.#elements === 'many') {
+      // Keys that have got another type would stay small.
+      commands.push(['DEL', ...this.#times(4, () => this.#pick(TYPED_KEYS))])
+      for (const template of ADDING)
+        for (let left = template.startsWith('X') ? 600 : 30; left > 0; left--) commands.push(...this.#expand(template))
+    }
+    for (const end = commands.length + count; commands.length < end;) {
+      if (this.#oneIn(20)) commands.push(...this.#transaction())
+      else commands.push(...(this.#oneIn(200) ? this.#expand(this.#pick(BLOCKING)) : this.#commands(USUAL)))
+    }
+    for (const key of [...TYPED_KEYS, WORDS_KEY]) {
+      commands.push(['PEXPIRETIME', key])
+      for (const [name, ...args] of Object.values(LISTINGS))
+        commands.push(name === 'XINFO' ? [name, 'STREAM', key, ...args] : [name, key, ...args])
+    }
+    return [...commands, ['DBSIZE']]
+  }
+
+  #transaction(): Words[] {
+    const inside = this.#times(this.#chance.below(6), () => this.#commands(this.#oneIn(5) ? BLOCKING : USUAL))
+    return [['MULTI'], ...inside.flat(), [this.#oneIn(15) ? 'DISCARD' : 'EXEC']]
+  }
+
+  #commands(templates: readonly string[]): Words[] {
+    if (this.#oneIn(7)) return this.#expand(this.#pick(EXACT))
+    return this.#expand(this.#pick(templates)).map((words) => (this.#oneIn(8) ? this.#spoiled(words) : words))
+  }
+
+  #expand(template: string): Words[] {
+    return template.split(' ; ').map((command) =>
+      split(command).flatMap((token) => {
+        const [, choices = '', mark] = /^(.+?)([?+*])?$/.exec(token) ?? []
+        const countMax = mark === '*' && this.#elements === 'many' && this.#oneIn(2) ? 600 : 4
+        const count = mark === undefined ? 1 : mark === '?' ? this.#chance.below(2) : this.#chance.between(1, countMax)
+        return this.#times(count, () => this.#pick(choices.split('|')).split(','))
+          .flat()
+          .flatMap((word) => this.#generators[word]?.() ?? word)
+      })
+    )
+  }
+
+  readonly #generators: Readonly<Record<string, () => string | Words>> = {
+    ...Object.fromEntries(TYPES.map((type) => [type, () => this.#key(type)])),
+    key: () => this.#key(this.#pick(TYPES)),
+    it: () => this.#lastKey,
+    sameType: () => this.#key(TYPES.find((type) => this.#lastKey.startsWith(TAG + type)) as Type),
+    words: () => WORDS_KEY,
+    scratch: () => SCRATCH_KEY,
+    lookup: () => TAG + this.#pick(['string*', 'hash*->1', 'hash*->', 'list*']),
+    lists: () => this.#counted(() => this.#key('list')),
+    sets: () => this.#counted(() => this.#key('set')),
+    zsets: () => this.#counted(() => this.#key(this.#oneIn(6) ? 'set' : 'zset')),
+    weighted: () => {
+      const keys = this.#counted(() => this.#key(this.#oneIn(6) ? 'set' : 'zset'))
+      return this.#oneIn(2) ? keys : [...keys, 'WEIGHTS', ...this.#times(keys.length - 1, () => this.#score())]
+    },
+    member: () => this.#member(),
+    value: () => (this.#oneIn(3) ? this.#member() : this.#pick(this.#oneIn(8) ? ODD_INTEGERS : VALUES)),
+    fraction: () => this.#pick(this.#oneIn(8) ? [...NO_NUMBERS, 'inf'] : split('1 0.5 -0.25 2.125 1e1 -3 0')),
+    position: () => String(this.#near(this.#oneIn(2))),
+    count: () => String(this.#oneIn(20) ? -1 : this.#near(false)),
+    cursor: () => (this.#oneIn(10) ? this.#pick([...ODD_INTEGERS, ...INT64_EDGES]) : '0'),
+    pattern: () => this.#pick(split('* *1* m? [0-4]* *[^0-9] \\* m1')),
+    future: () => String(this.#timeMs + this.#chance.between(1, 3) * 1e9),
+    timeout: () => (this.#oneIn(10) ? this.#pick([...NO_NUMBERS, '-1']) : '0.002'),
+    score: () => this.#score(),
+    bound: () => (this.#oneIn(3) ? '(' : '') + (this.#oneIn(5) ? this.#pick(['-inf', '+inf']) : this.#score()),
+    letters: () => (this.#oneIn(4) ? this.#pick(['-', '+', '-', '+', '', '+a']) : this.#pick(['(', '[']) + this.#member()),
+    nextId: () => `${(this.#lastId += this.#chance.below(3))}${this.#pick(['', '-*', '-*', '-*', '-1'])}`,
+    id: () => this.#id(),
+    idBound: () => (this.#oneIn(3) ? this.#pick(['-', '+']) : (this.#oneIn(4) ? '(' : '') + this.#id()),
+    after: () => (this.#oneIn(4) ? this.#pick(['0', '$']) : this.#id())
+  }
+
+  /** Now and then one that is meant for another type. */
+  #key(type: Type): string {
+    const isStray = this.#oneIn(this.#elements === 'many' ? 200 : 40)
+    return (this.#lastKey = isStray ? this.#pick(TYPED_KEYS) : TAG + type + this.#pick(ENDINGS))
+  }
+
+  #counted(key: () => string): Words {
+    const keys = this.#times(this.#chance.between(1, 3), key)
+    return [String(keys.length), ...keys]
+  }
+
+  /** Some are too long for a tree's key, and some for its nodes. Those differ only at their ends. */
+  #member(): string {
+    const number = this.#chance.below(this.#elements === 'many' ? 4000 : 12)
+    if (this.#elements === 'integers') return this.#oneIn(10) ? this.#pick(INT64_EDGES) : String(number - 3)
+    if (this.#oneIn(20)) return this.#pick(ODD_MEMBERS)
+    const isLong = this.#elements !== 'short' && number % (this.#elements === 'many' ? 40 : 3) === 2
+    return isLong ? String(number).padStart([119, 121, 255, 513, 2000][number % 7] ?? 510, 'm') : `m${number}`
+  }
+
+  #score(): string {
+    if (this.#oneIn(this.#elements === 'many' ? 2000 : 40)) return this.#pick(NO_NUMBERS)
+    if (this.#oneIn(8)) return this.#pick(this.#elements === 'many' ? SCORES.slice(0, -2) : SCORES)
+    return String(this.#chance.between(-4, this.#elements === 'many' ? 400 : 8) / 2)
+  }
+
+  /** A position in a collection, or a little beyond it. */
+  #near(isNegative: boolean): number {
+    const distance = this.#chance.below(this.#elements === 'many' && this.#oneIn(2) ? 1500 : 8)
+    return isNegative ? -1 - distance : distance
+  }
+
+  #id(): string {
+    if (this.#oneIn(this.#elements === 'many' ? 1000 : 12)) return this.#pick(ID_EDGES)
+    const age = this.#chance.below(this.#elements === 'many' ? 1500 : 20)
+    return `${Math.max(0, this.#lastId - age)}${this.#pick(['', '-0', '-0', '-1'])}`
+  }
+
+  /** Drops, adds or replaces a word, unless that makes a key of something else. */
+  #spoiled(words: Words): Words {
+    const [name = '', ...args] = words
+    const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)
+    if (this.#oneIn(4)) args.length = this.#chance.between(0, args.length)
+    else args.splice(this.#chance.between(1, args.length), this.#chance.below(2), odd)
+    const command = PROGRAM_COMMANDS.get(name.toLowerCase())
+    try {
+      const keys = command !== undefined && fitsArity(command.arity, args.length + 1) ? command.keys(args) : []
+      if (keys.some((key) => !key.startsWith(TAG))) return words
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error
+    }
+    return [name.toLowerCase(), ...args]
+  }
+
+  #oneIn(count: number): boolean {
+    return this.#chance.chance(1, count)
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[this.#chance.below(items.length)] as Item
+  }
+
+  #times<Item>(length: number, make: () => Item): Item[] {
+    return Array.from({ length }, make)
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * The commands that `random-collections.ts` makes. In a template, `a|b` is a choice, `a,b` is a sequence within it, and
+ * `;` ends a command. After a word, `?` means "perhaps", `+` "a few times", and `*` "a few, or in large rounds hundreds
+ * of times". A word in lower case is one of that file's generators.
+ */
+
+/** They also fill the keys at the beginning of each batch. */
+export const ADDING = [
+  'HSET hash member,value*',
+  'LPUSH|RPUSH list member*',
+  'SADD set member*',
+  'ZADD zset score,member*',
+  'XADD stream nextId member,value+'
+]
+
+/** Their arguments are sometimes spoiled. */
+export const USUAL = [
+  ...ADDING,
+  ...ADDING,
+
+  'GET|GETDEL|STRLEN|INCR|DECR string',
+  'SET string value NX|XX? GET? KEEPTTL?',
+  'SETNX|GETSET|APPEND string value',
+  'INCRBY|DECRBY string value',
+  'GETRANGE|SUBSTR string position position',
+  'MGET key+',
+  'MSET|MSETNX string,value+',
+  'LCS string string LEN|IDX|IDX? MINMATCHLEN,count? WITHMATCHLEN?',
+
+  'TYPE|PERSIST|EXPIRETIME|PEXPIRETIME key',
+  'EXISTS|TOUCH key+',
+  'DEL|UNLINK key',
+  'RENAME|RENAMENX key sameType',
+  'COPY key sameType REPLACE?',
+
+  'HMSET hash member,value+',
+  'HSETNX hash member value',
+  'HDEL hash member*',
+  'HINCRBY hash member value',
+  'HGET|HEXISTS|HSTRLEN hash member',
+  'HMGET hash member+',
+  'HLEN|HGETALL|HKEYS|HVALS hash',
+  'HSCAN hash cursor MATCH,pattern? COUNT 100000',
+
+  'LPUSHX|RPUSHX list member+',
+  'LPOP|RPOP list count?',
+  'RPOPLPUSH list list',
+  'LMOVE list list LEFT|RIGHT LEFT|RIGHT',
+  'LMPOP lists LEFT|RIGHT COUNT,count?',
+  'LLEN list',
+  'LINDEX list position',
+  'LRANGE list position position',
+  'LPOS list member RANK,position? COUNT,count? MAXLEN,count?',
+  'LSET list position member',
+  'LINSERT list BEFORE|AFTER member member',
+  'LREM list position member',
+  'LTRIM list position,position|count,-1|0,position',
+
+  'SREM set member*',
+  'SMOVE set set member',
+  'SCARD|SMEMBERS set',
+  'SISMEMBER set member',
+  'SMISMEMBER set member+',
+  'SSCAN set cursor MATCH,pattern? COUNT 100000',
+  'SINTER|SUNION|SDIFF set+',
+  'SINTERSTORE|SUNIONSTORE|SDIFFSTORE set set+',
+  'SINTERCARD sets LIMIT,count?',
+
+  'ZADD zset NX|XX? GT|LT? CH? score,member+',
+  'ZADD zset NX|XX|GT|LT? INCR score member',
+  'ZINCRBY zset score member',
+  'ZREM zset member*',
+  'ZCARD zset',
+  'ZSCORE|ZRANK|ZREVRANK zset member',
+  'ZMSCORE zset member+',
+  'ZPOPMIN|ZPOPMAX zset count?',
+  'ZMPOP zsets MIN|MAX COUNT,count?',
+  'ZSCAN zset cursor MATCH,pattern? COUNT 100000',
+  'ZRANGE zset position position REV? WITHSCORES?',
+  'ZRANGE zset bound bound BYSCORE REV? LIMIT,count,position? WITHSCORES?',
+  'ZREVRANGE zset position position WITHSCORES?',
+  'ZRANGEBYSCORE|ZREVRANGEBYSCORE zset bound bound WITHSCORES? LIMIT,count,position?',
+  'ZRANGESTORE zset zset position,position|bound,bound,BYSCORE REV? LIMIT,count,position?',
+  'ZCOUNT|ZREMRANGEBYSCORE zset bound bound',
+  'ZREMRANGEBYRANK zset position position',
+  'ZUNION|ZINTER weighted AGGREGATE,SUM|AGGREGATE,MIN|AGGREGATE,MAX? WITHSCORES?',
+  'ZUNIONSTORE|ZINTERSTORE zset weighted AGGREGATE,SUM|AGGREGATE,MIN|AGGREGATE,MAX?',
+  'ZDIFF zsets WITHSCORES?',
+  'ZDIFFSTORE zset zsets',
+  'ZINTERCARD zsets LIMIT,count?',
+  'ZRANGEBYLEX|ZREVRANGEBYLEX words letters letters LIMIT,count,position?',
+  'ZRANGE words letters letters BYLEX REV? LIMIT,count,position?',
+  'ZRANGESTORE zset words letters letters BYLEX REV?',
+  'ZLEXCOUNT|ZREMRANGEBYLEX words letters letters',
+
+  'XADD stream NOMKSTREAM? MAXLEN,count|MAXLEN,=,count|MINID,id? nextId|id member,value+',
+  'XTRIM stream MAXLEN,count|MINID,id|MINID,=,id LIMIT,count?',
+  'XDEL stream id*',
+  'XSETID stream nextId|id MAXDELETEDID,id?',
+  'XLEN stream',
+  'XRANGE|XREVRANGE stream idBound idBound COUNT,count?',
+  'XREAD COUNT,count? STREAMS stream,after|stream,stream,after,after',
+  'XINFO STREAM stream FULL|FULL,COUNT,count?'
+]
+
+/** With other arguments, Redis does not say what they do, or the two servers would no longer have the same data. */
+export const EXACT = [
+  'SETRANGE string count value',
+  'SET string value PXAT,future|EXAT,1',
+  'GETEX string PXAT,future|PERSIST?',
+  'PEXPIREAT key future|future|1 NX|XX|GT|LT?',
+  'INCRBYFLOAT string 0',
+  'HINCRBYFLOAT hash float fraction',
+  'HSET hash float fraction',
+  // Ranges of strings need equal scores.
+  'ZADD words 0,member*',
+  'ZADD words 0,member*',
+  // The listing comes first, so that the comparison knows what can be drawn.
+  'HGETALL hash ; HRANDFIELD it position|position,WITHVALUES?',
+  'SMEMBERS set ; SRANDMEMBER it position?',
+  'ZRANGE zset 0 -1 WITHSCORES ; ZRANDMEMBER it position|position,WITHSCORES?',
+  'COPY set scratch ; SMEMBERS scratch ; SPOP scratch count? ; SCARD scratch ; SINTERCARD 2 it scratch ; DEL scratch',
+  'XADD scratch * member value ; XADD scratch MAXLEN ~ 5 * member value ; XLEN scratch ; DEL scratch',
+  'XSETID stream nextId|id ENTRIESADDED count MAXDELETEDID,id?',
+  'XTRIM stream MAXLEN ~ 100000 LIMIT,count?',
+  // Redis' SORT fails if an earlier command has met a number out of range, until one reads a valid number. The order
+  // of texts is that of their bytes only with STORE.
+  'ZADD scratch XX 1 a ; SORT|SORT_RO list|set|zset ASC|DESC? LIMIT,count,position? GET,#|GET,lookup|GET,lookup,GET,#?',
+  'ZADD scratch XX 1 a ; SORT list|set|zset BY,lookup|ALPHA DESC? LIMIT,count,position? GET,lookup? STORE list',
+  'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'
+]
+
+/** Outside a transaction they are rare, because they may have to wait. */
+export const BLOCKING = [
+  'BLPOP|BRPOP list+ timeout',
+  'BRPOPLPUSH list list timeout',
+  'BLMOVE list list LEFT|RIGHT LEFT|RIGHT timeout',
+  'BLMPOP timeout lists LEFT|RIGHT COUNT,count?',
+  'BZPOPMIN|BZPOPMAX zset+ timeout',
+  'BZMPOP timeout zsets MIN|MAX COUNT,count?',
+  'XREAD COUNT,count? BLOCK 2 STREAMS stream after'
+]
