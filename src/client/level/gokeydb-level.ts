@@ -1,7 +1,7 @@
 import { AbstractLevel } from 'abstract-level'
 import type { AbstractDatabaseOptions } from 'abstract-level'
 import { GoKeyDbError, wrongType } from '../database/index.js'
-import type { Operation } from '../database/index.js'
+import type { Operation, OperationResult } from '../database/index.js'
 import { HttpBackend } from '../http/index.js'
 import type { ConnectOptions } from '../http/index.js'
 import { bufferOf, storedKeyOf } from './keys.js'
@@ -88,19 +88,22 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   }
 
   async _get(key: Buffer): Promise<Buffer | undefined> {
-    return (await this.#track(this.#read([key])))[0]
+    return (await this._getMany([key]))[0]
   }
 
-  _getMany(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
-    return this.#track(this.#readAll(keys))
+  async _getMany(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
+    return (await this.#track(this.#readAll(keys))).map(({ value, type }, at) => {
+      if (type !== undefined) throw wrongType(keys[at] as Buffer, type)
+      return bufferOf(value)
+    })
   }
 
   async _has(key: Buffer): Promise<boolean> {
-    return (await this._get(key)) !== undefined
+    return (await this._hasMany([key])).includes(true)
   }
 
   async _hasMany(keys: readonly Buffer[]): Promise<boolean[]> {
-    return (await this._getMany(keys)).map((value) => value !== undefined)
+    return (await this.#track(this.#readAll(keys))).map(({ revision }) => revision !== undefined)
   }
 
   _put(key: Buffer, value: Buffer): Promise<void> {
@@ -142,26 +145,22 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
     }
   }
 
-  async #readAll(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
-    const values: Array<Buffer | undefined> = []
+  async #readAll(keys: readonly Buffer[]): Promise<OperationResult[]> {
+    const results: OperationResult[] = []
     for (let at = 0; at < keys.length; at += OPERATION_COUNT_MAX)
-      values.push(...(await this.#read(keys.slice(at, at + OPERATION_COUNT_MAX))))
-    return values
+      results.push(...(await this.#read(keys.slice(at, at + OPERATION_COUNT_MAX))))
+    return results
   }
 
   /** Reads keys in one transaction, or in halves if their values are too large for one answer. */
-  async #read(keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
+  async #read(keys: readonly Buffer[]): Promise<readonly OperationResult[]> {
     try {
       const answer = await this.#backend.transact({
         database: this.database,
         checks: [],
         operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
       })
-      if (answer.kind === 'committed' && answer.results?.length === keys.length)
-        return answer.results.map(({ value, type }, at) => {
-          if (type !== undefined) throw wrongType(keys[at] as Buffer, type)
-          return bufferOf(value)
-        })
+      if (answer.kind === 'committed' && answer.results?.length === keys.length) return answer.results
       throw new GoKeyDbError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
     } catch (error) {
       if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
