@@ -3,13 +3,17 @@
  * `..`.
  */
 import { readEvents, requestJson } from '../api/index.js'
-import { type Bytes, fromJson, percentEncoded } from './bytes.js'
+import { type Bytes, fromJson, fromText, percentEncoded } from './bytes.js'
+import type { CollectionType, Command, Reply } from './collections.js'
 import type { Change, Scan } from './key-tree.js'
 import type { Watch } from './live-changes.js'
 import type { Scope } from './rights.js'
 
 export interface Stored {
+  /** Empty for a collection. */
   readonly value: Bytes
+  /** Only for a collection. */
+  readonly type: CollectionType | undefined
   readonly revision: number
   /** In ms since 1970, by the cluster's clock. */
   readonly expiresAt: number | undefined
@@ -18,6 +22,7 @@ export interface Stored {
 interface KeyJson {
   readonly key: string
   readonly keyEncoding?: string
+  readonly type?: CollectionType
   readonly revision: number
   readonly expiresAt?: number
 }
@@ -29,18 +34,34 @@ interface Page {
 
 type Result =
   | { readonly missing: true }
-  | { readonly value: string; readonly encoding?: string; readonly revision: number; readonly expiresAt?: number }
+  | (Omit<KeyJson, 'key'> & { readonly value?: string; readonly encoding?: string })
+
+type ReplyJson = null | number | string | ReplyJson[] | { readonly base64: string } | { readonly error: string }
 
 const PAGE_KEY_COUNT_MAX = 10_000
 /** The longest deadline that a node accepts. */
 const TIMEOUT_MS_MAX = 60_000
 
-const listed = ({ key, keyEncoding, revision, expiresAt }: KeyJson): Omit<Change, 'kind'> => ({
+const listed = ({ key, keyEncoding, type, revision, expiresAt }: KeyJson): Omit<Change, 'kind'> => ({
   key: fromJson(key, keyEncoding),
+  type,
   revision,
   expiresAt
 })
 const named = (key: Bytes): object => ({ key: btoa(key), keyEncoding: 'base64' })
+const checkOf = (key: Bytes, revision: number | 'any'): object => ({
+  ...named(key),
+  ...(revision === 'any' ? { present: true } : { revision })
+})
+
+/** @throws the first error in the reply */
+function replyOf(json: ReplyJson): Reply {
+  if (json === null || typeof json === 'number') return json
+  if (typeof json === 'string') return fromText(json)
+  if (Array.isArray(json)) return json.map(replyOf)
+  if ('error' in json) throw new Error(json.error.replace(/^ERR /, ''))
+  return fromJson(json.base64, 'base64')
+}
 
 /**
  * Every method throws an `ApiError`. A change that is given a revision throws `condition_failed` if the key has
@@ -71,9 +92,23 @@ export class Database {
       isRead: true,
       json: { db: this.number, operations: [{ op: 'get', ...named(key) }] }
     })
-    return 'missing' in result
-      ? undefined
-      : { value: fromJson(result.value, result.encoding), revision: result.revision, expiresAt: result.expiresAt }
+    if ('missing' in result) return undefined
+    const { value = '', encoding, type, revision, expiresAt } = result
+    return { value: fromJson(value, encoding), type, revision, expiresAt }
+  }
+
+  /** Runs Redis commands at one moment. Those that write come with the key that they change. */
+  async run(commands: readonly Command[], changed?: { key: Bytes; revision: number | 'any' }): Promise<Reply[]> {
+    const { replies } = await requestJson<{ replies: ReplyJson[] }>('/v1/commands', {
+      method: 'POST',
+      isRead: changed === undefined,
+      json: {
+        db: this.number,
+        checks: changed && [checkOf(changed.key, changed.revision)],
+        commands: commands.map(([name, ...args]) => [name, ...args.map((arg) => ({ base64: btoa(String(arg)) }))])
+      }
+    })
+    return replies.map(replyOf)
   }
 
   /** Without `ttlSeconds`, the key keeps its expiry. */
@@ -131,10 +166,9 @@ export class Database {
   }
 
   async #change(key: Bytes, revision: number | 'any', operation: object): Promise<void> {
-    const check = { ...named(key), ...(revision === 'any' ? { present: true } : { revision }) }
     await requestJson('/v1/batch', {
       method: 'POST',
-      json: { db: this.number, checks: [check], operations: [{ ...named(key), ...operation }] }
+      json: { db: this.number, checks: [checkOf(key, revision)], operations: [{ ...named(key), ...operation }] }
     })
   }
 }

@@ -4,6 +4,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { asApiError, useAction } from '../api/index.js'
 import { Button, DurationField, Field, Notice, Problem, announce, parseDuration } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
+import { type CollectionType, KINDS } from './collections.js'
 import type { Database, Stored } from './database.js'
 import { mayLeave, useUnsaved } from './unsaved.js'
 import { ValueEditor, contentOf, readContent } from './value-editor.js'
@@ -11,7 +12,7 @@ import { ValueView } from './value.js'
 import type { Format } from './values.js'
 
 /** Resolves to false if the key has another revision than the change expected. */
-export const unlessConflict = (change: Promise<void>): Promise<boolean> =>
+export const unlessConflict = (change: Promise<unknown>): Promise<boolean> =>
   change.then(
     () => true,
     (thrown: unknown) => {
@@ -23,7 +24,8 @@ export const unlessConflict = (change: Promise<void>): Promise<boolean> =>
 interface FormProps {
   readonly value: Bytes
   readonly format: Format
-  readonly expiryHint: string
+  /** Without it, the form has no field for the expiry. */
+  readonly expiryHint?: string
   /** What stands above the value. */
   readonly head: (isSaving: boolean) => ComponentChildren
   readonly isBlocked: boolean
@@ -31,7 +33,7 @@ interface FormProps {
   readonly onCancel: () => void
 }
 
-function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCancel }: FormProps): JSX.Element {
+export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCancel }: FormProps): JSX.Element {
   const [original] = useState(value)
   const [content, setContent] = useState(() => contentOf(value, format))
   const [expiry, setExpiry] = useState('')
@@ -59,7 +61,9 @@ function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCance
     >
       {head(isBusy)}
       <ValueEditor content={content} read={read} onChange={setContent} />
-      <DurationField label="Expires after" hint={expiryHint} value={expiry} onChange={setExpiry} />
+      {expiryHint !== undefined && (
+        <DurationField label="Expires after" hint={expiryHint} value={expiry} onChange={setExpiry} />
+      )}
       <Problem error={error} />
       <div class="row end">
         <Button
@@ -74,6 +78,34 @@ function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCance
         </Button>
       </div>
     </form>
+  )
+}
+
+interface BytesProps {
+  readonly label: string
+  /** As `keyText` writes it. */
+  readonly text: string
+  readonly onChange: (text: string) => void
+}
+
+export function BytesField({ label, text, onChange }: BytesProps): JSX.Element {
+  return (
+    <Field label={label} hint={label === 'Score' ? undefined : 'Write \\xNN for a byte that you cannot type.'}>
+      {(control) => (
+        <input
+          {...control}
+          class="mono"
+          required
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          value={text}
+          onInput={(event) => {
+            onChange(event.currentTarget.value)
+          }}
+        />
+      )}
+    </Field>
   )
 }
 
@@ -115,7 +147,8 @@ export function EditKey({ database, name, began, stored, format, refresh, onEnd 
           </Button>
         </div>
       </Notice>
-      {stored !== undefined && (
+      {stored?.type !== undefined && <p>It is a {KINDS[stored.type].title.toLowerCase()} now.</p>}
+      {stored !== undefined && stored.type === undefined && (
         <details class="keys-theirs">
           <summary>What is stored now</summary>
           <div class="stack">
@@ -154,35 +187,38 @@ interface NewProps {
 export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }: NewProps): JSX.Element {
   const [text, setText] = useState(keyText(prefix))
   const [refused, setRefused] = useState<{ key: Bytes; why: string; exists?: boolean }>()
+  const [type, setType] = useState<CollectionType | 'string'>('string')
+  const [name, setName] = useState('')
   const key = parseKey(text)
+  const kind = type === 'string' ? undefined : KINDS[type]
+  const create = (value: Bytes, ttlSeconds: number | undefined): Promise<unknown> => {
+    if (kind === undefined) return database.set(key, 0, value, ttlSeconds)
+    const expiry = ttlSeconds === undefined ? [] : [['PEXPIRE', key, Math.ceil(1000 * ttlSeconds)]]
+    return database.run([kind.add(key, { name: parseKey(name), value }), ...expiry], { key, revision: 0 })
+  }
   const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
     if (key.length > KEY_BYTES_MAX)
       return setRefused({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
     if (!mayWrite(key)) return setRefused({ key, why: 'Your token may not write this key.' })
-    const isSaved =
-      (await database.read(key)) === undefined && (await unlessConflict(database.set(key, 0, value, ttlSeconds)))
+    const isSaved = (await database.read(key)) === undefined && (await unlessConflict(create(value, ttlSeconds)))
     if (!isSaved) return setRefused({ key, why: 'This key exists already, and was left as it is.', exists: true })
     announce(`Saved ${keyText(key)}.`)
     onSaved(key)
   }
   const head = (
     <>
-      <Field label="Key" hint="Write \xNN for a byte that you cannot type.">
+      <BytesField label="Key" text={text} onChange={setText} />
+      <Field label="Type" hint={kind && `It begins with one ${kind.noun}.`}>
         {(control) => (
-          <input
-            {...control}
-            class="mono"
-            required
-            autocomplete="off"
-            autocapitalize="off"
-            spellcheck={false}
-            value={text}
-            onInput={(event) => {
-              setText(event.currentTarget.value)
-            }}
-          />
+          <select {...control} value={type} onChange={(event) => setType(event.currentTarget.value as typeof type)}>
+            <option value="string">Plain value</option>
+            {Object.entries(KINDS).map(([value, { title }]) => (
+              <option value={value}>{title}</option>
+            ))}
+          </select>
         )}
       </Field>
+      {kind?.nameLabel !== undefined && <BytesField label={kind.nameLabel} text={name} onChange={setName} />}
       {refused?.key === key && (
         <Notice tone="critical">
           <p>{refused.why}</p>

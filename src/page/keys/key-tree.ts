@@ -4,6 +4,8 @@ import { coalesced, withOwnSignal } from './tasks.js'
 
 export interface ListedKey {
   readonly key: Bytes
+  /** Only for a collection. */
+  readonly type?: string | undefined
   readonly revision: number
   /** In ms since 1970, by the cluster's clock. */
   readonly expiresAt?: number | undefined
@@ -231,11 +233,11 @@ export class KeyTree {
   }
 
   /** The entry of the folder that is this key, or has it. */
-  #entryOf(folder: Folder, { key, revision, expiresAt }: ListedKey): Entry {
+  #entryOf(folder: Folder, { key, type, revision, expiresAt }: ListedKey): Entry {
     for (let at = folder.prefix.length; at < key.length; at++) {
       if (this.#separators.includes(key.charAt(at))) return { key: slice(key, 0, at + 1), revision, isFolder: true }
     }
-    return { key, revision, expiresAt, isFolder: false }
+    return { key, ...(type !== undefined && { type }), revision, expiresAt, isFolder: false }
   }
 
   /**

@@ -16,6 +16,8 @@ import {
   Problem
 } from '../parts/index.js'
 import { type Bytes, keyText, toArray } from './bytes.js'
+import { CollectionView } from './collection.js'
+import { KINDS } from './collections.js'
 import type { Database, Stored } from './database.js'
 import { EditKey, unlessConflict } from './edit-key.js'
 import type { OpenKey } from './use-keys.js'
@@ -63,6 +65,12 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
       (revision) => database.setExpiry(open.key, revision, seconds),
       `${name} ${seconds === undefined ? 'does not expire' : `expires in ${formatDuration(1000 * seconds)}`}.`
     )
+  const keyActions = (began: Stored, format: Format): JSX.Element => (
+    <>
+      <Button onClick={() => setDoing({ kind: 'expiry', began, format })}>Expiry</Button>
+      <Button onClick={() => setDoing({ kind: 'delete', began, format })}>Delete</Button>
+    </>
+  )
   const actions =
     (began: Stored) =>
     (format: Format): JSX.Element => (
@@ -75,24 +83,7 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
         >
           Download
         </Button>
-        {mayWrite && (
-          <Button
-            onClick={() => {
-              setDoing({ kind: 'expiry', began, format })
-            }}
-          >
-            Expiry
-          </Button>
-        )}
-        {mayWrite && (
-          <Button
-            onClick={() => {
-              setDoing({ kind: 'delete', began, format })
-            }}
-          >
-            Delete
-          </Button>
-        )}
+        {mayWrite && keyActions(began, format)}
         {mayWrite && (
           <Button
             kind="primary"
@@ -121,6 +112,18 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
             end()
             onEdited()
           }}
+        />
+      ) : stored?.type !== undefined ? (
+        <CollectionView
+          key={stored.type}
+          database={database}
+          name={open.key}
+          kind={KINDS[stored.type]}
+          stored={stored}
+          mayWrite={mayWrite}
+          actions={keyActions(stored, 'text')}
+          refresh={refresh}
+          onEdited={onEdited}
         />
       ) : stored !== undefined ? (
         <ValueView value={stored.value} label="Value" actions={actions(stored)} />
@@ -151,7 +154,7 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
 }
 
 function Facts({
-  stored: { value, revision, expiresAt },
+  stored: { value, type, revision, expiresAt },
   mayWrite,
   onExpired
 }: {
@@ -162,8 +165,8 @@ function Facts({
   return (
     <dl class="keys-facts">
       <div>
-        <dt>Size</dt>
-        <dd>{formatBytes(value.length)}</dd>
+        <dt>{type === undefined ? 'Size' : 'Type'}</dt>
+        <dd>{type === undefined ? formatBytes(value.length) : KINDS[type].title}</dd>
       </div>
       <div>
         <dt>Revision</dt>

@@ -170,7 +170,7 @@ function TreeRow({
         {LABELS[row.kind]}
       </li>
     )
-  const { key, isFolder, isChanged, revision, expiresAt } = row.entry
+  const { key, isFolder, isChanged, type, revision, expiresAt } = row.entry
   return (
     <li {...common} aria-expanded={isFolder ? row.isOpen : undefined} aria-selected={!isFolder && key === openKey}>
       <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
@@ -178,6 +178,7 @@ function TreeRow({
       </svg>
       <bdi class="mono">{keyText(row.name)}</bdi>
       {isChanged === true && <span key={revision} class="keys-pulse" />}
+      {type !== undefined && <small class="muted">{type}</small>}
       {expiresAt !== undefined && (
         <svg class="icon" viewBox="0 0 20 20" role="img">
           <title>expires</title>

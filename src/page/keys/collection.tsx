@@ -1,0 +1,318 @@
+import type { JSX } from 'preact'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { type ApiError, asApiError } from '../api/index.js'
+import { announce, Button, type Column, Confirm, Dialog, Problem, Table } from '../parts/index.js'
+import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.js'
+import type { Command, Element, Elements, Kind, Reply } from './collections.js'
+import type { Database, Stored } from './database.js'
+import { BytesField, unlessConflict, ValueForm } from './edit-key.js'
+import { coalesced } from './tasks.js'
+import { ValueView } from './value.js'
+import { formatsOf } from './values.js'
+
+const PAGE_ELEMENT_COUNT = 50
+/** A cell shows this many bytes, and this many fields of a stream's entry. */
+const CELL_MAX = { bytes: 160, fields: 100 } as const
+
+interface Props {
+  readonly database: Database
+  readonly name: Bytes
+  readonly kind: Kind
+  /** Another object after each reading of the key. */
+  readonly stored: Stored
+  readonly mayWrite: boolean
+  /** The buttons for the key as a whole. */
+  readonly actions: JSX.Element
+  readonly refresh: () => Promise<void>
+  /** The form or row that had the focus is gone. */
+  readonly onEdited: () => void
+}
+
+/** The places of all pages up to the one that is shown, or else the element that the user looks for. */
+interface Wanted {
+  readonly places: readonly string[]
+  readonly found?: Bytes
+}
+
+/** `revision` was the key's before the elements were read. */
+type Loaded = Elements & { readonly wanted: Wanted; readonly count: number; readonly revision: number }
+
+const FIRST_PAGE: Wanted = { places: ['0'] }
+
+async function load({ database, name, kind, stored: { revision } }: Props, wanted: Wanted): Promise<Loaded> {
+  const place = wanted.places.at(-1) ?? '0'
+  for (let size = PAGE_ELEMENT_COUNT; ; size = Math.floor(size / 4)) {
+    const [command, elementsOf] =
+      wanted.found === undefined ? kind.page(name, place, size) : kind.find(name, wanted.found)
+    try {
+      const [count, reply] = (await database.run([[kind.counter, name], command])) as [number, Reply]
+      return { ...elementsOf(reply), wanted, count, revision }
+    } catch (thrown) {
+      // Large elements exceed the limit of a reply.
+      if (asApiError(thrown).code !== 'bad_request' || size < 4) throw thrown
+    }
+  }
+}
+
+/**
+ * Reads the wanted elements, and again after each reading of the key. The last ones stay while it reads, and if it
+ * fails.
+ */
+function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: ApiError } {
+  const [state, setState] = useState<{ loaded?: Loaded; error?: ApiError }>({})
+  const latest = useRef({ props, wanted })
+  latest.current = { props, wanted }
+  const reload = useMemo(
+    () =>
+      coalesced(async () => {
+        try {
+          setState({ loaded: await load(latest.current.props, latest.current.wanted) })
+        } catch (thrown) {
+          setState((before) => ({ ...before, error: asApiError(thrown) }))
+        }
+      }),
+    []
+  )
+  useEffect(() => {
+    void reload()
+  }, [props.stored, wanted])
+  return state
+}
+
+/** One page of a collection. Only that is read, so its size does not matter. */
+export function CollectionView(props: Props): JSX.Element {
+  const { database, name, kind, mayWrite, actions, refresh, onEdited } = props
+  const [wanted, setWanted] = useState(FIRST_PAGE)
+  const { loaded, error } = useElements(props, wanted)
+  const [doing, setDoing] = useState<{ what: 'add' | 'edit' | 'remove'; element: Element; revision: number }>()
+  const [whole, setWhole] = useState<Bytes>()
+  const begin = (what: 'add' | 'edit' | 'remove', element: Element) => (): void => {
+    setDoing({ what, element, revision: loaded?.revision ?? 0 })
+  }
+  const end = (): void => {
+    setDoing(undefined)
+  }
+  const change = async (commands: Command[], done: string): Promise<void> => {
+    const revision = kind.isPositional === true && doing?.what !== 'add' ? doing?.revision : undefined
+    const replies = database.run(commands, { key: name, revision: revision ?? 'any' })
+    const isDone = await unlessConflict(replies)
+    await refresh()
+    if (!isDone)
+      throw new Error(
+        revision === undefined
+          ? 'The key is gone, so nothing was done.'
+          : 'The list was changed meanwhile, so this index may mean another element now. Nothing was done.'
+      )
+    if (doing?.what === 'add' && (await replies)[0] === 0)
+      throw new Error(`This ${kind.noun} exists already, and was left as it is.`)
+    announce(`${done} the ${kind.noun}.`)
+    end()
+    onEdited()
+  }
+  if (doing !== undefined && doing.what !== 'remove')
+    return (
+      <ElementForm
+        kind={kind}
+        element={doing.element}
+        isNew={doing.what === 'add'}
+        onSave={async (element) =>
+          doing.what === 'add'
+            ? change([kind.add(name, element)], 'Added')
+            : change(kind.change?.(name, doing.element, element) ?? [], 'Saved')
+        }
+        onCancel={() => {
+          end()
+          onEdited()
+        }}
+      />
+    )
+
+  const [nameTitle, valueTitle] = kind.columns
+  const cell = (bytes: Bytes): JSX.Element => <Cell bytes={bytes} onShow={setWhole} />
+  const columns: Array<Column<Element>> = [
+    ...(nameTitle === undefined ? [] : [{ title: nameTitle, cell: (element: Element) => cell(element.name) }]),
+    {
+      title: valueTitle,
+      cell: ({ value, fields }) => (fields === undefined ? cell(value) : <Fields fields={fields} cell={cell} />)
+    }
+  ]
+  const buttons = (element: Element): JSX.Element => (
+    <div class="keys-element-actions">
+      {kind.change !== undefined && (
+        <Button kind="quiet" onClick={begin('edit', element)}>
+          Edit
+        </Button>
+      )}
+      <Button kind="quiet" onClick={begin('remove', element)}>
+        Remove
+      </Button>
+    </div>
+  )
+  if (mayWrite) columns.push({ title: 'Actions', cell: buttons, isNumber: true })
+  return (
+    <>
+      <div class="row keys-between">
+        <Find
+          label={kind.findLabel}
+          found={wanted.found}
+          onFind={(found) => setWanted(found === '' ? FIRST_PAGE : { places: [], found })}
+        />
+        {mayWrite && (
+          <div class="row keys-actions">
+            {actions}
+            <Button kind="primary" onClick={begin('add', { name: NO_BYTES, value: NO_BYTES })}>
+              Add
+            </Button>
+          </div>
+        )}
+      </div>
+      <Problem error={error} />
+      {loaded !== undefined && (
+        <div class="keys-elements">
+          <Table
+            label="Elements"
+            columns={columns}
+            rows={loaded.elements}
+            keyOf={(element) => loaded.elements.indexOf(element)}
+            empty={loaded.wanted.found === undefined ? 'There is nothing here.' : `There is no such ${kind.noun}.`}
+          />
+          <Pager loaded={loaded} onTurn={setWanted} />
+        </div>
+      )}
+      {doing?.what === 'remove' && (
+        <Confirm
+          title={`Remove this ${kind.noun}?`}
+          action="Remove"
+          onClose={end}
+          onConfirm={() => change(kind.remove(name, doing.element), 'Removed')}
+        >
+          <p>
+            <bdi class="mono">
+              {keyText(slice(kind.noun === 'member' ? doing.element.value : doing.element.name, 0, CELL_MAX.bytes))}
+            </bdi>{' '}
+            cannot be brought back.
+          </p>
+        </Confirm>
+      )}
+      {whole !== undefined && (
+        <Dialog title="The whole value" onClose={() => setWhole(undefined)}>
+          <ValueView value={whole} label="Value" />
+          <div class="row end">
+            <Button onClick={() => setWhole(undefined)}>Close</Button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  )
+}
+
+function Cell({ bytes, onShow }: { readonly bytes: Bytes; readonly onShow: (bytes: Bytes) => void }): JSX.Element {
+  if (bytes === '') return <i class="muted">empty</i>
+  return (
+    <>
+      <bdi class="mono">{keyText(slice(bytes, 0, CELL_MAX.bytes))}</bdi>
+      {bytes.length > CELL_MAX.bytes && (
+        <Button kind="quiet" onClick={() => onShow(bytes)}>
+          Show all
+        </Button>
+      )}
+    </>
+  )
+}
+
+function Fields({ fields, cell }: { fields: readonly Element[]; cell: (bytes: Bytes) => JSX.Element }): JSX.Element {
+  return (
+    <>
+      {fields.slice(0, CELL_MAX.fields).map(({ name, value }) => (
+        <div>
+          <span class="muted">{cell(name)}:</span> {cell(value)}
+        </div>
+      ))}
+      {fields.length > CELL_MAX.fields && <i class="muted">and {fields.length - CELL_MAX.fields} more</i>}
+    </>
+  )
+}
+
+interface FindProps {
+  readonly label: string
+  readonly found: Bytes | undefined
+  readonly onFind: (bytes: Bytes) => void
+}
+
+function Find({ label, found = NO_BYTES, onFind }: FindProps): JSX.Element {
+  const [text, setText] = useState(() => keyText(found))
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault()
+        onFind(parseKey(text))
+      }}
+    >
+      <input
+        type="search"
+        class="mono"
+        aria-label={label}
+        placeholder={label}
+        value={text}
+        onInput={({ currentTarget: { value } }) => {
+          setText(value)
+          if (value === '') onFind(NO_BYTES)
+        }}
+      />
+    </form>
+  )
+}
+
+function Pager({ loaded, onTurn }: { readonly loaded: Loaded; readonly onTurn: (to: Wanted) => void }): JSX.Element {
+  const { wanted, elements, count, next } = loaded
+  const { places } = wanted
+  return (
+    <div class="row keys-between">
+      <small class="muted" role="status">
+        {places.length > 1 && `Page ${places.length}: `}
+        {elements.length} of {count.toLocaleString('en')}
+      </small>
+      {(places.length > 1 || next !== undefined) && (
+        <div class="row">
+          <Button isBusy={places.length === 1} onClick={() => onTurn({ places: places.slice(0, -1) })}>
+            Previous
+          </Button>
+          <Button isBusy={next === undefined} onClick={() => onTurn({ places: [...places, next ?? '0'] })}>
+            Next
+          </Button>
+        </div>
+      )}
+    </div>
+  )
+}
+
+interface FormProps {
+  readonly kind: Kind
+  readonly element: Element
+  readonly isNew: boolean
+  readonly onSave: (element: Element) => Promise<void>
+  readonly onCancel: () => void
+}
+
+function ElementForm({ kind: { nameLabel, noun }, element, isNew, onSave, onCancel }: FormProps): JSX.Element {
+  const [text, setText] = useState(() => keyText(element.name))
+  const hasInput = nameLabel !== undefined && (isNew || nameLabel === 'Score')
+  const head = (
+    <>
+      <h3>
+        {isNew ? 'New' : 'Edit the'} {noun} {!hasInput && <bdi class="mono">{text.slice(0, CELL_MAX.bytes)}</bdi>}
+      </h3>
+      {hasInput && <BytesField label={nameLabel} text={text} onChange={setText} />}
+    </>
+  )
+  return (
+    <ValueForm
+      value={element.value}
+      format={formatsOf(element.value)[0]}
+      head={() => head}
+      isBlocked={false}
+      onSave={(value) => onSave({ name: parseKey(text), value })}
+      onCancel={onCancel}
+    />
+  )
+}

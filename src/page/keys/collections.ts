@@ -1,0 +1,176 @@
+/** The Redis commands with which the page reads and changes each type of collection. */
+import { type Bytes, NO_BYTES } from './bytes.js'
+
+export type CollectionType = 'hash' | 'list' | 'set' | 'zset' | 'stream'
+/** A command's name and arguments. Each string has one character for each byte. */
+export type Command = ReadonlyArray<string | number>
+export type Reply = null | number | Bytes | readonly Reply[]
+
+export interface Element {
+  /** A hash's field, a list's index, a score or a stream's id. Empty in a set. */
+  readonly name: Bytes
+  readonly value: Bytes
+  /** A stream's entry has these in place of a value. */
+  readonly fields?: readonly Element[]
+}
+
+/** `next` is the place of the next page, if there is one. */
+export interface Elements {
+  readonly elements: readonly Element[]
+  readonly next?: string | undefined
+}
+
+/** A command, and how to read its reply. */
+export type Query = readonly [Command, (reply: Reply) => Elements]
+
+export interface Kind {
+  readonly title: string
+  /** What an element is called. */
+  readonly noun: string
+  /** The headings of `Element.name` and `Element.value`. */
+  readonly columns: readonly [name: string | undefined, value: string]
+  /** The label of the name that a user gives to a new element. */
+  readonly nameLabel?: 'Field' | 'Score'
+  readonly findLabel: string
+  /** The command that counts the elements. */
+  readonly counter: string
+  /** Whether names are positions, which mean other elements after a change. */
+  readonly isPositional?: true
+  /** @param place `0` for the first page */
+  page(key: Bytes, place: string, count: number): Query
+  find(key: Bytes, text: Bytes): Query
+  /** Its reply is 0 if the element exists already. */
+  add(key: Bytes, element: Element): Command
+  /** These never leave the key empty on the way, which would drop its expiry. */
+  change?(key: Bytes, before: Element, after: Element): Command[]
+  remove(key: Bytes, element: Element): Command[]
+}
+
+const named = (name: Reply | string, value: Reply): Element => ({ name: String(name) as Bytes, value: value as Bytes })
+const pairs = (flat: Reply): Element[] =>
+  (flat as Bytes[]).flatMap((name, at, all) => (at % 2 === 0 ? named(name, all[at + 1] ?? null) : []))
+const ifFound = (isFound: boolean, element: Element): Elements => ({ elements: isFound ? [element] : [] })
+
+const scanned =
+  (elementsOf: (reply: Reply) => Element[]) =>
+  (reply: Reply): Elements => {
+    const [cursor, found] = reply as [string, Reply]
+    return { elements: elementsOf(found), next: cursor === '0' ? undefined : cursor }
+  }
+
+/** For a range that has asked for one element more than `count`, to see whether there is a next page. */
+const ranged = (elements: Element[], count: number, placeOf: (next: Element) => string | number): Elements => ({
+  elements: elements.slice(0, count),
+  next: elements[count] && String(placeOf(elements[count]))
+})
+
+const entries = (reply: Reply): Element[] =>
+  (reply as Array<[Bytes, Reply]>).map(([name, fields]) => ({ name, value: NO_BYTES, fields: pairs(fields) }))
+
+/** Checked here, because the commands after a failed `ZADD` would still run. */
+function scoreOf({ name }: Element): string {
+  if (/^[+-]?inf$/.test(name)) return name
+  if (name.trim() === '' || !Number.isFinite(Number(name))) throw new Error('A score is a number, inf or -inf.')
+  return String(Number(name))
+}
+
+export const KINDS: Readonly<Record<CollectionType, Kind>> = {
+  hash: {
+    title: 'Hash',
+    noun: 'field',
+    columns: ['Field', 'Value'],
+    nameLabel: 'Field',
+    findLabel: 'Find a field',
+    counter: 'HLEN',
+    page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanned(pairs)],
+    find: (key, field) => [['HGET', key, field], (value) => ifFound(value !== null, named(field, value))],
+    add: (key, { name, value }) => ['HSETNX', key, name, value],
+    change: (key, { name }, { value }) => [['HSET', key, name, value]],
+    remove: (key, { name }) => [['HDEL', key, name]]
+  },
+  list: {
+    title: 'List',
+    noun: 'element',
+    columns: ['Index', 'Value'],
+    findLabel: 'Find an index',
+    counter: 'LLEN',
+    isPositional: true,
+    page: (key, place, count) => [
+      ['LRANGE', key, place, Number(place) + count],
+      (values) =>
+        ranged(
+          (values as Bytes[]).map((value, at) => named(Number(place) + at, value)),
+          count,
+          ({ name }) => name
+        )
+    ],
+    find: (key, index) => [['LINDEX', key, index], (value) => ifFound(value !== null, named(index, value))],
+    add: (key, { value }) => ['RPUSH', key, value],
+    change: (key, { name }, { value }) => [['LSET', key, name, value]],
+    // Redis removes only by value, so the element first gets one that no other has.
+    remove: (key, { name }) => {
+      const mark = crypto.getRandomValues(new Uint32Array(4)).join('-')
+      return [
+        ['LSET', key, name, mark],
+        ['LREM', key, name.startsWith('-') ? -1 : 1, mark]
+      ]
+    }
+  },
+  set: {
+    title: 'Set',
+    noun: 'member',
+    columns: [undefined, 'Member'],
+    findLabel: 'Find a member',
+    counter: 'SCARD',
+    page: (key, place, count) => [
+      ['SSCAN', key, place, 'COUNT', count],
+      scanned((members) => (members as Bytes[]).map((member) => named('', member)))
+    ],
+    find: (key, member) => [['SISMEMBER', key, member], (count) => ifFound(count === 1, named('', member))],
+    add: (key, { value }) => ['SADD', key, value],
+    change: (key, before, { value }) => [
+      ['SADD', key, value],
+      ...(value === before.value ? [] : [['SREM', key, before.value]])
+    ],
+    remove: (key, { value }) => [['SREM', key, value]]
+  },
+  zset: {
+    title: 'Sorted set',
+    noun: 'member',
+    columns: ['Score', 'Member'],
+    nameLabel: 'Score',
+    findLabel: 'Find a member',
+    counter: 'ZCARD',
+    page: (key, place, count) => [
+      ['ZRANGE', key, place, Number(place) + count, 'WITHSCORES'],
+      (flat) =>
+        ranged(
+          pairs(flat).map(({ name, value }) => named(value, name)),
+          count,
+          () => Number(place) + count
+        )
+    ],
+    find: (key, member) => [['ZSCORE', key, member], (score) => ifFound(score !== null, named(score, member))],
+    add: (key, element) => ['ZADD', key, 'NX', scoreOf(element), element.value],
+    change: (key, before, after) => [
+      ['ZADD', key, scoreOf(after), after.value],
+      ...(after.value === before.value ? [] : [['ZREM', key, before.value]])
+    ],
+    remove: (key, { value }) => [['ZREM', key, value]]
+  },
+  stream: {
+    title: 'Stream',
+    noun: 'entry',
+    columns: ['ID', 'Fields'],
+    nameLabel: 'Field',
+    findLabel: 'Find an ID',
+    counter: 'XLEN',
+    page: (key, place, count) => [
+      ['XRANGE', key, place, '+', 'COUNT', count + 1],
+      (reply) => ranged(entries(reply), count, ({ name }) => name)
+    ],
+    find: (key, id) => [['XRANGE', key, id, id, 'COUNT', 100], (reply) => ({ elements: entries(reply) })],
+    add: (key, { name, value }) => ['XADD', key, '*', name, value],
+    remove: (key, { name }) => [['XDEL', key, name]]
+  }
+}
