@@ -120,7 +120,16 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   overview: { modules: ['base', 'ports'], packages: [], pure: true },
   'server/http': {
     ...adapter,
-    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'overview', 'client/lab'],
+    modules: [
+      ...adapter.modules,
+      'net/sockets',
+      'server/access',
+      'server/metrics',
+      'overview',
+      'client/lab',
+      'core/placement',
+      'core/programs'
+    ],
     packages: ['node:', '@remix-run/multipart-parser', 'valibot', '@valibot/to-json-schema']
   },
   'server/redis': {

@@ -39,6 +39,20 @@ export const hasWrites = (steps: readonly ProgramStep[]): boolean =>
   steps.some(({ commands }) => commands.some(([name = '']) => PROGRAM_COMMANDS.get(name)?.isWrite === true))
 
 /**
+ * The keys of a command, in the order of its arguments. There are none if it is unknown or malformed, because it then
+ * fails before it touches any.
+ */
+export function keysOfCommand([name = '', ...args]: Words): Words {
+  const command = PROGRAM_COMMANDS.get(name)
+  try {
+    return command !== undefined && fitsArity(command.arity, args.length + 1) ? command.keys(args) : []
+  } catch (error) {
+    if (error instanceof CommandError) return []
+    throw error
+  }
+}
+
+/**
  * Runs a program's steps, or the first ones. Its changes stay in `keys`, on which `beginProgram` has been called.
  * @returns `disk-full` if the first step needs space that is not there
  * @throws what the keyspace's source or moment throws. The caller then has to undo the program

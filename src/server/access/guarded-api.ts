@@ -1,6 +1,6 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { bytesOf, COMMAND_GROUPS, CommandError, fitsArity, PROGRAM_COMMANDS } from '../../core/programs/index.js'
+import { bytesOf, COMMAND_GROUPS, keysOfCommand, PROGRAM_COMMANDS } from '../../core/programs/index.js'
 import { callMethods, passCall, refuseApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
   ApiCall,
@@ -18,7 +18,7 @@ import type {
 } from '../../ports/index.js'
 import { isTokenName } from '../../../protocols/cluster/index.js'
 import { definitionOf, SavedKeyCursor } from '../../../protocols/kv/index.js'
-import type { Block, ProgramStep, Transaction, Words } from '../../../protocols/kv/index.js'
+import type { Block, ProgramStep, Transaction } from '../../../protocols/kv/index.js'
 import { guardedPubSub } from './guarded-pubsub.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
@@ -42,20 +42,6 @@ export function transactionProblem(
     problem ??= principal.keyProblem(definitionOf(op).isWrite ? 'write' : 'read', database, key)
   for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
   return problem
-}
-
-/**
- * The keys of a command, in the order of its arguments. There are none if it is unknown or malformed, because it then
- * fails before it touches any.
- */
-export function keysOfCommand([name = '', ...args]: Words): Words {
-  const command = PROGRAM_COMMANDS.get(name)
-  try {
-    return command !== undefined && fitsArity(command.arity, args.length + 1) ? command.keys(args) : []
-  } catch (error) {
-    if (error instanceof CommandError) return []
-    throw error
-  }
 }
 
 /**

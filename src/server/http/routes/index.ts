@@ -8,6 +8,7 @@ import { overviewRoutes } from './overview.js'
 import { pageRoutes } from './page.js'
 import { batchRoutes } from '../store/batch-route.js'
 import { blocksRoutes } from '../store/blocks-route.js'
+import { commandsRoutes } from '../store/commands-route.js'
 import { databaseRoutes } from '../store/database-routes.js'
 import { keyRoutes } from '../store/key-routes.js'
 import { scanRoutes } from '../store/scan-route.js'
@@ -35,6 +36,7 @@ export const routes: readonly Route[] = [
   ...databaseRoutes,
   ...batchRoutes,
   ...transactionsRoutes,
+  ...commandsRoutes,
   ...blocksRoutes,
   ...watchRoutes,
   ...publishRoutes,

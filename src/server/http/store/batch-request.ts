@@ -89,7 +89,7 @@ export function batchOf(fields: JsonFields): Batch | Refusal {
   if (database instanceof Refusal) return database
   const { atomic = true } = fields
   if (typeof atomic !== 'boolean') return badValue('atomic', 'true or false', atomic)
-  const checks = parseList('checks', fields.checks ?? [], parseCheck)
+  const checks = parseChecks(fields.checks)
   if (checks instanceof Refusal) return checks
   const operations = parseList('operations', fields.operations ?? [], parseOperation)
   if (operations instanceof Refusal) return operations
@@ -152,6 +152,8 @@ function parseList<Item>(
   }
   return items
 }
+
+export const parseChecks = (given: unknown): Check[] | Refusal => parseList('checks', given ?? [], parseCheck)
 
 function parseCheck(given: unknown): Check | Refusal {
   const fields = checkObject('', given, checkFields)

@@ -1,0 +1,125 @@
+/** `POST /v1/commands`: Redis commands for clients that speak only HTTP, such as the page. */
+import { isUtf8 } from 'node:buffer'
+import * as v from 'valibot'
+import { assert } from '../../../base/index.js'
+import { decodeReply, hasWrites, isList, NO_ARRAY } from '../../../core/programs/index.js'
+import type { Reply } from '../../../core/programs/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { jsonHeaders } from '../answer/reply.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { MANY_KEYS } from '../connection/request-order.js'
+import { type Route, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import { badRequest } from '../request/refusal.js'
+import { withBatchBody } from './batch-route.js'
+import { transactionFields } from './batch-schemas.js'
+import { type Commands, parseCommands } from './commands-request.js'
+import { refuseConditions } from './conditions.js'
+import { errorOf } from './outcomes.js'
+import { conflict, revision } from './schemas.js'
+
+const argumentSchema = s.named('Argument', s.anyOf(s.text(), s.number(), s.object({ base64: s.text() })))
+
+const commandsSchema = s.namedObject(
+  'Commands',
+  {
+    db: transactionFields.db,
+    checks: s.described(transactionFields.checks, 'As in a batch, but not of values.'),
+    commands: s.list(s.list(argumentSchema), 'Each has its name first.')
+  },
+  undefined,
+  {
+    commands: [
+      ['HSET', 'user:1', 'name', 'Ada'],
+      ['HGETALL', 'user:1']
+    ]
+  }
+)
+
+const repliesSchema = s.namedObject('Replies', {
+  revision,
+  replies: s.list(
+    v.unknown(),
+    'One for each command, as in RESP2: null, a number, a string, a list or `{"error":…}`. Bytes that are not UTF-8 are `{"base64":…}`, and an integer beyond 2^53 is a string.'
+  )
+})
+
+export const commandsRoutes: Route[] = [
+  {
+    ...route({
+      id: 'commands',
+      endpoint: 'POST /v1/commands',
+      need: 'read',
+      summary: 'Run Redis commands, such as those on collections',
+      description:
+        'They run like a `MULTI`, on keys of one `{tag}` or of one database above 0. No command blocks, and scripts are refused.',
+      fields: { timeout },
+      answers: {
+        200: jsonAnswer('All have run.', repliesSchema),
+        207: jsonAnswer('Some replies are errors. The other commands have taken effect.', repliesSchema),
+        412: conflict
+      },
+      handle(exchange, { timeout: timeoutMs }) {
+        const problem =
+          exchange.header('idempotency-key') === undefined
+            ? refuseConditions(exchange, 'commands have their conditions in "checks"')
+            : badRequest('Idempotency-Key', 'cannot be used with commands; make them depend on a revision in "checks"')
+        if (problem !== undefined) return exchange.fail(problem.detail)
+        withBatchBody(exchange, parseCommands, (commands) => {
+          exchange.runInOrder(MANY_KEYS, () => {
+            run(exchange, commands, timeoutMs)
+          })
+        })
+      }
+    }),
+    body: { content: { 'application/json': commandsSchema } }
+  }
+]
+
+function run(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
+  const steps = [commands.step]
+  exchange.api.store.run(
+    { database: commands.database, protocol: 2, steps },
+    { timeoutMs },
+    exchange.awaitAnswer((answer) => {
+      if (answer.kind === 'failed') return exchange.fail(answer.detail)
+      assert(answer.replies[0] !== undefined, `a transaction without scripts has stopped: ${answer.stop?.kind}`)
+      const replies = decodeReply(answer.replies[0])
+      if (replies === NO_ARRAY) return explainConflict(exchange, commands, timeoutMs)
+      if (isError(replies))
+        return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^ERR /, '')}`).detail)
+      const body = Buffer.from(JSON.stringify({ revision: answer.revision, replies: jsonOf(replies) }))
+      if (!exchange.hasAnswerBudget(body.length) && hasWrites(steps))
+        return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the replies' })
+      exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200)
+    })
+  )
+}
+
+/** A program does not say which check has failed, but a transaction does. If all hold by now, the commands may run. */
+function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
+  const { checks } = commands.step
+  exchange.api.store.transact(
+    { database: commands.database, checks, operations: [], onFailure: 'abort' },
+    { timeoutMs },
+    exchange.awaitAnswer((answer) => {
+      if (answer.kind !== 'committed') exchange.fail(errorOf({ checks }, answer))
+      else if (!exchange.settled) run(exchange, commands, timeoutMs)
+    })
+  )
+}
+
+const isError = (reply: Reply): reply is { readonly kind: 'error'; readonly text: ByteString } =>
+  typeof reply === 'object' && reply !== null && !isList(reply) && reply.kind === 'error'
+
+function jsonOf(reply: Reply): unknown {
+  if (reply === null || reply === NO_ARRAY) return null
+  if (typeof reply === 'number') return reply
+  if (typeof reply === 'bigint') return String(reply)
+  if (isList(reply)) return reply.map(jsonOf)
+  if (typeof reply !== 'string' && 'flat' in reply) return reply.flat.map(jsonOf)
+  const text = typeof reply === 'string' ? reply : reply.text
+  if (!isError(reply) && !/[\x80-\xff]/.test(text)) return text
+  const bytes = Buffer.from(text, 'latin1')
+  if (isError(reply)) return { error: bytes.toString() }
+  return isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') }
+}
