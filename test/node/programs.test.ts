@@ -1,29 +1,11 @@
-import type { ProgramStep } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
-import { decodeReply, type Reply } from '../../src/core/programs/index.js'
+import type { Reply } from '../../src/core/programs/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
-import type { ProgramAnswer } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
+import { OPTIONS, replyOf, run, stepOf } from './program-world.js'
 import { ask, grown, isReady, mapOn } from './scaling-world.js'
-import { called, transact } from './store-world.js'
-
-const OPTIONS = { timeoutMs: 20_000 }
-const stepOf = (words: string[]): ProgramStep => ({
-  commands: [words],
-  isTransaction: false,
-  checks: [],
-  tag: undefined,
-  answers: []
-})
-const replyOf = (answer: ProgramAnswer): Reply =>
-  answer.kind === 'ran' ? decodeReply(answer.replies[0] ?? '') : answer.detail.code
-const run = async (world: World, at: string, ...words: string[]): Promise<Reply> =>
-  replyOf(
-    await called<ProgramAnswer>(world, at, (store, answer) => {
-      store.run({ database: 1, protocol: 2, steps: [stepOf(words)] }, OPTIONS, answer)
-    })
-  )
+import { transact } from './store-world.js'
 
 /** Begins a `BLPOP`, and waits until it has reached the master. */
 async function pop(world: World, at: string, waitMs = Infinity): Promise<{ reply?: Reply; cancel(): void }> {

@@ -1,6 +1,8 @@
+import { keyText } from '../../../src/base/index.js'
 import { describeKey, isDataKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { expect, suite } from '../../harness.js'
 import { isReady } from '../scaling-world.js'
+import { run } from '../program-world.js'
 import {
   filled,
   findingsOf,
@@ -23,6 +25,45 @@ suite('a scrub that is asked for', ({ test }) => {
     for (const { progress } of members) expect.equal([progress?.damagedCount, progress?.uncomparedCount], [0, 0])
     expect.is(valueOn(world, 'b', 'x'), 'good')
   })
+
+  for (const role of ['slave', 'master'] as const) {
+    test(`repairs a record of a collection's tree on a ${role}, and a command that meets one waits for it`, async () => {
+      const world = await filled('abc')
+      const elements = Array.from({ length: 100 }, (_, at) => String(at).padStart(100, '.'))
+      const before = new Set(recordsOn(world, 'a').map(({ key }) => keyText(key)))
+      await run(world, 'a', 'rpush', 'q', ...elements)
+      await world.run(1500)
+      const name = nodeWith(world, role)
+      const trees = (): ReturnType<typeof recordsOn> =>
+        recordsOn(world, name).filter(
+          ({ key, value }) => isDataKey(key) && !before.has(keyText(key)) && keyText(value).includes('.....')
+        )
+      const damage = async (): Promise<void> => {
+        world.node(name).disk.corrupt(trees()[1]!.key, 70)
+        await world.run(100)
+      }
+      const good = trees().map(({ value }) => keyText(value))
+      expect.ok(good.length > 2)
+      await damage()
+      expect.equal(findingsOf(await scrub(world)), [`${name} damaged repaired`])
+      expect.equal(
+        trees().map(({ value }) => keyText(value)),
+        good
+      )
+      await damage()
+      world.crash(name)
+      world.start(name)
+      await isReady(world, name)
+      expect.is(await run(world, name, 'linsert', 'q', 'after', elements[15]!, 'x'), 101)
+      expect.equal(await run(world, name, 'lrange', 'q', '0', '-1'), elements.toSpliced(16, 0, 'x'))
+      await scrub(world)
+      expect.equal(
+        findingsOf(await scrub(world)).filter((finding) => !finding.endsWith('repaired')),
+        []
+      )
+      expect.is(integrityOf(world, name).repaired, 1)
+    })
+  }
 
   for (const [role, value] of [
     ['slave', 'evil'],
