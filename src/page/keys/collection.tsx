@@ -11,8 +11,14 @@ import { ValueView } from './value.js'
 import { formatsOf } from './values.js'
 
 const PAGE_ELEMENT_COUNT = 50
-/** A cell shows this many bytes, and this many fields of a stream's entry. */
-const CELL_MAX = { bytes: 160, fields: 100 } as const
+/** A cell shows this many characters, and this many fields of a stream's entry. */
+const CELL_MAX = { characters: 160, fields: 100 } as const
+
+function shortText(bytes: Bytes): string {
+  // A character has at most 4 bytes.
+  const text = keyText(slice(bytes, 0, 4 * (CELL_MAX.characters + 1)))
+  return text.length > CELL_MAX.characters ? `${text.slice(0, CELL_MAX.characters)}…` : text
+}
 
 interface Props {
   readonly database: Database
@@ -187,9 +193,7 @@ export function CollectionView(props: Props): JSX.Element {
           onConfirm={() => change(kind.remove(name, doing.element), 'Removed')}
         >
           <p>
-            <bdi class="mono">
-              {keyText(slice(kind.noun === 'member' ? doing.element.value : doing.element.name, 0, CELL_MAX.bytes))}
-            </bdi>{' '}
+            <bdi class="mono">{shortText(kind.noun === 'member' ? doing.element.value : doing.element.name)}</bdi>{' '}
             cannot be brought back.
           </p>
         </Confirm>
@@ -208,10 +212,11 @@ export function CollectionView(props: Props): JSX.Element {
 
 function Cell({ bytes, onShow }: { readonly bytes: Bytes; readonly onShow: (bytes: Bytes) => void }): JSX.Element {
   if (bytes === '') return <i class="muted">empty</i>
+  const text = shortText(bytes)
   return (
     <>
-      <bdi class="mono">{keyText(slice(bytes, 0, CELL_MAX.bytes))}</bdi>
-      {bytes.length > CELL_MAX.bytes && (
+      <bdi class="mono">{text}</bdi>
+      {text.length > CELL_MAX.characters && (
         <Button kind="quiet" onClick={() => onShow(bytes)}>
           Show all
         </Button>
@@ -300,7 +305,7 @@ function ElementForm({ kind: { nameLabel, noun }, element, isNew, onSave, onCanc
   const head = (
     <>
       <h3>
-        {isNew ? 'New' : 'Edit the'} {noun} {!hasInput && <bdi class="mono">{text.slice(0, CELL_MAX.bytes)}</bdi>}
+        {isNew ? 'New' : 'Edit the'} {noun} {!hasInput && <bdi class="mono">{shortText(element.name)}</bdi>}
       </h3>
       {hasInput && <BytesField label={nameLabel} text={text} onChange={setText} />}
     </>

@@ -113,7 +113,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await button(tab, 'Add').click()
     await save(tab, 'logout', { Field: 'kind' })
     await sees(tab, '2 of 2')
-    await tab.checkLooks('keys-stream')
+    await tab.checkAccessibility('a stream')
     await remove(tab, 'login')
     await sees(tab, '1 of 1')
     await tab.page.getByLabel('Find an ID').fill('nonsense')
