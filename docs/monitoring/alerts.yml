@@ -195,7 +195,7 @@ groups:
           action: Look for other programs that use the disk, and for exhausted IOPS credits of a cloud volume. Move the data directory to a faster disk.
 
       - alert: GoKeyDBSlowRequests
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(gokeydb_request_duration_seconds_bucket{kind=~"get|set|delete|update"}[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(gokeydb_request_duration_seconds_bucket{kind=~"get|set|delete|update|program|read_program"}[5m]))) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -2,6 +2,7 @@ import { Prng } from '../base/index.js'
 import type { Logger, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { ValueOverlay } from '../core/kv/index.js'
+import { ProgramCounts } from '../core/programs/index.js'
 import type { Host } from '../core/programs/index.js'
 import type { DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
 import { Calls, FROM_MEMBERS } from './calls/calls.js'
@@ -77,7 +78,7 @@ export class NodeParts implements StoreContext {
   readonly memory: MemoryGauge | undefined
   readonly signatures: Signatures
   readonly newHasher: NodePorts['newHasher']
-  readonly programHost: Host
+  readonly programHost: Required<Host>
   readonly turn: Turn
   readonly events: PartListener
   readonly fitnessMonitor: FitnessMonitor
@@ -142,7 +143,11 @@ export class NodeParts implements StoreContext {
     this.memory = ports.memory
     this.signatures = ports.signatures
     this.newHasher = ports.newHasher
-    this.programHost = { random: new Prng(`${options.seed}/programs`), scripts: ports.scripts }
+    this.programHost = {
+      random: new Prng(`${options.seed}/programs`),
+      scripts: ports.scripts,
+      counts: new ProgramCounts()
+    }
     this.turn = turn
     this.events = listenerOf(this)
 

@@ -1,8 +1,20 @@
 /**
  * What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an
- * expiry.
+ * expiry. Of a program, each step counts: as `read_program` if all only read, or as `blocking` if it may wait.
  */
-export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear', 'block'] as const
+export const REQUEST_KINDS = [
+  'get',
+  'set',
+  'delete',
+  'update',
+  'scan',
+  'count',
+  'clear',
+  'block',
+  'program',
+  'read_program',
+  'blocking'
+] as const
 export type RequestKind = (typeof REQUEST_KINDS)[number]
 
 /**

@@ -22,6 +22,10 @@ export interface ReplicaMeasurement {
   /** Keys that have expired or were cleared, and are not removed yet. They are not in `keyCount`. */
   readonly deadKeyCount: number
   readonly storedBytes: number
+  /** The part of that in the trees of collections, also of deleted ones. */
+  readonly treeBytes: number
+  /** Deleted collections, or parts of them, that wait to be removed. */
+  readonly garbageCount: number
   /** Entries that are committed, but not applied here. */
   readonly unappliedEntries: number
   /** Only on a master, otherwise 0: the committed entries that its slowest voting slave lacks. */
@@ -61,6 +65,14 @@ export interface Measurements {
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
   readonly pubsub: PubSubMeasurement
+  /** What the replicas on this node have run (`ProgramCounts`). */
+  readonly programs: {
+    readonly commands: number
+    readonly scripts: number
+    readonly limitsExceeded: Readonly<Record<string, number>>
+  }
+  /** The blocking commands of this node's clients that wait. */
+  readonly blockedCommands: number
   /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]

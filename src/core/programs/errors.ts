@@ -6,12 +6,17 @@ export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
 
+/** Only scripts have the last two. */
+export type Limit = 'size' | 'work' | 'time' | 'memory'
+
 /** The whole step fails with this error, and changes nothing. A script cannot catch it. */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
+  readonly limit: Limit
 
-  constructor(what: string, remedy: string) {
+  constructor(what: string, remedy: string, limit: Limit = 'size') {
     super(`ERR ${what}; nothing was changed; ${remedy}`)
+    this.limit = limit
   }
 }
 

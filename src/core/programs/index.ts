@@ -1,5 +1,5 @@
 /** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
-export type { Blocking, Command, Host } from './commands/command.js'
+export { ProgramCounts, type Blocking, type Command, type Host } from './commands/command.js'
 export { COMMAND_GROUPS, PROGRAM_COMMANDS } from './commands/table.js'
 export * from './errors.js'
 export * from './reply.js'

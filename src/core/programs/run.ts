@@ -99,6 +99,7 @@ export function runProgram(
       keys.undoStep()
       if (error instanceof Interruption) return output(error.stop)
       if (!(error instanceof LimitError)) throw error
+      if (host.counts !== undefined) host.counts.limitsExceeded[error.limit]++
       replies.push(encodeReply(errorReply(error.message), protocol))
     } finally {
       work.endStep()
@@ -143,6 +144,8 @@ function runCommand(words: Words, context: Context): Reply {
   if (command === undefined) return errorReply(`ERR unknown command '${name.slice(0, 128)}'`)
   if (!fitsArity(command.arity, words.length)) return errorReply(wrongArity(name))
   context.keys.work.spend(COST.command + COST.item * words.length)
+  const { counts } = context.host
+  if (counts !== undefined) counts[name.startsWith('eval') ? 'scripts' : 'commands']++
   let reply: Reply
   try {
     reply = command.run(words.slice(1), context)

@@ -32,7 +32,8 @@ export class Work {
     if ((this.spent += amount) > this.#limit)
       throw new LimitError(
         'the command, transaction or script reads or writes too much to run without a pause',
-        'work on fewer elements at once'
+        'work on fewer elements at once',
+        'work'
       )
   }
 }

@@ -1,5 +1,6 @@
 import { Histogram } from '../../base/index.js'
 import type { KvErrorCode, Prng } from '../../base/index.js'
+import { bytesOf, hasWrites, keysOfCommand } from '../../core/programs/index.js'
 import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import { definitionOf } from '../../../protocols/kv/index.js'
@@ -11,6 +12,8 @@ import type {
   NearbyRequest,
   NearbyValue,
   NodeInput,
+  ProgramAnswer,
+  ProgramRequest,
   RequestKind,
   RequestOutcome,
   StoreCall
@@ -46,7 +49,7 @@ class Tally {
 
   constructor(kind: RequestKind) {
     this.kind = kind
-    this.isWrite = kind !== 'get' && kind !== 'scan' && kind !== 'count'
+    this.isWrite = kind !== 'get' && kind !== 'scan' && kind !== 'count' && kind !== 'read_program'
   }
 }
 
@@ -139,7 +142,8 @@ export class RequestMeter {
       this.#outcome = outcomeOf(answer)
       if ('call' in asked) {
         if (asked.call === 'transact') this.#transaction(asked.transaction)
-        else if (asked.call === 'run' || asked.call === 'run-blocking') this.#count(tallies.update, 1)
+        else if (asked.call === 'run') this.#program(asked.request, answer as ProgramAnswer)
+        else if (asked.call === 'run-blocking') this.#blocking(answer as ProgramAnswer)
         else if (asked.call === 'block') this.#block(answer as BlockAnswer)
         else this.#count(tallies[asked.call === 'export' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
       } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)
@@ -192,6 +196,31 @@ export class RequestMeter {
   #transaction({ database, checks, operations }: Transaction): void {
     for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
     if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)
+  }
+
+  /** The steps from a stop on are sent again, and counted then. A step stands for its first key. */
+  #program({ database, steps }: ProgramRequest, answer: ProgramAnswer): void {
+    const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
+    if (answer.kind === 'failed') return this.#count(tally, steps.length)
+    for (const [at, reply] of answer.replies.entries()) {
+      const { commands, isTransaction } = steps[at] as ProgramRequest['steps'][number]
+      this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
+      this.#count(tally, 1)
+      // Finding the key takes work, so it is done only if the key will be looked at.
+      if (this.#untilSample > 1 && this.#ms <= this.#slowest.ms) this.#untilSample--
+      else {
+        const [key] = keysOfCommand(commands[0] ?? [])
+        if (key !== undefined && this.#outcome !== INVALID) this.#look(tally.isWrite, database, bytesOf(key))
+      }
+    }
+  }
+
+  /** Waiting is no latency, and a client that leaves meanwhile is no failure. */
+  #blocking(answer: ProgramAnswer): void {
+    if (answer.kind === 'failed' && answer.detail.code === 'stopping') return
+    const { outcomes } = this.#tallies.blocking
+    const outcome = answer.kind === 'ran' && answer.replies[0]?.startsWith('-') === true ? INVALID : this.#outcome
+    outcomes[outcome] = (outcomes[outcome] as number) + 1
   }
 
   /** Blocks give way, so their latency is left out of the recent figures, which say how clients are served. */

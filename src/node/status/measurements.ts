@@ -1,3 +1,4 @@
+import type { ProgramCounts } from '../../core/programs/index.js'
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
 import { ratesOf } from './activity-report.js'
 import type { Queries } from '../operations/queries.js'
@@ -13,13 +14,15 @@ interface MeasuredParts {
   readonly receivedRequests: ReceivedRequests
   readonly queries: Queries
   readonly pubsub: PubSub
+  readonly programHost: { readonly counts: ProgramCounts }
+  readonly store: { readonly blocked: { readonly count: number } }
   readonly fitnessMonitor: { readonly fitness: string }
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
 export function measurementsOf(
   view: NodeView,
-  { meter, receivedRequests, queries, pubsub, fitnessMonitor }: MeasuredParts
+  { meter, receivedRequests, queries, pubsub, programHost, store, fitnessMonitor }: MeasuredParts
 ): Measurements {
   const {
     cluster: { map },
@@ -37,6 +40,8 @@ export function measurementsOf(
     isScaling: map?.plan?.state === 'running' || map?.plan?.state === 'cancelling',
     scanReadBytes: queries.scans.totals.readBytes,
     pubsub: pubsub.measurement,
+    programs: programHost.counts,
+    blockedCommands: store.blocked.count,
     rates: () => ratesOf([meter.rates(nowMs)]),
     replicas: () => replicasOf(view),
     gossip: () => gossipOf(view)
@@ -63,6 +68,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
     } = queue
     const { term, commitIndex, appliedIndex, followers } = replica.group
     const voters = followers.filter(({ isLearner }) => !isLearner)
+    const { trees } = counts
     found.push({
       partition,
       role: roleOf(replica),
@@ -70,6 +76,8 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
       keyCount: counts.liveKeyCount,
       deadKeyCount: counts.keyCount - counts.liveKeyCount,
       storedBytes,
+      treeBytes: trees.reduce((sum, { treeBytes }) => sum + treeBytes, 0),
+      garbageCount: trees.reduce((sum, { garbageCount }) => sum + garbageCount, 0),
       unappliedEntries: Math.max(0, commitIndex - appliedIndex),
       // A new master knows nothing of a slave that has not answered yet, and would report the whole log as its lag.
       lagEntries: Math.max(0, ...voters.map(({ matchIndex }) => (matchIndex === 0 ? 0 : commitIndex - matchIndex))),

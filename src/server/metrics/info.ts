@@ -99,6 +99,7 @@ export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => Info
   Node: topic(TOPICS.node),
   Requests: topic(TOPICS.requests),
   Pubsub: topic(TOPICS.pubsub),
+  Programs: topic(TOPICS.programs),
   Partitions: topic(TOPICS.partitions),
   Disk: topic(TOPICS.disk),
   Scrub: topic(TOPICS.scrub),

@@ -68,7 +68,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     durations(
       'request_duration_seconds',
       'Time from the arrival of those requests at the store to their answers.',
-      node.requests.map(({ kind, latencyMs }) => [{ kind }, latencyMs]),
+      node.requests.filter(({ kind }) => kind !== 'blocking').map(({ kind, latencyMs }) => [{ kind }, latencyMs]),
       REQUEST_BOUNDS_MS
     ),
     counter(
@@ -118,6 +118,25 @@ function pubsub({ node }: Readings): Family[] {
     ),
     gauge('pubsub_topics', "Different channels and patterns that this node's clients subscribe to.", topics),
     gauge('pubsub_subscriptions', "The channels and patterns of all this node's subscribers, added up.", subscriptions)
+  ]
+}
+
+function programs({ node }: Readings): Family[] {
+  if (node === undefined) return []
+  const { commands, scripts, limitsExceeded } = node.programs
+  return [
+    counter(
+      'program_commands_total',
+      'Redis commands that replicas on this node have run, also for scripts.',
+      commands
+    ),
+    counter('program_scripts_total', 'Scripts that they have run.', scripts),
+    counter(
+      'program_limits_exceeded_total',
+      'Commands, transactions and scripts that exceeded a limit there, and changed nothing.',
+      by('limit', limitsExceeded)
+    ),
+    gauge('blocked_commands', "Blocking commands of this node's clients that wait.", node.blockedCommands)
   ]
 }
 
@@ -185,6 +204,16 @@ function partitions({ status, node }: Readings): Family[] {
       'keys_to_remove',
       'Keys in those replicas that have expired or were cleared, and are still on the disk.',
       byRole(['master', 'slave'], ({ deadKeyCount }) => deadKeyCount)
+    ),
+    gauge(
+      'collection_bytes',
+      "Size of the records that collections in those replicas have besides their keys' own.",
+      byRole(['master', 'slave'], ({ treeBytes }) => treeBytes)
+    ),
+    gauge(
+      'collections_to_remove',
+      'Deleted collections in those replicas, or parts of them, that are still on the disk.',
+      byRole(['master', 'slave'], ({ garbageCount }) => garbageCount)
     ),
     counter(
       'elections_won_total',
@@ -445,6 +474,7 @@ export const TOPICS = {
   requests,
   http,
   pubsub,
+  programs,
   partitions,
   disk,
   scrub,

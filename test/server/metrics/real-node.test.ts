@@ -81,7 +81,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     )
     expect.equal(
       grown.map((series) => `${series.match(/(?<==")\w+/g)?.join(' ')} ${growth(series)}`),
-      ['get ok 4', 'set ok 1', 'set conflict 1', 'update ok 1', 'scan ok 1']
+      ['get ok 4', 'set ok 1', 'set conflict 1', 'scan ok 1', 'program ok 1']
     )
     expect.equal(
       ['count{', 'bucket{le="+Inf",', 'bucket{le="10",'].map((part) =>
@@ -165,7 +165,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     expect.equal((await redis.ask(['INFO', 'GOSSIP', 'cpu'])).match(/(?<=# )\w+/g), ['CPU', 'Gossip'])
   })
 
-  test('are fewer than 900 series with 1,024 partitions, and have the details of those in trouble', async () => {
+  test('are fewer than 1,000 series with 1,024 partitions, and have the details of those in trouble', async () => {
     const measured = node.api.measurements()
     expect.ok(measured)
     const [model] = measured.replicas() as [ReplicaMeasurement]
@@ -182,7 +182,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     const count =
       [...many.keys()].filter(isDetail).length +
       [...samplesOf(await scrape()).keys()].filter((series) => !isDetail(series)).length
-    expect.ok(count < 900, `${count} series`)
+    expect.ok(count < 1000, `${count} series`)
     expect.equal(
       ['replicas{role="master"}', 'replication_lag_entries', 'partition_lag_entries{partition="1000"}'].map((series) =>
         many.get(`gokeydb_${series}`)

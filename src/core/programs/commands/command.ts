@@ -9,6 +9,7 @@ import type {
   Words
 } from '../../../../protocols/kv/index.js'
 import { Interruption } from '../errors.js'
+import type { Limit } from '../errors.js'
 import type { Protocol, Reply } from '../reply.js'
 import type { ScriptEngine } from '../scripts.js'
 import type { Keyspace } from '../storage/keyspace.js'
@@ -21,6 +22,15 @@ export interface Host {
   readonly random: Prng
   /** Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
+  readonly counts?: ProgramCounts
+}
+
+/** What a node has run since its start, for its metrics. What was undone counts too. */
+export class ProgramCounts {
+  /** With those that scripts call. */
+  commands = 0
+  scripts = 0
+  readonly limitsExceeded: Record<Limit, number> = { size: 0, work: 0, time: 0, memory: 0 }
 }
 
 export interface Context {
