@@ -221,7 +221,8 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
     keys: fc.array(
       fc.oneof(
         record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'),
-        record({ key: anyKey, revision, valueBytes: fc.nat(2 ** 20), expiresAtMs: timeMs }, 'expiresAtMs')
+        record({ key: anyKey, revision, valueBytes: fc.nat(2 ** 20), expiresAtMs: timeMs }, 'expiresAtMs'),
+        record({ key: anyKey, revision, type: fc.constantFrom('hash', 'stream'), expiresAtMs: timeMs }, 'expiresAtMs')
       ),
       { maxLength: 3 }
     ),

@@ -11,6 +11,7 @@ import type {
   StoreResult,
   Transaction
 } from '../../protocols/index.js'
+import { VALUE_TYPES } from '../../protocols/kv/index.js'
 
 type Plain = Readonly<Record<string, unknown>>
 
@@ -231,7 +232,10 @@ export function queryResultPlain(result: QueryResult): Plain {
         scan: {
           lastBucket: result.last,
           ...(result.after && { after: result.after }),
-          ...repeated('keys', result.keys)
+          ...repeated(
+            'keys',
+            result.keys.map(({ type, ...key }) => ({ ...key, ...(type && { typeTag: VALUE_TYPES.indexOf(type) }) }))
+          )
         }
       }
     case 'count':

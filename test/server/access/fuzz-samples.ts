@@ -169,6 +169,12 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /v1/subscribe?channel=a', [FORM], 'channel=%FF&pattern=*'),
   http(200, 'POST /v1/publish?channel=news&timeout=1000', [], 'hello'),
   http(200, 'POST /v1/publish/batch', [], '{"messages":[{"channel":"/w==","channelEncoding":"base64","value":"v"}]}'),
+  http(
+    200,
+    'POST /v1/commands?timeout=900',
+    [],
+    '{"db":2,"checks":[{"key":"no","absent":true}],"commands":[["HSET","h",{"base64":"/w=="},1],["hgetall","h"]]}'
+  ),
   http(200, 'POST /v1/watch?since=start', [FORM], 'key=k&prefix=n&db=0&db=1'),
   http(200, 'GET /v1/databases/1?consistency=local&timeout=900'),
   // The cursor says: bucket 1, which has the key `s3232`, with no record passed, from the record key 0.

@@ -48,6 +48,19 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await add(grant('other', { write: ['a*', 'b*'] }), 'a'), /"value":"2"/)
     }))
 
+  test('commands need the rights to all their keys, and none of them runs otherwise', () =>
+    withGuarded({}, async ({ grant, send }) => {
+      const token = grant('a', { write: ['a*'], read: ['r*'] })
+      const run = (...lines: string[]): Promise<string> =>
+        send('POST /v1/commands', token, JSON.stringify({ db: 1, commands: lines.map((line) => line.split(' ')) }))
+      for (const line of ['RPUSH r x', 'LLEN b', 'LMOVE a b LEFT LEFT', 'SINTER a b', 'XREAD STREAMS b 0'])
+        expect.match(await run('RPUSH a x', line), /^403/)
+      const checks = [{ key: 'b', absent: true }]
+      expect.match(await send('POST /v1/commands', token, JSON.stringify({ checks, commands: [['GET', 'b']] })), /^403/)
+      expect.match(await run('EVAL return 0'), /^400/)
+      expect.match(await run('RPUSH a x', 'LLEN r'), /^200.*"replies":\[1,0\]/)
+    }))
+
   test('a block needs the right to write each of its keys, and fails alone', () =>
     withGuarded({}, async ({ grant, send }) => {
       // Bucket 512 has database 1. The deadline has passed, and all bytes are ASCII.

@@ -1,0 +1,184 @@
+/** What each way into a node makes of a collection. */
+import { GoKeyDbLevel } from '../../../src/client/level/index.js'
+import { connect, open } from '../../../src/index.js'
+import type { Database } from '../../../src/index.js'
+import { runInProcess } from '../../cli/in-process.js'
+import { equal, eventually, rejects, take } from '../../client/database/check.js'
+import { expect, suite } from '../../harness.js'
+import { samplesOf } from '../metrics/samples.js'
+import { RespClient } from '../redis/resp-client.js'
+
+suite('a collection', ({ test, before, after }) => {
+  let node: Awaited<ReturnType<typeof open>>
+  let connected: Database
+  let redis: RespClient
+  let url = ''
+  before(async () => {
+    node = await open({ port: 0, partitions: 2 })
+    url = node.url ?? ''
+    connected = await connect(url)
+    redis = new RespClient(Number(new URL(url).port))
+  })
+  after(async () => {
+    redis.socket.destroy()
+    await connected.close()
+    await node.close()
+  })
+
+  /** The status and the body. */
+  async function send(path: string, body?: object): Promise<string> {
+    const answer = await fetch(url + path, body && { method: 'POST', body: JSON.stringify(body) })
+    return `${answer.status} ${await answer.text()}`
+  }
+  const commands = (...all: unknown[][]): Promise<string> => send('/v1/commands', { commands: all })
+
+  test('is read and written by POST /v1/commands, with any bytes', async () => {
+    expect.match(
+      await commands(['hset', '{c}h', 'ü', { base64: '/w==' }], ['HGETALL', '{c}h'], ['BLPOP', '{c}l', 0]),
+      /^200 {"revision":\d+,"replies":\[1,\["ü",{"base64":"\/w=="}\],null\]}$/
+    )
+    expect.match(
+      await commands(['LPOP', '{c}h'], ['INCRBY', '{c}n', '9007199254740993']),
+      /^207 .*\[{"error":"WRONGTYPE [^"]+"},"9007199254740993"\]/
+    )
+    const checks = [
+      { key: '{c}h', present: true },
+      { key: '{c}n', absent: true }
+    ]
+    expect.match(await send('/v1/commands', { checks, commands: [['DEL', '{c}h']] }), /^412 .*"check":1,"revision":\d/)
+    for (const [command, problem] of [
+      [['FLUSHALL'], /commands\[1\]: begins with/],
+      [['HGET', '{c}h'], /wrong number of arguments for HGET key field/],
+      [['HGET', '{c}h', null], /commands\[1\]\[2\]: must be a string/],
+      [['HGET', '{c}h', { base64: '*' }], /is not base64/],
+      [['HGET', '{c}h', 2 ** 60], /send it as a string/],
+      [['HGET', 'other', 'f'], /keys_apart/],
+      [['SRANDMEMBER', '{c}s', -1e9], /exceed a limit/]
+    ] as const) {
+      const answer = await commands(['SADD', '{c}s', 'x'], [...command])
+      expect.match(answer, /^400/)
+      expect.match(answer, problem)
+    }
+    expect.match(await commands(['EXISTS', '{c}h', '{c}s']), /\[1\]/)
+  })
+
+  test('is no value over HTTP, for GET, the command line or a level database', async () => {
+    await redis.ask('RPUSH list secret')
+    for (const path of ['/get?key=list', '/get?key=list&consistency=local', '/v1/kv/list', '/v1/kv/list?wait=5'])
+      expect.match(await send(path), /^409 .*"wrong_type".*holds a list.*"type":"list"}$/)
+    const batch = (operation: object, checks?: object[]): Promise<string> =>
+      send('/v1/batch', { checks, operations: [{ key: 'list', ...operation }] })
+    expect.match(await batch({ op: 'get' }), /^200 .*\[{"type":"list","revision":\d+}\]/)
+    expect.match(await batch({ op: 'add' }), /^409/)
+    expect.match(await batch({ op: 'delete' }, [{ key: 'list', value: '' }]), /^412/)
+    for (const order of ['bytes', 'any', 'bytes'])
+      expect.match(await send(`/v1/kv?prefix=list&order=${order}`), /\[{"key":"list","revision":\d+,"type":"list"}\]/)
+
+    for (const reply of await redis.pipeline(['GET list', 'GET list', 'GET list'])) expect.match(reply, /^-WRONGTYPE/)
+    expect.is(await redis.ask('MGET list'), '[nil]')
+    expect.is(await redis.ask('SCAN 0 TYPE list COUNT 1000'), '["0", ["list"]]')
+    expect.is(await redis.ask('SCAN 0 TYPE string MATCH list COUNT 1000'), '["0", []]')
+
+    const command = async (line: string): Promise<string> => {
+      const { code, out, err } = await runInProcess([...line.split(' '), '--url', url])
+      return `${code} ${out}${err}`
+    }
+    expect.match(await command('get list'), /^[1-9].*holds a list/)
+    expect.match(await command('get list --json'), /^0 {"key":"list","revision":\d+,"type":"list"}/)
+    expect.match(await command('scan list'), /\(list\)/)
+
+    await send('/v1/commands', { db: 1, commands: [['SADD', 'set', 'x']] })
+    const level = new GoKeyDbLevel({ urls: [url], database: 1 })
+    await rejects(level.get('set'), 'wrong_type')
+    await rejects(level.iterator().all(), 'wrong_type')
+    equal([await level.has('set'), await level.keys().all()], [true, ['set']])
+    await level.close()
+  })
+
+  for (const way of ['opened', 'connected']) {
+    test(`has a type in a database that is ${way}, which can replace, expire and delete it`, async () => {
+      const db = way === 'opened' ? node : connected
+      await redis.ask(['ZADD', way, 1, 'secret'])
+      const entry = await db.getEntry(way)
+      equal([entry?.type, entry?.value, await db.has(way)], ['zset', undefined, true])
+      equal(await take(db.list({ prefix: way }), 1), [entry])
+      const { results } = (await db.atomic().get(way).commit()) as { results: unknown }
+      equal(results, [entry])
+      await rejects(db.get(way), 'wrong_type', /holds a zset/)
+      await rejects(db.get(way, { consistency: 'local' }), 'wrong_type')
+      await rejects(db.getMany([way, 'other']), 'wrong_type')
+      await rejects(
+        db.update(way, () => 'text'),
+        'wrong_type'
+      )
+      await rejects(db.incr(way), 'operation_invalid')
+
+      const stop = new AbortController()
+      const watch = db.watch({ key: way, previous: true, since: 'start', signal: stop.signal })
+      const events: string[] = []
+      const watching = (async () => {
+        for await (const event of watch)
+          events.push(
+            `${'collectionType' in event ? event.collectionType : event.type} ${event.value} ${'previous' in event ? event.previous : undefined}`
+          )
+      })()
+      await eventually(() => Promise.resolve(events.some((event) => event.startsWith('current'))))
+      await db.expire(way, 60_000)
+      expect.is(await redis.ask(['ZADD', way, 2, 'more']), '1')
+      await db.set(way, 'text')
+      await commands(['DEL', way], ['SADD', way, 'x'])
+      equal(await db.delete(way), true)
+      await eventually(() => Promise.resolve(events.some((event) => event.startsWith('delete'))))
+      stop.abort()
+      await watching
+      equal(
+        events.filter((event) => !/^(reset|current)/.test(event)),
+        [
+          'zset undefined undefined',
+          'zset undefined undefined',
+          'set text undefined',
+          'set undefined text',
+          'delete undefined undefined'
+        ]
+      )
+    })
+  }
+
+  test('has keyspace notifications of its type', async () => {
+    const subscriber = new RespClient(Number(new URL(url).port))
+    await redis.ask('CONFIG SET notify-keyspace-events Kh')
+    await subscriber.ask('SUBSCRIBE __keyspace@0__:told')
+    await redis.pipeline(['SADD told x', 'DEL told', 'HSET told f v'])
+    expect.is(await subscriber.reply(), '["message", "__keyspace@0__:told", "hchange"]')
+    subscriber.socket.destroy()
+  })
+
+  test('shows in the metrics, as do its commands', async () => {
+    const first = samplesOf(await send('/metrics'))
+    const growth = async (series: string): Promise<number> =>
+      (samplesOf(await send('/metrics')).get(`gokeydb_${series}`) ?? NaN) - (first.get(`gokeydb_${series}`) ?? NaN)
+    const [worker, leaver] = [0, 1].map(() => new RespClient(Number(new URL(url).port))) as [RespClient, RespClient]
+    const popped = worker.ask('BLPOP queue 0')
+    void leaver.ask('BLPOP never 0')
+    await eventually(async () => (await growth('blocked_commands')) === 2)
+    leaver.socket.destroy()
+    await redis.ask(['RPUSH', 'queue', 'job', 'x'.repeat(5000)])
+    await popped
+    worker.socket.destroy()
+    await redis.ask('HLEN queue')
+    await commands(['SADD', 'few', 'x'], ['SRANDMEMBER', 'few', -1e9])
+    await eventually(async () => (await growth('blocked_commands')) === 0)
+    const expected = {
+      'requests_total{kind="program",outcome="ok"}': 1,
+      'requests_total{kind="read_program",outcome="invalid"}': 1,
+      'requests_total{kind="blocking",outcome="ok"}': 1,
+      'requests_total{kind="blocking",outcome="unavailable"}': 0,
+      'program_limits_exceeded_total{limit="size"}': 1,
+      program_commands_total: 5
+    }
+    for (const [series, count] of Object.entries(expected)) expect.is(await growth(series), count, series)
+    expect.ok((await growth('collection_bytes{role="master"}')) > 5000)
+    await node.delete('queue')
+    await eventually(async () => (await growth('collection_bytes{role="master"}')) === 0)
+  })
+})
