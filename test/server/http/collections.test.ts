@@ -173,7 +173,7 @@ suite('a collection', ({ test, before, after }) => {
       'requests_total{kind="read_program",outcome="invalid"}': 1,
       'requests_total{kind="blocking",outcome="ok"}': 1,
       'requests_total{kind="blocking",outcome="unavailable"}': 0,
-      'program_limits_exceeded_total{limit="size"}': 1,
+      'program_limits_exceeded_total{limit="work"}': 1,
       program_commands_total: 5
     }
     for (const [series, count] of Object.entries(expected)) expect.is(await growth(series), count, series)
