@@ -69,6 +69,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('redis/main'),
     "Redis' own tests, its clients and tools, and our examples (needs redis-tools, tcl)"
   ),
+  queues: row(
+    'ci',
+    10,
+    acceptance('queues/main'),
+    'BullMQ, Bull and other libraries that need collections and scripts'
+  ),
   page: row('ci', 15, acceptance('page/main'), 'the web page, and gokeydb/client in a browser (needs chromium)'),
   monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
   package: row(
@@ -144,6 +150,13 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     10,
     acceptance('socket-io/main'),
     'Socket.IO servers on three nodes, of which one is killed'
+  ),
+  'python-queues': row('rest', 15, acceptance('queues/python'), "Celery, RQ and redis-py's lock (needs micromamba)"),
+  'queue-failover': row(
+    'rest',
+    60,
+    acceptance('queues/failover'),
+    "100,000 of BullMQ's jobs while masters are killed, here and in Redis (needs redis-server)"
   ),
   'against-redis': row(
     'rest',

@@ -34,6 +34,17 @@ export function packagesOf(suite: string): Promise<string> {
   return folder
 }
 
+/**
+ * The folder with the programs of these packages of conda-forge, each `NAME=VERSION`. The first call installs them with
+ * micromamba.
+ */
+export async function condaProgramsOf(packages: readonly string[]): Promise<string> {
+  const folder = cacheOf(packages.join('-').replaceAll('=', '-'))
+  const programs = join(folder, 'bin')
+  if (!existsSync(programs)) await run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', ...packages])
+  return programs
+}
+
 /** Imports one of a suite's packages, through the file `import.cjs` among them. */
 export async function importFrom<Module>(suite: string, name: string): Promise<Module> {
   const importThere = createRequire(join(await packagesOf(suite), 'package.json'))('./import.cjs') as (

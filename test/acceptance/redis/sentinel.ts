@@ -2,11 +2,11 @@
  * `npm run suite -- sentinel`: the three clients of docs/how-to/redis-failover.md count side by side while their node
  * is restarted, killed and frozen. They have a token for their own keys only. The last line is `N passed, N failed`.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { eventually, MAIN } from '../../process/processes.js'
-import { cacheOf } from '../fetched.js'
+import { condaProgramsOf } from '../fetched.js'
 import { Cluster } from '../store/cluster.js'
 import { packagesFolder } from './packages.js'
 import { Program, run } from './programs.js'
@@ -40,13 +40,6 @@ interface Client {
   readonly name: string
   readonly program: string
   readonly file: string
-}
-
-async function python(): Promise<string> {
-  const folder = cacheOf('redis-py')
-  const program = join(folder, 'bin/python')
-  if (!existsSync(program)) await run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', REDIS_PY])
-  return program
 }
 
 /** The guide's example under a heading, with the addresses of the cluster. Nothing else in it is changed. */
@@ -203,14 +196,14 @@ async function passes(
   }
 }
 
-const [pythonProgram] = await Promise.all([python(), packagesFolder()])
+const [programs] = await Promise.all([condaProgramsOf([REDIS_PY]), packagesFolder()])
 // node1 is also the master of all partitions, so each fault includes a failover.
 const cluster = await Cluster.start(3, 4, 0, ['--drain=3s'])
 const token = await gokeydb(cluster.urls[0], 'token', 'create', 'counters', '--write', 'count:*')
 const clients = await Promise.all([
   clientOf('ioredis', process.execPath, cluster),
   clientOf('node-redis', process.execPath, cluster),
-  clientOf('redis-py', pythonProgram, cluster)
+  clientOf('redis-py', join(programs, 'python'), cluster)
 ])
 let failedCount = 0
 for (const scenario of SCENARIOS) if (!(await passes(scenario, cluster, clients, token))) failedCount++

@@ -1,0 +1,64 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../../harness.js'
+import { Options } from '../../bench/options.js'
+import { runChecks } from '../checks.js'
+import type { Check } from '../checks.js'
+import { packagesOf } from '../fetched.js'
+import { Program } from '../redis/programs.js'
+import type { RunOptions } from '../redis/programs.js'
+import { Cluster } from '../store/cluster.js'
+
+/** The libraries wait for ever. */
+const RUN_MS_MAX = 90_000
+
+/** Where the applications and the guide's examples can import the libraries. */
+export const appsFolder = async (): Promise<string> => join(await packagesOf('queues'), 'apps')
+
+/** Runs a program in that folder to its end. @returns what it has printed */
+export async function runApplication(name: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
+  // `timeout` also ends the workers that the program has started.
+  const limited = ['-s', 'KILL', String(RUN_MS_MAX / 1000), name, ...args]
+  const program = new Program('timeout', limited, { cwd: await appsFolder(), ...options })
+  const code = await program.exited
+  if (code !== 0) throw new Error(`it ended with ${code ?? 'a timeout'}:\n${program.output.slice(-4000)}`)
+  return program.out.trim()
+}
+
+/** The code blocks under a heading of the guide, with the nodes' addresses. Nothing else in them is changed. */
+export function examplesUnder(heading: string, addresses: readonly string[]): string[] {
+  const sections = readFileSync('docs/how-to/job-queues.md', 'utf8').split(/^## /m)
+  const section = sections.find((each) => each.startsWith(`${heading}\n`)) ?? ''
+  const blocks = [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code = '']) =>
+    code
+      .replaceAll('localhost:8080', addresses[0] as string)
+      .replace(/'10\.0\.0\.(\d)', port: 8080/g, (_, number: string) =>
+        `'${addresses[Number(number) - 1]}`.replace(':', "', port: ")
+      )
+  )
+  expect.ok(blocks.length > 0, `the guide has no example under "${heading}"`)
+  return blocks
+}
+
+/** What an example promises in its comments. */
+export const promised = (code: string): string[] =>
+  [...code.matchAll(/(?:\/\/|#) prints (.*)$/gm)].map(([, line = '']) => line)
+
+export const urlsOf = (addresses: readonly string[], database: number): string[] =>
+  addresses.map((address) => `redis://${address}/${database}`)
+
+/** Runs the checks that the command line names on three new nodes, and exits. */
+export async function runOnThreeNodes(
+  suite: string,
+  checksAt: (addresses: readonly string[]) => Record<string, Check>
+): Promise<never> {
+  const usage = `npm run suite -- ${suite} [${Object.keys(checksAt([])).join('] [')}]
+  --address HOST:PORT   uses this server, such as a Redis, which must be empty`
+  const options = new Options(process.argv.slice(2))
+  const address = options.text('--address')
+  const [cluster] = await Promise.all([address === undefined ? Cluster.start(3, 4) : undefined, appsFolder()])
+  const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address as string))
+  if (cluster !== undefined)
+    checks['nodes'] = ['no node has ended by itself', () => cluster.stop().then(() => 'all three ran to the end')]
+  return runChecks(usage, () => ({ checks, names: options.words() }))
+}

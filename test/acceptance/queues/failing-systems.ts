@@ -1,0 +1,157 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { redisCli } from '../../bench/redis/tools.js'
+import { expect } from '../../harness.js'
+import { ask, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { Program } from '../redis/programs.js'
+
+export const DATABASE = 1
+export const MASTER_NAME = 'mymaster'
+
+/** A system whose master can be killed. Its servers are known by their index. */
+export interface FailingSystem {
+  readonly sentinelPorts: readonly number[]
+  /** Each begins a change, and does not wait for its end. */
+  readonly growth: ReadonlyArray<() => Promise<unknown>>
+  /** The server that is the queue's master now. @throws {Error} if there is none */
+  master(): Promise<number>
+  kill(index: number): Promise<unknown>
+  /** Starts a killed server again, and waits until the system may lose another. */
+  revive(index: number): Promise<void>
+  /** Waits until all changes have ended, and says what the system has become. */
+  settle(): Promise<string>
+  stop(): Promise<unknown>
+}
+
+const patiently = (what: string, condition: () => Promise<boolean>): Promise<void> =>
+  eventually(what, condition, 300_000, 200)
+
+const NODE_COUNT_MAX = 5
+const PARTITION_COUNTS = [2, 4, 8] as const
+
+/** Three nodes with two partitions, which grow to five with eight. */
+export async function startGrowingCluster(): Promise<FailingSystem> {
+  const directory = temporaryDirectory()
+  const port = await freePorts(2 * NODE_COUNT_MAX)
+  const nodes: NodeProcess[] = []
+  const urlOf = (index: number): string => `http://127.0.0.1:${port + index}`
+  const peerPortOf = (index: number): number => port + NODE_COUNT_MAX + index
+  const start = (index: number): Promise<unknown> => {
+    nodes[index] = new NodeProcess([
+      'start',
+      `--name=node${index + 1}`,
+      `--data=${join(directory, String(index))}`,
+      `--port=${port + index}`,
+      `--listen=/ip4/127.0.0.1/tcp/${peerPortOf(index)}`,
+      '--log-level=warn',
+      ...(index === 0 ? [`--partitions=${PARTITION_COUNTS[0]}`] : [`--join=127.0.0.1:${peerPortOf(0)}`])
+    ])
+    return nodes[index].ready()
+  }
+  const mayLoseOne = (): Promise<void> =>
+    patiently('all nodes have caught up, and one may be lost', async () => {
+      for (const url of nodes.map((_, index) => urlOf(index))) {
+        const { failureTolerance } = (await json(url, '/status')) as { failureTolerance: number }
+        if (failureTolerance < 1 || (await ask(url, 'GET', '/readyz?caught-up')).status !== 200) return false
+      }
+      return true
+    })
+  const scale = (count: number): Promise<void> =>
+    patiently(`a plan for ${count} partitions begins`, async () => {
+      const { status, body } = await ask(urlOf(0), 'POST', `/v1/cluster/scale?partitions=${count}`)
+      if (status >= 300) throw new Error(body)
+      return true
+    })
+  await start(0)
+  await Promise.all([start(1), start(2)])
+  await mayLoseOne()
+  return {
+    sentinelPorts: [port, port + 1, port + 2],
+    growth: [() => start(3), () => scale(PARTITION_COUNTS[1]), () => start(4), () => scale(PARTITION_COUNTS[2])],
+    async master() {
+      // A read's trace names the master that has confirmed it.
+      const url = urlOf(nodes.findIndex(({ exit }) => exit === undefined))
+      const { headers } = await ask(url, 'GET', `/v1/kv/probe?db=${DATABASE}`, undefined, { 'x-timing': '1' })
+      const [, number] = /master;desc="node(\d)"/.exec(String(headers['server-timing'])) ?? []
+      if (number === undefined) throw new Error(`a read names no master: ${JSON.stringify(headers)}`)
+      return Number(number) - 1
+    },
+    kill: async (index) => nodes[index]?.kill(),
+    revive: (index) => start(index).then(mayLoseOne),
+    async settle() {
+      await patiently('the last plan has ended', async () => {
+        const { partitions } = (await json(urlOf(0), '/v1/partitions')) as { partitions: unknown[] }
+        return partitions.length === PARTITION_COUNTS[2]
+      })
+      return `from 3 to ${nodes.length} nodes, and from ${PARTITION_COUNTS[0]} to ${PARTITION_COUNTS[2]} partitions`
+    },
+    async stop() {
+      const crashed = nodes.find(({ exit }) => exit !== undefined && exit.signal !== 'SIGKILL')
+      await Promise.all(nodes.map((node) => node.kill()))
+      expect.is(crashed?.exit, undefined, `a node has ended by itself: ${crashed?.err.slice(-3000)}`)
+    }
+  }
+}
+
+/**
+ * One master, two replicas and three sentinels, with fsync for every write. It is treated kindly: no sentinel is
+ * killed, a killed master returns as a replica, and the next kill waits until both replicas follow.
+ */
+export async function startRedisWithSentinel(): Promise<FailingSystem> {
+  const directory = temporaryDirectory()
+  const port = await freePorts(6)
+  const sentinelPorts = [port + 3, port + 4, port + 5]
+  const programs: Program[] = []
+  const launch = (index: number, lines: readonly string[], ...flags: string[]): void => {
+    const own = join(directory, String(index))
+    const file = join(own, 'redis.conf')
+    mkdirSync(own, { recursive: true })
+    writeFileSync(file, ['bind 127.0.0.1', `port ${port + index}`, `dir "${own}"`, ...lines, ''].join('\n'))
+    programs[index] = new Program('redis-server', [file, ...flags])
+  }
+  const startServer = (index: number, master: number): void => {
+    const role = index === master ? [] : [`replicaof 127.0.0.1 ${port + master}`]
+    launch(index, ['appendonly yes', 'appendfsync always', 'save ""', 'repl-diskless-sync-delay 0', ...role])
+  }
+  const allSentinelsSay = async (words: readonly string[], pattern: RegExp, count: number): Promise<boolean> => {
+    const replies = await Promise.all(sentinelPorts.map((each) => redisCli(each, ['sentinel', ...words, MASTER_NAME])))
+    return replies.every((reply) => reply.match(pattern)?.length === count)
+  }
+  const master = async (): Promise<number> => {
+    const address = await redisCli(port + 3, ['sentinel', 'get-master-addr-by-name', MASTER_NAME])
+    const masterPort = Number(address.split('\n')[1])
+    expect.match(await redisCli(masterPort, ['role']), /^master/)
+    return masterPort - port
+  }
+  const replicasFollow = async (index: number): Promise<boolean> =>
+    (await redisCli(port + index, ['info', 'replication'])).match(/state=online/g)?.length === 2
+  const mayLoseOne = (): Promise<void> =>
+    patiently(
+      'the sentinels know each other, and two replicas that follow',
+      async () =>
+        (await replicasFollow(await master())) &&
+        (await allSentinelsSay(['sentinels'], /^flags\nsentinel$/gm, 2)) &&
+        (await allSentinelsSay(['replicas'], /^(flags\nslave|master-link-status\nok)$/gm, 4))
+    )
+  for (const index of [0, 1, 2]) startServer(index, 0)
+  await patiently('the replicas follow', () => replicasFollow(0))
+  const settings = [
+    `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${port} 2`,
+    `sentinel down-after-milliseconds ${MASTER_NAME} 1000`, // GoKeyDB's election timeout
+    `sentinel failover-timeout ${MASTER_NAME} 5000`
+  ]
+  for (const index of [3, 4, 5]) launch(index, settings, '--sentinel')
+  await mayLoseOne()
+  return {
+    sentinelPorts,
+    growth: [],
+    master,
+    kill: async (index) => programs[index]?.stop(),
+    async revive(index) {
+      startServer(index, await master())
+      await mayLoseOne()
+    },
+    settle: async () => 'one master, two replicas and three sentinels throughout',
+    stop: () => Promise.all(programs.map((program) => program.stop()))
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * `npm run suite -- queue-failover`: BullMQ's jobs while the queue's master is killed again and again, here and in
+ * Redis with Sentinel. Both get the same clients. The last line is `N passed, N failed`.
+ */
+import { Options } from '../../bench/options.js'
+import { expect } from '../../harness.js'
+import { each, eventually } from '../../process/processes.js'
+import { until } from '../../waiting.js'
+import { runChecks } from '../checks.js'
+import { loadBullMq } from './bullmq.js'
+import type { Job, Queue, Worker } from './bullmq.js'
+import { DATABASE, MASTER_NAME, startGrowingCluster, startRedisWithSentinel } from './failing-systems.js'
+import type { FailingSystem } from './failing-systems.js'
+
+const USAGE = `npm run suite -- queue-failover [gokeydb] [redis]    without a name: both. Redis may lose jobs, and passes anyway
+  --jobs 100000  --kills 20`
+
+const ADDS_AT_ONCE = 50
+const JOBS_AT_ONCE_PER_WORKER = 17
+const PATIENCE_MS = 300_000
+
+const bullMq = await loadBullMq()
+
+/**
+ * A producer and a worker for each sentinel, which they ask first. With GoKeyDB, some clients so lose their own node.
+ */
+class Application {
+  readonly acknowledged = new Set<string>()
+  readonly runCountById = new Map<string, number>()
+  refusedCount = 0
+  longestAddMs = 0
+  readonly #queues: readonly Queue[]
+  readonly #workers: readonly Worker[]
+
+  constructor(sentinelPorts: readonly number[], killCount: number) {
+    const sentinels = sentinelPorts.map((port) => ({ host: '127.0.0.1', port }))
+    // As in docs/how-to/job-queues.md.
+    const connections = sentinels.map((_, first) => ({
+      name: MASTER_NAME,
+      sentinels: [...sentinels.slice(first), ...sentinels.slice(0, first)],
+      db: DATABASE,
+      maxRetriesPerRequest: null,
+      socketTimeout: 15_000,
+      sentinelCommandTimeout: 1000,
+      connectTimeout: 1000
+    }))
+    const work = async ({ id }: Job): Promise<void> => {
+      this.runCountById.set(id, (this.runCountById.get(id) ?? 0) + 1)
+    }
+    const options = { concurrency: JOBS_AT_ONCE_PER_WORKER, maxStalledCount: killCount + 1 }
+    this.#queues = connections.map((connection) => new bullMq.Queue('jobs', { connection }))
+    this.#workers = connections.map((connection) => new bullMq.Worker('jobs', work, { connection, ...options }))
+    // They reconnect by themselves.
+    for (const client of [...this.#queues, ...this.#workers]) client.on('error', () => {})
+  }
+
+  /** Adds the jobs from `first` to before `end`. One that is refused is counted, and not tried again. */
+  add(first: number, end: number): Promise<void> {
+    const numbers = Array.from({ length: end - first }, (_, index) => first + index)
+    return each(numbers, ADDS_AT_ONCE, async (number) => {
+      const startMs = performance.now()
+      const queue = this.#queues[number % this.#queues.length] as Queue
+      await queue.add('job', { number }, { jobId: `job-${number}` }).then(
+        ({ id }) => this.acknowledged.add(id),
+        () => this.refusedCount++
+      )
+      this.longestAddMs = Math.max(this.longestAddMs, performance.now() - startMs)
+    })
+  }
+
+  /** Waits until no job waits or is active, and reads what the system has recorded. */
+  async finish(): Promise<{ readonly completed: ReadonlySet<string>; readonly failedCount: number }> {
+    const queue = this.#queues[0] as Queue
+    const isEmpty = async (): Promise<boolean> => (await queue.getJobCountByTypes('waiting', 'active')) === 0
+    await eventually('the queue is empty', isEmpty, PATIENCE_MS, 500)
+    const completed = new Set<string>()
+    for (let start = 0; start === completed.size; start += 1000)
+      for (const id of await queue.getRanges(['completed'], start, start + 999)) completed.add(id)
+    const failedCount = await queue.getJobCountByTypes('failed')
+    await Promise.all([...this.#workers, ...this.#queues].map((client) => client.close()))
+    return { completed, failedCount }
+  }
+}
+
+async function masterOf(system: FailingSystem): Promise<number> {
+  let master = -1
+  await eventually('the queue has a master', async () => (master = await system.master()) >= 0, PATIENCE_MS, 100)
+  return master
+}
+
+/** Each kill has its share of the jobs, and comes when a third of those are acknowledged. */
+async function runThroughKills(system: FailingSystem, jobCount: number, killCount: number) {
+  const application = new Application(system.sentinelPorts, killCount)
+  const answeredCount = (): number => application.acknowledged.size + application.refusedCount
+  const firstJobOf = (round: number): number => Math.floor((round * jobCount) / killCount)
+  for (let round = 0; round < killCount; round++) {
+    for (const [step, begin] of system.growth.entries())
+      if (Math.floor((step * killCount) / system.growth.length) === round) await begin()
+    void application.add(firstJobOf(round), firstJobOf(round + 1))
+    await until('jobs are added', () => answeredCount() >= firstJobOf(round + 1 / 3), PATIENCE_MS)
+    const master = await masterOf(system)
+    const countAtKill = answeredCount()
+    await system.kill(master)
+    await until('jobs are added after the kill', () => answeredCount() === firstJobOf(round + 1), PATIENCE_MS)
+    await masterOf(system)
+    await system.revive(master)
+    console.log(`        kill ${round + 1}: server ${master + 1}, after ${countAtKill} jobs`)
+  }
+  const shape = await system.settle()
+  const { completed, failedCount } = await application.finish()
+  const { acknowledged, runCountById, refusedCount, longestAddMs } = application
+  const lostCount = [...acknowledged].filter((id) => !completed.has(id)).length
+  const neverRunCount = [...acknowledged].filter((id) => !runCountById.has(id)).length
+  const repeatedCount = [...runCountById.values()].filter((count) => count > 1).length
+  return {
+    isWhole: lostCount + neverRunCount + failedCount === 0,
+    figures:
+      `${acknowledged.size} jobs acknowledged and ${refusedCount} refused; ${lostCount} not completed, ${neverRunCount} never run, ` +
+      `${failedCount} recorded as failed, ${repeatedCount} run more than once; the slowest add took ${Math.round(longestAddMs)} ms; ${shape}`
+  }
+}
+
+await runChecks(USAGE, () => {
+  const options = new Options(process.argv.slice(2))
+  const [jobCount, killCount] = [options.number('--jobs', 100_000), options.number('--kills', 20)]
+  const on = (start: () => Promise<FailingSystem>, mayLose: boolean) => async () => {
+    const system = await start()
+    try {
+      const { isWhole, figures } = await runThroughKills(system, jobCount, killCount)
+      expect.ok(isWhole || mayLose, figures)
+      return figures
+    } finally {
+      await system.stop()
+    }
+  }
+  return {
+    checks: {
+      gokeydb: [`GoKeyDB completes every job through ${killCount} kills`, on(startGrowingCluster, false)],
+      redis: [`Redis with Sentinel, for comparison`, on(startRedisWithSentinel, true)]
+    },
+    names: options.words()
+  }
+})

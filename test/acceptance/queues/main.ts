@@ -1,0 +1,79 @@
+/**
+ * `npm run suite -- queues`: unchanged npm libraries that need collections and scripts, each with an application in
+ * `packages/apps`, and the JavaScript of docs/how-to/job-queues.md. The last line is `N passed, N failed`.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { open } from '../../../src/index.js'
+import { expect } from '../../harness.js'
+import { eventually, MAIN } from '../../process/processes.js'
+import type { Check } from '../checks.js'
+import { Program, run } from '../redis/programs.js'
+import { appsFolder, examplesUnder, promised, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
+
+const LIBRARY = new URL('../../../src/index.js', import.meta.url).href
+
+const application = (name: string, urls: readonly string[], environment = {}): Promise<string> =>
+  runApplication(process.execPath, [`${name}.js`, ...urls], { environment })
+
+async function inMemory(): Promise<string> {
+  const db = await open({ port: 0 })
+  try {
+    return await application('bullmq', [`${db.redisUrl}/1`])
+  } finally {
+    await db.close()
+  }
+}
+
+async function save(code: string): Promise<string> {
+  const file = join(await appsFolder(), 'example.js')
+  writeFileSync(file, code.replace("from 'gokeydb'", `from '${LIBRARY}'`))
+  return file
+}
+
+async function testExample(): Promise<string> {
+  const [code = ''] = examplesUnder('BullMQ in a test', [])
+  expect.match(await runApplication(process.execPath, ['--test-reporter=tap', await save(code)]), '# pass 1')
+  return 'passes, and ends by itself'
+}
+
+/** Runs an example with workers, which never ends, until it has printed what it promises. */
+async function workerExample(code: string, environment = {}): Promise<string> {
+  const program = new Program(process.execPath, [await save(code)], { environment })
+  const due = promised(code)
+  const lines = (): string[] => program.output.split('\n').slice(0, -1)
+  try {
+    await eventually('the example has printed its lines', () => lines().length >= due.length, 30_000)
+  } finally {
+    await program.stop()
+  }
+  expect.equal(lines().sort(), due, program.output)
+  return `prints ${due.join(' and ')}`
+}
+
+async function peersExample(addresses: readonly string[]): Promise<string> {
+  const [command = '', code = ''] = examplesUnder('BullMQ on three peers', addresses)
+  const gokeydb = `"${process.execPath}" "${MAIN}"`
+  const { out } = await run('sh', ['-c', `${command.trim().replace('gokeydb', gokeydb)} --url=${addresses[0]}`])
+  return workerExample(code, { GOKEYDB_TOKEN: out.trim() })
+}
+
+await runOnThreeNodes('queues', (addresses) => {
+  const inDatabase1 = (claim: string, name: string): Check => [claim, () => application(name, urlsOf(addresses, 1))]
+  return {
+    bullmq: inDatabase1('BullMQ', 'bullmq'),
+    tags: ['BullMQ with tags in database 0', () => application('bullmq', urlsOf(addresses, 0), { TAGS: '1' })],
+    memory: ['BullMQ on open({ port: 0 })', inMemory],
+    bull: inDatabase1('Bull', 'bull'),
+    'socket-io': inDatabase1("Socket.IO's streams adapter", 'socket-io'),
+    semaphore: inDatabase1('redis-semaphore', 'semaphore'),
+    'rate-limit': inDatabase1('@fastify/rate-limit', 'rate-limit'),
+    keyv: inDatabase1('@keyv/valkey', 'keyv'),
+    'guide-test': ["the guide's test", testExample],
+    'guide-peers': ["the guide's example in Sentinel mode", () => peersExample(addresses)],
+    'guide-tags': [
+      "the guide's example with tags",
+      () => workerExample(examplesUnder('Many queues', addresses).join(''))
+    ]
+  }
+})
