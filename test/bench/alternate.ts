@@ -182,7 +182,7 @@ export const verdictOf = ({ value, error }: Estimate, owed: number): string =>
     ? 'reached'
     : value + error < owed
       ? 'NOT REACHED'
-      : 'UNDECIDED, the target is within the error; more --seconds make that smaller'
+      : 'UNDECIDED, the target is within the error; a longer run makes that smaller'
 
 export const percent = ({ value, error }: Estimate): string =>
   `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`

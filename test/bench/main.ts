@@ -15,6 +15,7 @@ import { Options, UsageError } from './options.js'
 import { measureOverload } from './overload/measure-overload.js'
 import { measureOwed } from './owed.js'
 import { measurePubSub } from './pubsub.js'
+import { measureQueues } from './queues.js'
 import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
@@ -46,6 +47,9 @@ npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipel
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
 npm run bench -- pubsub    messages a second to subscribers on three nodes, beside Redis Cluster
   --subscribers 100  --pipeline 16  --rounds 5  --seconds 3  --warm-up 3
+npm run bench -- queues    BullMQ's jobs a second on three nodes and on one, beside one Redis
+  --rounds 20  --jobs 3000 (of a round)  --warm-up-jobs 10000
+  --backlog N                                 instead: N jobs are added and then worked off with --memory 512MiB, beside a queue without a backlog
 npm run bench -- library [import] [open] [sets]    the import beside ioredis, open() beside PGlite, connect() beside fetch and etcd3
   --rounds 7  --seconds 3  --warm-up 8  --via master|other
 npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
@@ -83,6 +87,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   bulk: () => measureBulk(options, say),
   redis: () => measureRedis(options, say),
   pubsub: () => measurePubSub(options, say),
+  queues: () => measureQueues(options, say),
   library: () => measureLibrary(options, say),
   tls: () => measureTls(options, say),
   token: () => measureToken(options, say),

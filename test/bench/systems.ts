@@ -33,6 +33,8 @@ export interface Layout {
   readonly tlsDirectory?: string
   /** The program, if it is not this checkout's. */
   readonly main?: string
+  /** Further flags for every node. */
+  readonly flags?: readonly string[]
 }
 
 export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, via: 'master' }
@@ -40,7 +42,7 @@ export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, via: 'master' }
 /** GoKeyDB nodes on loopback, with fsync (which cannot be turned off). */
 export async function startGoKeyDb(
   directory: string,
-  { nodes: nodeCount, partitions, via, leases = false, tlsDirectory, main }: Layout = LAYOUT_DEFAULT
+  { nodes: nodeCount, partitions, via, leases = false, tlsDirectory, main, flags = [] }: Layout = LAYOUT_DEFAULT
 ): Promise<GoKeyDb> {
   const port = await freePorts(2 * nodeCount)
   const config = join(directory, 'config.yaml')
@@ -55,7 +57,13 @@ export async function startGoKeyDb(
       : [`--tls-cert=${join(tlsDirectory, 'cert.pem')}`, `--tls-key=${join(tlsDirectory, 'key.pem')}`]
   const nodes = names.map(
     (name) =>
-      new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn', ...tls], {}, undefined, [], main)
+      new NodeProcess(
+        [`-config=${config}`, `-node=${name}`, '--log-level=warn', ...tls, ...flags],
+        {},
+        undefined,
+        [],
+        main
+      )
   )
   const urls = (await Promise.all(nodes.map((node) => node.listening()))).map(({ http }) =>
     http.replace('https:', 'http:')

@@ -140,7 +140,7 @@ function contenderOf(name: string, pids: readonly number[], run: Contender['run'
  * Waits for work that a round left behind (LevelDB's compactions, Redis' rewrite of its log), which would slow down the
  * other system's round.
  */
-async function comeToRest(pids: readonly number[]): Promise<void> {
+export async function comeToRest(pids: readonly number[]): Promise<void> {
   for (let waitedMs = 0; waitedMs < REST.limitMs; waitedMs += REST.sampleMs) {
     const before = usageOf(pids).cpuSeconds
     await sleep(REST.sampleMs)
