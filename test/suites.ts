@@ -43,6 +43,7 @@ const SEED_COUNTS = {
   '--no-copies': 8,
   '--damage': 8,
   '--blocks': 8,
+  '--collections': 8,
   '--pubsub': 8,
   '--store': 10,
   '--revocations': 8,

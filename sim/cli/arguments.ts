@@ -56,6 +56,7 @@ What to run
   --no-copies          members without copies come, pause and vanish, among the faults of --scaling; at most 4s
   --damage             records are damaged on every node, on the real log, among the faults of --scaling; at most 4s
   --blocks             clients write blocks beside transactions and watches, among the faults of --scaling; at most 1.5s
+  --collections        programs and blocking commands on all types, among the faults of --scaling; at most 1.5s
   --pubsub             publishers and subscribers on all nodes, among faults of processes and links; at most 3s
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --names              nodes know only one name, which is partly wrong, stale or down, and all addresses change
@@ -168,6 +169,7 @@ const FLAGGED_KINDS = [
   'no-copies',
   'damage',
   'blocks',
+  'collections',
   'pubsub',
   'access',
   'relays',
@@ -192,6 +194,7 @@ const FLAGS: ReadonlySet<string> = new Set([
   '--no-copies',
   '--damage',
   '--blocks',
+  '--collections',
   '--pubsub',
   '--access',
   '--relays',

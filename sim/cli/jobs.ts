@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import {
   accessScenario,
   blocksScenario,
+  collectionsScenario,
   damagingScenario,
   drawScenario,
   editingScenario,
@@ -47,6 +48,7 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `no-copies`: members without copies come and go.
  * - `damage`: records are damaged on every node.
  * - `blocks`: clients write blocks while partitions split and merge.
+ * - `collections`: programs and blocking commands while partitions split and merge.
  * - `pubsub`: publishers and subscribers on all nodes.
  * - `access`: invites, revoked nodes and tokens.
  * - `revocations`: clients go on using tokens that are revoked.
@@ -70,6 +72,7 @@ export type ScenarioKind =
   | 'no-copies'
   | 'damage'
   | 'blocks'
+  | 'collections'
   | 'pubsub'
   | 'access'
   | 'revocations'
@@ -152,6 +155,12 @@ function loadOrDraw(job: Job): Scenario {
       return damagingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'blocks':
       return blocksScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'collections':
+      return collectionsScenario(job.seed, {
+        durationUs,
+        operationsPerSecond: job.operationsPerSecond,
+        nodes: job.nodes
+      })
     case 'pubsub':
       return pubSubScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits':

@@ -163,6 +163,13 @@ export const RUN_PROMISES = {
 
 /** The promises of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
+  program: 'a program runs at most once, between its call and its answer, with the replies and changes of the model',
+  'reply-kept': 'the reply of a program is kept until its node has it',
+  woken: 'no blocking command stays asleep beside an element',
+  'in-line': 'a blocking command takes an element only if enough are left for those that arrived before it',
+  'no-polling': 'commands that wait in a calm cluster cause no further request',
+  drains: 'a full disk refuses what only adds, and lets workers empty a queue',
+  trees: 'each record of a tree is reached once and counted, and garbage is removed',
   /**
    * Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an
    * `unknown` one at most once.

@@ -22,6 +22,7 @@ export type MutantArea =
   | 'access'
   | 'damage'
   | 'blocks'
+  | 'programs'
   | 'pubsub'
 
 /** One change of one source file. */
@@ -66,6 +67,7 @@ export interface Mutant extends Edit {
     | 'no-copies'
     | 'damage'
     | 'blocks'
+    | 'collections'
     | 'pubsub'
     | 'access'
     | 'revocations'

@@ -250,7 +250,7 @@ export function leasingScenario(seed: string, options: DrawOptions): Scenario {
 
 const CHEAP_PARTITIONS_MAX = 4
 /** With frequent heartbeats and probes, the idle time of the final checks would cost more than the faults. */
-const CHEAP_TIMING = {
+export const CHEAP_TIMING = {
   heartbeatMs: 200,
   electionTimeoutMsMin: 400,
   electionTimeoutMsMax: 800,

@@ -10,6 +10,7 @@ export {
 export type { DrawOptions } from './draw-scenario.js'
 export { accessScenario, revokingScenario } from './access.js'
 export { blocksScenario } from './blocks.js'
+export { collectionsScenario } from './collections.js'
 export { damagingScenario } from './damage.js'
 export { editingScenario } from './edits.js'
 export { pubSubScenario } from './pubsub.js'

@@ -17,7 +17,9 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   upgrade: ['upgrade', 'expiry', 'counters'],
   backups: ['backups', 'transactions', 'expiry'],
   slots: ['slots'],
-  blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups']
+  blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups'],
+  collections: ['collections'],
+  queues: ['queues']
 }
 
 /** How wrong a wall clock is set: from a little to a month. */

@@ -78,11 +78,12 @@ const WHOLE_MS = 60_000
  */
 const RECONNECT_MS = 15_000
 
-const hasBlocks = ({ store }: Scenario): boolean => store?.workloads.includes('blocks') === true
+const hasCheapLoad = ({ store }: Scenario): boolean =>
+  store?.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues') === true
 
 /** These runs leave out the final checks that only wait. Those would cost more than all else. */
 export const isBrief = (scenario: Scenario): boolean =>
-  hasDamage(scenario) || hasBlocks(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
+  hasDamage(scenario) || hasCheapLoad(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
 
 /**
  * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,
@@ -452,8 +453,8 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  // Clients of blocks have just finished theirs through all nodes, so one node is enough.
-  for (const node of world.running().slice(0, hasBlocks(scenario) ? 1 : undefined)) {
+  // Clients of blocks and collections have just finished theirs through all nodes, so one node is enough.
+  for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
       for (let attempt = 0; node.driver !== undefined && !node.hasDeparted; attempt++) {

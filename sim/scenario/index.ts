@@ -18,5 +18,6 @@ export type {
   Workload
 } from './scenario.js'
 export { WORKLOADS } from './scenario.js'
+export { nodeNames } from './selector.js'
 export { EVENTS } from './step-form.js'
 export { writeScenario } from './write.js'

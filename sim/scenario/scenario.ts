@@ -144,7 +144,9 @@ export const WORKLOADS = [
   'upgrade',
   'backups',
   'slots',
-  'blocks'
+  'blocks',
+  'collections',
+  'queues'
 ] as const
 export type Workload = (typeof WORKLOADS)[number]
 

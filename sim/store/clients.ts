@@ -2,9 +2,12 @@ import { outcomeByCode } from '../../src/base/index.js'
 import type { KvErrorCode, PeerId } from '../../src/base/index.js'
 import type {
   BlockAnswer,
+  BlockingRequest,
   ClearAnswer,
   ClearRequest,
   CountAnswer,
+  ProgramAnswer,
+  ProgramRequest,
   ScanAnswer,
   ScanRequest,
   ExportAnswer,
@@ -19,7 +22,7 @@ import { DEADLINE_MS_MAX } from './model/blocks.js'
 import { show } from './text.js'
 import { trueWallMs } from './wall-time.js'
 
-type Answer = TransactionAnswer | BlockAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer
+type Answer = TransactionAnswer | BlockAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer | ProgramAnswer
 
 /** One request of a client, and its answer. */
 export interface Call<Request = unknown, Answered extends Answer = Answer> {
@@ -37,6 +40,9 @@ export interface Call<Request = unknown, Answered extends Answer = Answer> {
 
 export type TransactionCall = Call<Transaction, TransactionAnswer>
 export type BlockCall = Call<Block, BlockAnswer>
+/** A blocking command is a program of one step. `isRead` says that it is not logged. */
+export type SentProgram = ProgramRequest & { readonly bucket: number; readonly isRead: boolean }
+export type ProgramCall = Call<SentProgram, ProgramAnswer>
 export type ScanCall = Call<ScanRequest, ScanAnswer>
 export type ClearCall = Call<ClearRequest, ClearAnswer>
 export type CountCall = Call<number, CountAnswer>
@@ -74,6 +80,7 @@ const isRightlyRefused = ({ request, answer, calledUs }: Call): boolean =>
 export class StoreClients {
   readonly transactions: TransactionCall[] = []
   readonly blocks: BlockCall[] = []
+  readonly programs: ProgramCall[] = []
   readonly pages: ScanCall[] = []
   readonly clears: ClearCall[] = []
   readonly counts: CountCall[] = []
@@ -81,6 +88,7 @@ export class StoreClients {
   readonly #broken: (text: string) => void
   /** The calls without an answer, each with its node and the function that ends it. */
   readonly #waiting = new Map<Call, { readonly node: VirtualNode; readonly over: () => void }>()
+  readonly #blocking = new Set<Call>()
   #count = 0
   #lastFailed: Call | undefined
 
@@ -95,12 +103,13 @@ export class StoreClients {
     return this.#lastFailed === undefined ? 'no request has failed' : describeCall(this.#lastFailed)
   }
 
+  /** Without the blocking commands, which may wait for ever. */
   get waitingCount(): number {
-    return this.#waiting.size
+    return this.#waiting.size - this.#blocking.size
   }
 
   /**
-   * In this method and the next five, `over` is called in an event of its own, when the answer has come or the process
+   * In this method and the next seven, `over` is called in an event of its own, when the answer has come or the process
    * has ended.
    */
   transact(
@@ -122,6 +131,25 @@ export class StoreClients {
         store.writeBlock(request, options, answer)
       })
     )
+  }
+
+  run(node: VirtualNode, request: SentProgram, options: StoreOptions, over: (call: ProgramCall) => void): void {
+    this.programs.push(this.#send(node, request, options, over, (store, answer) => store.run(request, options, answer)))
+  }
+
+  runBlocking(
+    node: VirtualNode,
+    request: SentProgram & BlockingRequest,
+    options: StoreOptions,
+    over: (call: ProgramCall) => void
+  ): { readonly call: ProgramCall; readonly cancel: () => void } {
+    let cancel: (() => void) | undefined
+    const call = this.#send<SentProgram, ProgramAnswer>(node, request, options, over, (store, answer) => {
+      cancel = store.runBlocking(request, options, answer)
+    })
+    this.programs.push(call)
+    if (this.#waiting.has(call)) this.#blocking.add(call)
+    return { call, cancel: () => void (this.#waiting.has(call) && cancel?.()) }
   }
 
   scan(node: VirtualNode, request: ScanRequest, options: StoreOptions, over: (call: ScanCall) => void): void {
@@ -179,6 +207,7 @@ export class StoreClients {
     }
     const end = (): void => {
       this.#waiting.delete(call)
+      this.#blocking.delete(call)
       events.after(1, () => {
         over(call)
       })

@@ -5,3 +5,4 @@
 export { StoreRun } from './store-run.js'
 export { Totals } from './totals.js'
 export { replicasOf } from './checks/disks.js'
+export { ORDERLY_ACTIONS } from './workloads/queues.js'

@@ -6,11 +6,13 @@ import type { VirtualNode, World } from '../world/world.js'
 import { checkAnswers } from './checks/answers.js'
 import { DiskSamples } from './checks/disks.js'
 import type { Report } from './checks/evidence.js'
+import { overtakingProblem, sleeperProblem } from './checks/programs.js'
 import { counterProblem, fencingProblem } from './checks/promises.js'
 import type { FinalValues } from './checks/promises.js'
 import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { StoreClients } from './clients.js'
+import type { ProgramCall } from './clients.js'
 import { Logs } from './logs.js'
 import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
@@ -19,11 +21,13 @@ import type { Stage } from './workloads/actor.js'
 import { runBackups } from './workloads/backups.js'
 import type { ReadExport } from './workloads/backups.js'
 import { BlockClients } from './workloads/blocks.js'
+import { CollectionClients } from './workloads/collections.js'
 import { runCounters } from './workloads/counters.js'
 import type { Counter } from './workloads/counters.js'
 import { Finale } from './workloads/finale.js'
 import { runLocks } from './workloads/locks.js'
 import type { Lock } from './workloads/locks.js'
+import { isOrderly, QueueClients } from './workloads/queues.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
 import { runSlots } from './workloads/slots.js'
@@ -47,6 +51,8 @@ const SAMPLE_EVERY_US = 500_000
  * changes, in virtual ms.
  */
 const SETTLE_MS = 120_000
+/** A healed cluster wakes a blocked command within this many virtual ms. After 60 s, it would wake by itself. */
+const WAKE_MS = 30_000
 /** Only so many violations of each promise are reported. */
 const VIOLATIONS_PER_PROMISE_MAX = 5
 
@@ -62,6 +68,8 @@ export class StoreRun {
   readonly #scans: Scan[] = []
   #readExports: readonly ReadExport[] = []
   #blockClients: BlockClients | undefined
+  #collectionClients: CollectionClients | undefined
+  #queueClients: QueueClients | undefined
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -80,7 +88,7 @@ export class StoreRun {
       busyCount: 0
     }
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
-    this.#model = new Model(this.#logs, scenario.partitions, this.totals)
+    this.#model = new Model(this.#logs, scenario.partitions, this.totals, this.#stage.clients.programs)
     if (!this.#has('upgrade')) return
     // A node that comes late is of the next version, because an older one could not join after the upgrade.
     world.knownClusterVersion = NEXT_CLUSTER_VERSION
@@ -124,6 +132,9 @@ export class StoreRun {
     if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
     if (this.#has('locks')) this.#locks = runLocks(stage)
     if (this.#has('blocks')) this.#blockClients = new BlockClients(stage, this.#scans)
+    if (this.#has('collections')) this.#collectionClients = new CollectionClients(stage)
+    if (this.#has('queues'))
+      this.#queueClients = new QueueClients(stage, isOrderly(this.#context.scenario), this.#report)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
       if (this.#has('upgrade')) this.#checkClusterVersion()
@@ -199,6 +210,8 @@ export class StoreRun {
     const isHealed = scenario.expect.heals && stage.busyCount === 0
     const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
     if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
+    if (isHealed && this.#collectionClients !== undefined) await this.#endCollections(this.#collectionClients)
+    if (isHealed && this.#queueClients !== undefined) await this.#endQueues(this.#queueClients, lost)
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not answer blocks: ${stage.clients.lastFailure}`)
@@ -211,15 +224,18 @@ export class StoreRun {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     if (isHealed) await this.#settles('expiry', () => this.#unremoved(time))
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
+    if (isHealed && this.#has('collections')) await this.#settles('trees', () => this.#disks.garbage(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
     if (this.#has('blocks')) this.#checkScrubs()
-    checkAnswers(
+    const placed = checkAnswers(
       { model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue },
       stage.clients,
       this.#scans,
       this.#readExports
     )
+    if (this.#queueClients?.isOrderly === true)
+      this.#reportAny('in-line', overtakingProblem(this.#model, this.#queueClients.pops, placed, this.totals))
   }
 
   /**
@@ -241,6 +257,42 @@ export class StoreRun {
 
   #reportAny(promise: Parameters<Report>[0], problem: string | undefined): void {
     if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
+  }
+
+  async #wake(clients: { readonly blocked: readonly ProgramCall[] }): Promise<void> {
+    await this.#context.world.run(20)
+    this.#model.advance()
+    await this.#settles('woken', () => sleeperProblem(this.#model, clients.blocked), WAKE_MS, 100)
+  }
+
+  async #endQueues(clients: QueueClients, lost: ReadonlySet<string>): Promise<void> {
+    const { world } = this.#context
+    const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
+    await this.#wake(clients)
+    if (clients.isOrderly) await clients.checkSilence()
+    clients.feed()
+    await world.until(() => clients.isIdle, SETTLE_MS)
+    await this.#wake(clients)
+    clients.cancel()
+    if (clients.isOrderly)
+      await clients.drainFullDisks(() => this.#settles('drains', () => this.#disks.garbage(present())))
+  }
+
+  /** Blocked commands get the elements that are there, and those that come. Then the others are cancelled. */
+  async #endCollections(clients: CollectionClients): Promise<void> {
+    const { world } = this.#context
+    clients.block()
+    await this.#wake(clients)
+    clients.feed()
+    await world.until(() => clients.isIdle, SETTLE_MS)
+    await this.#wake(clients)
+    clients.finish()
+    if (!(await world.until(() => clients.isIdle && clients.blocked.length === 0, SETTLE_MS)))
+      this.#violate(
+        'liveness',
+        this.#nowUs,
+        `a calm cluster does not answer programs: ${this.#stage.clients.lastFailure}`
+      )
   }
 
   /** The scrub compares what it reads from the disks, so it must not miss a block that is not stored yet. */
@@ -294,10 +346,15 @@ export class StoreRun {
     }
   }
 
-  /** Waits until `problem` finds nothing, and reports what it still finds after `SETTLE_MS`. */
-  async #settles(promise: Parameters<Report>[0], problem: () => string | undefined): Promise<void> {
-    for (let waitedMs = 0; waitedMs < SETTLE_MS && problem() !== undefined; waitedMs += 500) {
-      await this.#context.world.run(500)
+  /** Waits until `problem` finds nothing, and reports what it still finds after `limitMs`. */
+  async #settles(
+    promise: Parameters<Report>[0],
+    problem: () => string | undefined,
+    limitMs = SETTLE_MS,
+    everyMs = 500
+  ): Promise<void> {
+    for (let waitedMs = 0; waitedMs < limitMs && problem() !== undefined; waitedMs += everyMs) {
+      await this.#context.world.run(everyMs)
       this.#model.advance()
     }
     this.#reportAny(promise, problem())

@@ -31,6 +31,6 @@ export function canonical(value: unknown): string {
 
 /** Like `canonical`, but shortened for the text of a violation. */
 export function show(value: unknown): string {
-  const text = canonical(value)
+  const text = canonical(value).replaceAll(/\xfe{8,}/g, ({ length }) => `…${length}`) // padding
   return text.length > SHOWN_SIZE_MAX ? `${text.slice(0, SHOWN_SIZE_MAX)}…` : text
 }

@@ -42,6 +42,7 @@ const AREAS = [
   'access',
   'damage',
   'blocks',
+  'programs',
   'pubsub',
   'determinism'
 ]

@@ -16,6 +16,7 @@ import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { otherClusterMutants } from './other-clusters.js'
 import { nameMutants } from './names.js'
+import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
 import { readMutants } from './reads.js'
 import { relayMutants } from './relays.js'
@@ -58,6 +59,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...accessMutants,
   ...damageMutants,
   ...blockMutants,
+  ...programMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

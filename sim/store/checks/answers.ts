@@ -6,9 +6,11 @@ import { checkExport } from './backups.js'
 import { checkBlocks } from './blocks.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
+import { checkPrograms, checkUnlogged, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
+import type { Placed } from './writes.js'
 
 /**
  * Checks all answers against the model, in the order of their times, because each raises the floor for later requests.
@@ -18,7 +20,7 @@ export function checkAnswers(
   clients: StoreClients,
   scans: readonly Scan[],
   readExports: readonly ReadExport[] = []
-): void {
+): Placed {
   const evidence: Evidence = { ...given, floors: new Floors() }
   const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
   const add = <Some extends Call>(calls: readonly Some[], check: (evidence: Evidence, call: Some) => void): void => {
@@ -33,6 +35,7 @@ export function checkAnswers(
   }
   const placed = checkWrites(evidence, clients)
   checkBlocks(evidence, clients.blocks, placed)
+  checkPrograms(evidence, clients.programs, placed)
   add([...placed.keys()], ({ floors }, call) => {
     for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
   })
@@ -40,10 +43,12 @@ export function checkAnswers(
     clients.transactions.filter(({ request }) => isReadOnly(request)),
     checkRead
   )
+  add(clients.programs.filter(isUnlogged), checkUnlogged)
   add(clients.pages, checkPage)
   add(clients.counts, checkCount)
   add(clients.clears, checkPrefixCleared)
   for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
   for (const scan of scans) checkScan(evidence, scan)
   for (const exported of readExports) checkExport(evidence, exported)
+  return placed
 }

@@ -21,11 +21,14 @@ import { parseRecordKey } from '../../../src/core/kv/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import { groupBy } from '../group-by.js'
+import { typeOfTag } from '../../../protocols/kv/index.js'
+import type { Content } from '../model/commands.js'
 import type { Model } from '../model/model.js'
 import type { Position } from '../model/partition.js'
 import { nameOf, show, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
 import type { Report } from './evidence.js'
+import { treeProblem } from './trees.js'
 
 /** One replica, as it was on its disk at one moment. */
 interface Sample {
@@ -89,16 +92,27 @@ export class DiskSamples {
     return sample === undefined ? undefined : `${sample.node} still has cleared keys of partition ${sample.partition}`
   }
 
+  /** Trees of deleted collections that are still on one of these disks. */
+  garbage(nodes: readonly VirtualNode[]): string | undefined {
+    const sample = nodes
+      .flatMap((node) => replicasOf(node, 0, () => false))
+      .find(({ slice }) => slice.catalog?.trees?.some(({ garbageCount }) => garbageCount > 0))
+    return sample && `${sample.node} still has garbage of partition ${sample.partition}`
+  }
+
   check(model: Model, report: Report, totals: Totals): void {
     for (const sample of this.#samples) {
       const position = model.position(sample.partition, sample.index)
       const problem = position === undefined ? 'no such entry is committed' : difference(sample, position, model)
-      if (problem !== undefined)
-        report(
-          'visible-state',
-          sample.atUs,
-          `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}: ${problem}`
-        )
+      const place = `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}`
+      if (problem !== undefined) report('visible-state', sample.atUs, `${place}: ${problem}`)
+      if (position === undefined || model.programs.length === 0) continue
+      const contentOf = (database: number, key: string, revision: number): Content | undefined => {
+        const item = model.timelines.find(database, key)?.at(position.step)
+        return item?.revision === revision ? item.content : undefined
+      }
+      const broken = treeProblem(sample.records, sample.slice.catalog, contentOf, totals)
+      if (broken !== undefined) report('trees', sample.atUs, `${place}: ${broken}`)
     }
     totals.add('disks: replicas compared with the model', this.#samples.length)
   }
@@ -143,6 +157,7 @@ function difference(
     if (
       item?.revision !== stored.revision ||
       item.expiresAtMs !== stored.expiresAtMs ||
+      (item.content?.type ?? 'string') !== typeOfTag(stored.typeTag) ||
       item.value !== textOf(stored.value)
     )
       return `${show(name)} is ${show(stored)} instead of ${show(item)}`
@@ -150,7 +165,7 @@ function difference(
   }
   const [missing] = expected.values()
   if (missing !== undefined) return `it lacks ${show(missing)}`
-  return model.blocks.length === 0 ? undefined : orderProblem(records)
+  return model.blocks.length + model.programs.length === 0 ? undefined : orderProblem(records)
 }
 
 /** The order by expiry names exactly the records that expire. Blocks derive its entries in a way of their own. */

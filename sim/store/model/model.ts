@@ -6,12 +6,14 @@ import type {
   Block,
   BlockResult,
   CommandEntry,
+  Effects,
   LoggedWrite,
   Removal,
   SliceCommand,
   Transaction,
   TransactionResult
 } from '../../../protocols/kv/index.js'
+import type { ProgramCall } from '../clients.js'
 import type { LoggedEntry, Logs } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
@@ -20,6 +22,8 @@ import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
+import { evaluateEffects } from './programs.js'
+import type { AppliedProgram } from './programs.js'
 import { Timelines, visible } from './timelines.js'
 import type { Item, Moment, Timeline } from './timelines.js'
 
@@ -76,6 +80,9 @@ export class Model {
   readonly blocks: LoggedBlock[] = []
   readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
+  readonly programs: AppliedProgram[] = []
+  /** Where logged effects are not those of their program. */
+  readonly programProblems: Array<{ readonly loggedUs: number; readonly text: string }> = []
   /** The changes of single keys. */
   readonly changes: Change[] = []
   /** Each time that has raised a partition's logged time. */
@@ -84,6 +91,7 @@ export class Model {
   readonly reslicedUs: number[] = []
   readonly #logs: Logs
   readonly #totals: Totals
+  readonly #programCalls: readonly ProgramCall[]
   readonly #partitions = new Map<number, Partition>()
   /** All commands that have taken effect. Unlike a session, the model never forgets one. */
   readonly #applied = new Set<string>()
@@ -108,7 +116,8 @@ export class Model {
   #stepCount = 0
 
   /** @param partitionCount the number of partitions with which the cluster was founded */
-  constructor(logs: Logs, partitionCount: number, totals: Totals) {
+  constructor(logs: Logs, partitionCount: number, totals: Totals, programCalls: readonly ProgramCall[] = []) {
+    this.#programCalls = programCalls
     this.#logs = logs
     this.#totals = totals
     for (let id = 0; id < partitionCount; id++)
@@ -216,7 +225,9 @@ export class Model {
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
-        if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
+        // Later effects build on these, so they count whatever the session says.
+        if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects)
+        else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
           sequence >= floor &&
           beganMs > partition.forgottenMs &&
@@ -273,6 +284,31 @@ export class Model {
       isShort: write.op !== 'transaction'
     })
     return true
+  }
+
+  #effects(partition: Partition, peer: string, effects: Effects): void {
+    const { bucket, database, result } = effects
+    if (!partition.holds(bucket)) return
+    const moment = this.#step(partition)
+    const possible = this.#programCalls.filter(
+      ({ request, ...call }) =>
+        call.peer === peer &&
+        call.calledUs <= moment.loggedUs &&
+        request.bucket === bucket &&
+        request.database === database &&
+        !request.isRead
+    )
+    const { revision, timeMs } = partition
+    const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
+    const { output, calls, items, problem } = evaluateEffects(effects, possible, { find, revision, timeMs })
+    if (problem !== undefined)
+      this.programProblems.push({
+        ...moment,
+        text: `at revision ${result.revision} of partition ${partition.id}, ${problem}`
+      })
+    if (output.replies.length > 0) this.programs.push({ ...moment, bucket, revision: result.revision, output, calls })
+    partition.revision = result.revision
+    for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
   }
 
   /** @returns false if the block is not for this partition */

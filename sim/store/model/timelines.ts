@@ -3,10 +3,14 @@
  * did, counted over all logs.
  */
 import { nameOf } from '../text.js'
+import type { Content } from './commands.js'
 
 /** A key as it is stored. */
 export interface Item {
+  /** For a collection, the bytes of its root. */
   readonly value: string
+  /** Only if a program has written it. */
+  readonly content?: Content
   readonly revision: number
   readonly expiresAtMs: number | undefined
   /**

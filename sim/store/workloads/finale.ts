@@ -51,8 +51,9 @@ export class Finale extends Actor {
     })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
-    // Seeds with blocks have to be cheap, and the rest only waits for single keys to expire.
-    if (load.workloads.includes('blocks')) return (await isAnswered()) ? undefined : stuck()
+    // Seeds with blocks or collections have to be cheap, and the rest only waits for single keys to expire.
+    if (load.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues'))
+      return (await isAnswered()) ? undefined : stuck()
     this.#setQuietly('read')
     if (!(await isAnswered())) return stuck()
     await world.run(QUIET_TTL_MS + READ_LATE_MS_MAX + 2 * time.errorMs + 1)

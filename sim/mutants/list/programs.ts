@@ -1,0 +1,154 @@
+import type { Mutant } from '../mutant.js'
+
+const KIND = { area: 'programs', scenarioKind: 'collections', seedsMax: 60 } as const
+const ATOMIC = { ...KIND, breaks: 'a program is atomic and linearizable, and is applied at most once' }
+const TREES = { ...KIND, breaks: 'no record of a tree is leaked or lost' }
+const ORDER = { ...KIND, breaks: 'blocking commands are served in the order of their arrival' }
+const WOKEN = {
+  ...KIND,
+  breaks: 'a blocking command waits without polling, and only while there is nothing',
+  liveness: true
+} as const
+const FULL = {
+  ...KIND,
+  breaks: 'a full disk lets workers drain a queue, within its reserve',
+  file: 'src/core/programs/run.ts'
+}
+const QUEUE = 'src/node/replicas/program-queue.ts'
+const WAITERS = 'src/node/replicas/waiters.ts'
+const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
+
+/** Bugs in programs, in the trees of collections, and in blocking commands. */
+export const programMutants: readonly Mutant[] = [
+  {
+    ...ATOMIC,
+    id: 'wave-on-a-stale-state',
+    about: 'A master runs programs before it has applied its last entry.',
+    file: QUEUE,
+    find: 'group.appliedIndex === group.lastIndex',
+    replace: 'group.appliedIndex >= group.lastIndex - 1'
+  },
+  {
+    ...ATOMIC,
+    id: 'program-runs-again',
+    about: 'A master does not look whether a program has run before.',
+    file: QUEUE,
+    find: 'this.#proposer.admission.priorProblem(work) ??',
+    replace: "[this.#proposer.admission.priorProblem(work)].find((each) => each?.kind !== 'repeat') ??"
+  },
+  {
+    ...ATOMIC,
+    id: 'stopped-step-keeps-writes',
+    about: 'A step that stops its program leaves its changes of keys.',
+    file: KEYSPACE,
+    find: 'this.#keys.undoStep()',
+    replace: 'this.#keys.keepStep()'
+  },
+  {
+    ...ATOMIC,
+    id: 'program-reads-ended-key',
+    about: 'A program that only reads does not have the master log the time.',
+    file: 'src/node/operations/program-reads.ts',
+    find: 'queue.waitsForTime(work, firstExpiryMs)',
+    replace: 'queue.waitsForTime(work, undefined)',
+    seedsMax: 200
+  },
+  {
+    ...KIND,
+    id: 'output-not-kept',
+    about: 'A session keeps the outputs of programs only up to a few bytes.',
+    breaks: 'the reply of a program survives a failover',
+    file: 'src/core/kv/outcomes.ts',
+    find: 'held.output > OUTPUT_BYTES_MAX',
+    replace: 'held.output > Math.min(64, OUTPUT_BYTES_MAX)'
+  },
+  {
+    ...TREES,
+    id: 'plain-write-leaks-trees',
+    about: 'A plain write or an expiry forgets the trees of the collection that it replaces.',
+    file: 'src/core/kv/entry-changes.ts',
+    find: 'this.#records.dropTrees(place, stored)\n    this.#records.replace(place, stored, after)',
+    replace: 'this.#records.replace(place, stored, after)'
+  },
+  {
+    ...TREES,
+    id: 'clear-leaks-trees',
+    about: 'The keys of a cleared database are removed without their trees.',
+    file: 'src/core/kv/entry-changes.ts',
+    find: 'this.#records.dropTrees(place, stored)\n      this.#records.replace(place, stored, undefined)',
+    replace: 'this.#records.replace(place, stored, undefined)',
+    seedsMax: 200
+  },
+  {
+    ...TREES,
+    id: 'joined-node-stays',
+    about: 'The record of a node that was emptied or joined with its neighbour is not removed.',
+    file: 'src/core/programs/storage/tree.ts',
+    find: 'for (const id of ids) this.#records.remove(id)',
+    replace: 'for (const id of ids.slice(1)) this.#records.remove(id)'
+  },
+  {
+    ...TREES,
+    id: 'merge-forgets-garbage',
+    about: 'A merge drops the counts of the right half for its trees and its garbage.',
+    file: 'src/core/kv/counts.ts',
+    find: 'trees: right.trees }',
+    replace: 'trees: [] }'
+  },
+  {
+    ...TREES,
+    id: 'last-garbage-stays',
+    about: 'A master overlooks a stack of garbage that has one record.',
+    file: 'src/node/operations/garbage.ts',
+    find: 'garbageCount > 0',
+    replace: 'garbageCount > 1',
+    liveness: true
+  },
+  {
+    ...WOKEN,
+    id: 'push-wakes-nobody',
+    about: 'A program that changes a key does not wake the commands that wait for it.',
+    file: WAITERS,
+    find: 'this.#lines.size === 0 ? undefined',
+    replace: 'this.#lines.size >= 0 ? undefined'
+  },
+  {
+    ...WOKEN,
+    id: 'blocked-command-polls',
+    about: 'A blocked command asks again twice a second.',
+    file: 'src/node/operations/blocked-commands.ts',
+    find: 'Math.min(WAIT_MS_MAX, ',
+    replace: 'Math.min(WAIT_MS_MAX, 500, '
+  },
+  {
+    ...ORDER,
+    id: 'failover-forgets-ages',
+    about: 'A new master lines commands up as they reach it.',
+    file: WAITERS,
+    find: 'deadlineMs - query.arrivedBeforeMs',
+    replace: 'deadlineMs * 0'
+  },
+  {
+    ...ORDER,
+    id: 'pop-without-an-offer',
+    about: 'A blocking command that finds an element is tried at once, and is away from the line if it loses.',
+    file: QUEUE,
+    find: 'if (after !== undefined || ',
+    replace: 'if (after !== undefined || this.#waiters.count === 0 || ',
+    scenario: 'queue-on-slow-disks'
+  },
+  {
+    ...FULL,
+    id: 'full-disk-stops-workers',
+    about: 'On a full disk, a step that takes a job may not write its lock.',
+    find: "freeSpace === 'short' ?",
+    replace: "freeSpace === 'short' && grownBytes < 0 ?"
+  },
+  {
+    ...FULL,
+    id: 'workers-outgrow-the-reserve',
+    about: 'Steps that remove something may go on adding more after the reserve is used up.',
+    find: "hasRemoved && freeSpace === 'short'",
+    replace: 'hasRemoved'
+  }
+]

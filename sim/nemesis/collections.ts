@@ -1,0 +1,86 @@
+import { Prng } from '../../src/base/index.js'
+import { BREAKAGES } from '../scenario/faults.js'
+import { nodeNames } from '../scenario/index.js'
+import type { Action, Scenario, Step, StoreLoad } from '../scenario/index.js'
+import { calmLink } from '../network/link-options.js'
+import { ORDERLY_ACTIONS } from '../store/index.js'
+import { damagingScenario } from './damage.js'
+import { CHEAP_TIMING, cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { onSegments, withWideLinks } from './segments.js'
+
+/** A seed has the faults of at most this many µs, so that thousands can be run. */
+const DURATION_US_MAX = 1_500_000
+
+const at = (atUs: number, action: Action): Omit<Step, 'id'> => ({ when: { kind: 'at', atUs }, action })
+const numbered = (steps: ReadonlyArray<Omit<Step, 'id'>>): Step[] => steps.map((step, i) => ({ ...step, id: i + 1 }))
+
+/**
+ * Clients run programs and blocking commands. Five seeds of eight have the faults of `scalingScenario`, two have
+ * queues whose order is checked, and one has damaged records.
+ */
+export function collectionsScenario(seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/collections`)
+  const share = random.below(8)
+  const store: StoreLoad = {
+    workloads: [share < 2 ? 'queues' : 'collections'],
+    operationsPerSecond: options.operationsPerSecond ?? (share === 2 ? 15 : 30),
+    timeoutUsMin: 200_000,
+    timeoutUsMax: pick(random, [300_000, 1_000_000, 4_000_000])
+  }
+  const base = (share < 2 ? orderly : share === 2 ? damaged : troubled)(seed, options, random)
+  const about = 'Clients use collections and blocking commands.'
+  return { ...base, name: `collections ${seed}`, about, clients: undefined, store }
+}
+
+function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
+  const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
+  const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3])
+  const drawn = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const base = random.chance(3, 4) ? withTwoPartitionsAtMost(drawn) : drawn
+  const guests = at(0, { do: 'without-copies', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
+  return random.chance(1, 4) ? { ...base, steps: numbered([...base.steps, guests]) } : base
+}
+
+/** Adds a frozen node and lost answers, and to some seeds full disks or the real log. */
+function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
+  const base = scaling(seed, options, random)
+  const some = (action: Action): Omit<Step, 'id'> => at(random.below(base.durationUs), action)
+  const steps = [...base.steps, some({ do: 'pause', node: 'any running', forUs: random.between(100_000, 1_000_000) })]
+  if (base.nodes > 1) steps.push(some({ do: 'lose-frames', to: 'any running', channel: 'kv', forUs: 300_000 }))
+  const fault = pick(random, ['full', 'out-of-space'] as const)
+  if (random.chance(1, 6))
+    for (const node of nodeNames(base.nodes))
+      steps.push(some({ do: 'disk', node, fault, forUs: 1_000_000, factor: undefined, ifSpared: false }))
+  const scenario = { ...base, steps: numbered(steps) }
+  return random.chance(1, 8) ? onSegments(seed, scenario) : withWideLinks(scenario)
+}
+
+/** Processes end and partitions split, merge and move, but nothing holds up a message or disturbs a clock. */
+function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
+  const base = scaling(seed, options, random)
+  const node = 'master of 0'
+  const failover = pick<Action>(random, [
+    { do: 'stop', node },
+    { do: 'crash', node, loses: 'tail', restartUs: random.between(10_000, 1_000_000), effects: random.below(20) }
+  ])
+  const steps = base.steps.filter(({ action }) => ORDERLY_ACTIONS.has(action.do))
+  return {
+    ...base,
+    network: calmLink,
+    disk: { flushUsMin: 100, flushUsMax: pick(random, [400, 4000]) },
+    turnUs: 20,
+    clocks: {},
+    slowness: {},
+    tuning: CHEAP_TIMING,
+    steps: numbered([...steps, at(random.between(base.durationUs / 3, base.durationUs), failover)])
+  }
+}
+
+/** Forgeries and destroyed values concern only the cold keys, which `--damage` covers. */
+function damaged(seed: string, options: DrawOptions): Scenario {
+  const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })
+  const isKept = ({ action }: Step): boolean =>
+    action.do === 'damage' ? BREAKAGES.some((kind) => kind === action.kind) : action.do !== 'cold-keys'
+  return { ...base, steps: numbered(base.steps.filter(isKept)) }
+}

@@ -1,0 +1,143 @@
+/** Pairs the programs in the logs with the clients' calls, and checks the answers of those that are not logged. */
+import { isDeepStrictEqual } from 'node:util'
+import { describeCall, outcomeOf } from '../clients.js'
+import type { ProgramCall } from '../clients.js'
+import type { Model } from '../model/model.js'
+import { compare, isMarked, runSteps } from '../model/programs.js'
+import type { AppliedProgram } from '../model/programs.js'
+import type { Item } from '../model/timelines.js'
+import { show } from '../text.js'
+import type { Totals } from '../totals.js'
+import type { Evidence } from './evidence.js'
+import type { Placed } from './writes.js'
+
+const hasTimedOut = ({ request, answer }: ProgramCall): boolean =>
+  !isMarked(request.steps) && answer?.kind === 'ran' && answer.replies[0] === '*-1\r\n'
+
+/** Whether no log has the answer. */
+export const isUnlogged = (call: ProgramCall): boolean => call.request.isRead || hasTimedOut(call)
+
+function fits({ answer, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
+  if (answer?.kind !== 'ran') return true
+  return loggedUs <= returnedUs && answer.revision === revision && isDeepStrictEqual(answer.replies, output.replies)
+}
+
+/**
+ * Each answer has a logged program of its own, and each logged program has a call of its own that was answered so, or
+ * whose outcome is unknown. As the model has run them all, no element is lost or taken twice.
+ */
+export function checkPrograms(
+  { model, report, totals }: Evidence,
+  calls: readonly ProgramCall[],
+  placed: Placed
+): void {
+  for (const { loggedUs, text } of model.programProblems) report('program', loggedUs, text)
+  const owners = new Map<AppliedProgram, ProgramCall>()
+  /** Finds a program for the call, if need be by giving another call another one. */
+  const place = (call: ProgramCall, tried = new Set<AppliedProgram>()): boolean =>
+    model.programs.some((program) => {
+      if (!program.calls.includes(call) || tried.has(program) || !fits(call, program)) return false
+      tried.add(program)
+      const owner = owners.get(program)
+      if (owner !== undefined && !place(owner, tried)) return false
+      owners.set(program, call)
+      return true
+    })
+  const writes = calls.filter((call) => !isUnlogged(call))
+  for (const call of writes)
+    if (outcomeOf(call) === 'answered' && !place(call))
+      report('program', call.returnedUs, `no log has this answer between call and answer: ${describeCall(call)}`)
+  for (const call of writes) {
+    const { answer, request, returnedUs } = call
+    const isApplied = outcomeOf(call) === 'unknown' && place(call)
+    const what = isMarked(request.steps) ? 'programs' : 'blocking commands'
+    totals.add(`${what}: ${outcomeOf(call)}${isApplied ? ' but applied' : ''}`)
+    if (answer?.kind === 'ran' && answer.stop !== undefined) totals.add(`${what}: stopped (${answer.stop.kind})`)
+    if (answer?.kind === 'failed' && show(answer).includes('no longer kept'))
+      report('reply-kept', returnedUs, describeCall(call))
+  }
+  for (const program of model.programs) {
+    const owner = owners.get(program)
+    if (owner?.answer?.kind === 'ran') placed.set(owner, [program])
+    if (owner === undefined && program.calls.length > 0)
+      report(
+        'program',
+        program.loggedUs,
+        `revision ${program.revision} replies ${show(program.output.replies)}, which none of these calls allows: ${program.calls.map(describeCall).join('; ')}`
+      )
+  }
+}
+
+/** A read, or a wait that has found nothing, must fit one step between call and answer, at the answer's revision. */
+export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evidence, call: ProgramCall): void {
+  const { request, answer, calledUs, returnedUs } = call
+  if (answer?.kind !== 'ran') return
+  const { bucket, database } = request
+  const floor = floors.before(bucket, calledUs)
+  const timelines = model.timelines.all.filter((each) => each.bucket === bucket && each.database === database)
+  const versions = timelines.flatMap((timeline) => timeline.from(floor, returnedUs))
+  const steps = [...new Set([floor, ...versions.map(({ step }) => Math.max(step, floor))])].sort((a, b) => a - b)
+  let problem = (): string => 'no state has its revision'
+  let seen: Array<Item | undefined> = []
+  const found = steps.find((step) => {
+    seen = []
+    const find = (key: string): Item | undefined => {
+      seen.push(model.timelines.find(database, key)?.at(step))
+      return seen.at(-1)
+    }
+    if (hasTimedOut(call)) return runSteps(request, find, 0).replies[0] === null
+    const isAtRevision = timelines.every((timeline) => {
+      const revision = timeline.at(step)?.revision ?? 0
+      const isMissed = ({ item, ...version }: (typeof versions)[number]): boolean =>
+        version.step > step && item !== undefined && item.revision > revision && item.revision <= answer.revision
+      return revision <= answer.revision && !timeline.from(step, returnedUs).some(isMissed)
+    })
+    if (!isAtRevision) return false
+    const compared = compare(request, find, 0, answer)
+    problem = compared.problem ?? problem
+    return compared.problem === undefined
+  })
+  if (found === undefined)
+    return report(
+      'program',
+      returnedUs,
+      `no state between call and answer explains ${describeCall(call)}: ${problem()}`
+    )
+  floors.raise(bucket, found, returnedUs)
+  totals.add(hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads')
+  if (isMarked(request.steps) && seen.some((item) => !item?.isEnded && isOverdue('read', item?.expiresAtMs, calledUs)))
+    report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
+}
+
+/** A blocking command that waits, although it would get an element now. */
+export function sleeperProblem(model: Model, waiting: readonly ProgramCall[]): string | undefined {
+  const sleeper = waiting.find(({ request }) => {
+    const [reply] = runSteps(request, (key) => model.timelines.find(request.database, key)?.now, 0).replies
+    return reply !== null && !(typeof reply === 'string' && reply.startsWith('-'))
+  })
+  return sleeper && `a calm cluster has an element for ${describeCall(sleeper)}`
+}
+
+/**
+ * A blocking pop that has left too few elements for the older ones, which were served later. Those that were woken
+ * together may run in any order after a failover.
+ * @param pops in the order of their calls. Each names one list
+ */
+export function overtakingProblem(
+  model: Model,
+  pops: readonly ProgramCall[],
+  placed: Placed,
+  totals: Totals
+): string | undefined {
+  const served = pops.flatMap((call) => (placed.get(call) ?? []).map(({ step }) => ({ call, step })))
+  for (const [at, { call, step }] of served.entries()) {
+    const { database, bucket, steps } = call.request
+    const older = served.slice(0, at).filter((each) => each.call.request.bucket === bucket)
+    const passed = older.filter((each) => each.step > step)
+    const left = model.timelines.find(database, steps[0]?.commands[0]?.[1] ?? '')?.at(step)?.content?.pairs.length ?? 0
+    if (passed[0] !== undefined && passed.length > left)
+      return `${describeCall(call)} has overtaken ${describeCall(passed[0].call)}`
+    if (older.some((each) => each.call.returnedUs > call.calledUs)) totals.add('blocking commands: served in line')
+  }
+  return undefined
+}

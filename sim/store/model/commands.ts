@@ -1,0 +1,273 @@
+/**
+ * The Redis commands that the workload `collections` sends, on plain arrays. It is written from the documentation of
+ * Redis, and shares no code with `src/core/programs`.
+ */
+import type { ValueType, Words } from '../../../protocols/kv/index.js'
+
+/** A reply in RESP2. A status begins with `+`. An error begins with `-`, and is only its first word. */
+export type Reply = null | number | string | readonly Reply[]
+
+/** A field with its value, a member with its score, or an entry's id with its value. Other elements have no name. */
+type Pair = readonly [name: string, value: string]
+
+/** What a key holds. It never changes. */
+export interface Content {
+  readonly type: ValueType
+  /** A string has one. */
+  readonly pairs: readonly Pair[]
+  readonly expiresAtMs?: number | undefined
+  /** Of a stream. */
+  readonly lastId?: string
+}
+
+export interface Keys {
+  readonly timeMs: number
+  get(key: string): Content | undefined
+  set(key: string, content: Content | undefined): void
+}
+
+export function parseReply(text: string): Reply {
+  let at = 0
+  const next = (): Reply => {
+    const line = text.slice(at, text.indexOf('\r\n', at))
+    const number = Number(line.slice(1))
+    at += line.length + 2
+    if (line[0] === ':') return number
+    if (line[0] !== '$' && line[0] !== '*') return line.split(' ')[0] as string
+    if (number < 0) return null
+    return line[0] === '*' ? Array.from({ length: number }, next) : text.slice(at, (at += number + 2) - 2)
+  }
+  return next()
+}
+
+class WrongType extends Error {}
+
+/** A command's first key, as one type. */
+class Key {
+  readonly keys: Keys
+  readonly name: string
+  readonly type: ValueType
+
+  constructor(keys: Keys, name: string, type: ValueType) {
+    this.keys = keys
+    this.name = name
+    this.type = type
+  }
+
+  get content(): Content | undefined {
+    const content = this.keys.get(this.name)
+    if (content !== undefined && content.type !== this.type) throw new WrongType()
+    return content
+  }
+
+  get pairs(): readonly Pair[] {
+    return this.content?.pairs ?? []
+  }
+
+  other(name: string): Key {
+    return new Key(this.keys, name, this.type)
+  }
+
+  find(name: string): string | undefined {
+    return this.pairs.find((pair) => pair[0] === name)?.[1]
+  }
+
+  /** @returns the number of elements */
+  put(pairs: readonly Pair[], more: Partial<Content> = {}): number {
+    const { type, content } = this
+    const sorted = type === 'zset' ? pairs.toSorted((a, b) => Number(a[1]) - Number(b[1]) || order(a[0], b[0])) : pairs
+    const isGone = pairs.length === 0 && (type !== 'stream' || content === undefined)
+    this.keys.set(this.name, isGone ? undefined : { ...content, type, pairs: sorted, ...more })
+    return pairs.length
+  }
+
+  /** @returns how many are new */
+  add(pairs: readonly Pair[]): number {
+    const before = this.pairs
+    return this.put([...new Map([...before, ...pairs])]) - before.length
+  }
+
+  remove(pairs: readonly Pair[]): readonly Pair[] {
+    const gone = new Set(pairs)
+    this.put(this.pairs.filter((pair) => !gone.has(pair)))
+    return pairs
+  }
+
+  named(names: Words): Pair[] {
+    return this.pairs.filter(([name]) => names.includes(name))
+  }
+
+  /** Both ranks are included, and negative ones count from the end. */
+  range(start: string, stop: string): Pair[] {
+    const { pairs } = this
+    const rank = (text: string): number => Number(text) + (Number(text) < 0 ? pairs.length : 0)
+    return pairs.slice(Math.max(0, rank(start)), Math.max(0, rank(stop) + 1))
+  }
+
+  pop(isLast: boolean, count = 1): readonly Pair[] {
+    return this.remove((isLast ? this.pairs.toReversed() : this.pairs).slice(0, count))
+  }
+}
+
+const order = (a: string, b: string): number => Number(a > b) - Number(a < b)
+const values = (pairs: readonly Pair[]): string[] => pairs.map((pair) => pair[1])
+const unnamed = (words: Words): Pair[] => words.map((word) => ['', word])
+const inPairs = (words: Words): Pair[] =>
+  words.flatMap((word, at) => (at % 2 ? [[words[at - 1] ?? '', word] as const] : []))
+const entries = (pairs: readonly Pair[]): Reply => pairs.map(([id, value]) => [id, ['f', value]])
+const rankOfId = (id: string): bigint => id.split('-').reduce((sum, part) => (sum << 64n) + BigInt(part), 0n)
+const after = ({ pairs }: Key, id: string): Pair[] => pairs.filter(([each]) => rankOfId(each) > rankOfId(id))
+const listOf = (reply: Reply | undefined): string[] => (Array.isArray(reply) ? reply.map(String) : [])
+
+/** The pairs in the order in which the store has named them, since any is right. */
+function ordered(pairs: readonly Pair[], told: Reply | undefined): Pair[] {
+  const ranks = new Map(listOf(told).map((name, at) => [name, at]))
+  return pairs.toSorted((a, b) => (ranks.get(a[0]) ?? ranks.size) - (ranks.get(b[0]) ?? ranks.size))
+}
+
+type Args = readonly [string, string, string, string, ...string[]]
+/** @param told the store's reply, which decides only what Redis leaves open */
+type Run = (key: Key, args: Args, told: Reply | undefined) => Reply
+
+const size: Run = (key) => key.pairs.length
+const removeNamed: Run = (key, names) => key.remove(key.named(names)).length
+
+const popOfList =
+  (isLast: boolean): Run =>
+  (key, args) => {
+    const popped = values(key.pop(isLast, Number(args.at(0) ?? 1)))
+    return popped.length === 0 ? null : args.length > 0 ? popped : (popped[0] as string)
+  }
+
+const popOfFirst =
+  (isLast: boolean): Run =>
+  (key, args) => {
+    for (const name of [key.name, ...args.slice(0, -1)])
+      for (const pair of key.other(name).pop(isLast)) return [name, ...(key.type === 'list' ? [pair[1]] : pair)]
+    return null
+  }
+
+const move: Run = (key, [name, from, to]) => {
+  const target = key.other(name)
+  if (key.content === undefined) return null
+  const { expiresAtMs } = target.content ?? {} // its type counts before anything is taken
+  const moved = unnamed(values(key.pop(from === 'right'))) // the target may be a copy, with the same objects
+  target.put(to === 'right' ? [...target.pairs, ...moved] : [...moved, ...target.pairs], { expiresAtMs })
+  return values(moved)[0] as string
+}
+
+function expire({ keys, name }: Key, expiresAtMs: number | undefined): number {
+  const content = keys.get(name)
+  if (content === undefined || (expiresAtMs ?? content.expiresAtMs) === undefined) return 0
+  keys.set(name, { ...content, expiresAtMs })
+  return 1
+}
+
+const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
+  string: {
+    get: (key) => values(key.pairs)[0] ?? null,
+    set: ({ keys, name }, args) => (keys.set(name, { type: 'string', pairs: unnamed(args) }), '+OK'),
+    type: ({ keys, name }) => `+${keys.get(name)?.type ?? 'none'}`,
+    del({ keys, name }) {
+      const count = Number(keys.get(name) !== undefined)
+      keys.set(name, undefined)
+      return count
+    },
+    rename({ keys, name }, [target]) {
+      const content = keys.get(name)
+      if (content === undefined) return '-ERR'
+      keys.set(name, undefined)
+      keys.set(target, content)
+      return '+OK'
+    },
+    copy({ keys, name }, [target]) {
+      const content = keys.get(name)
+      if (name === target) return '-ERR'
+      if (content !== undefined) keys.set(target, content)
+      return Number(content !== undefined)
+    },
+    pexpire: (key, [ms]) => expire(key, key.keys.timeMs + Number(ms)),
+    persist: (key) => expire(key, undefined)
+  },
+  list: {
+    rpush: (key, args) => key.put([...key.pairs, ...unnamed(args)]),
+    lpush: (key, args) => key.put([...unnamed(args).reverse(), ...key.pairs]),
+    lpop: popOfList(false),
+    rpop: popOfList(true),
+    blpop: popOfFirst(false),
+    brpop: popOfFirst(true),
+    lmove: move,
+    blmove: move,
+    llen: size,
+    lrange: (key, [start, stop]) => values(key.range(start, stop)),
+    lindex: (key, [at]) => key.pairs.at(Number(at))?.[1] ?? null,
+    ltrim: (key, [start, stop]) => (key.put(key.range(start, stop)), '+OK'),
+    lrem: (key, [, value]) => key.remove(key.pairs.filter((pair) => pair[1] === value)).length,
+    lset: (key, [at, value]) =>
+      key.pairs.at(Number(at)) === undefined ? '-ERR' : (key.put(key.pairs.with(Number(at), ['', value])), '+OK'),
+    linsert(key, [, pivot, value]) {
+      const at = values(key.pairs).indexOf(pivot)
+      return key.content === undefined ? 0 : at < 0 ? -1 : key.put(key.pairs.toSpliced(at, 0, ['', value]))
+    }
+  },
+  hash: {
+    hset: (key, args) => key.add(inPairs(args)),
+    hget: (key, [field]) => key.find(field) ?? null,
+    hdel: removeNamed,
+    hlen: size,
+    hgetall: (key, _args, told) => ordered(key.pairs, told).flat()
+  },
+  set: {
+    sadd: (key, members) => key.add(members.map((member) => [member, ''])),
+    srem: removeNamed,
+    scard: size,
+    sismember: (key, members) => key.named(members).length,
+    smembers: (key, _args, told) => ordered(key.pairs, told).map(([member]) => member),
+    spop: (key, [count], told) => key.remove(ordered(key.pairs, told).slice(0, Number(count))).map(([member]) => member)
+  },
+  zset: {
+    zadd: (key, args) => key.add(inPairs(args).map(([score, member]) => [member, score])),
+    zrem: removeNamed,
+    zcard: size,
+    zscore: (key, [member]) => key.find(member) ?? null,
+    zrank: (key, [member]) =>
+      key.find(member) === undefined ? null : key.pairs.findIndex(([each]) => each === member),
+    zrange: (key, [start, stop]) => key.range(start, stop).flat(),
+    zpopmin: (key, [count]) => key.pop(false, Number(count)).flat(),
+    bzpopmin: popOfFirst(false),
+    zremrangebyrank: (key, [start, stop]) => key.remove(key.range(start, stop)).length
+  },
+  stream: {
+    xadd(key, [, , value], told) {
+      const { lastId = '0-0' } = key.content ?? {}
+      if (typeof told !== 'string' || !/^\d+-\d+$/.test(told) || rankOfId(told) <= rankOfId(lastId))
+        return `an id above ${lastId}`
+      key.put([...key.pairs, [told, value]], { lastId: told })
+      return told
+    },
+    xlen: size,
+    xdel: removeNamed,
+    xrange: (key) => entries(key.pairs),
+    xtrim: (key, [, count]) => key.pop(false, Math.max(0, key.pairs.length - Number(count))).length,
+    xread(key, [id]) {
+      const found = after(key, id).slice(0, 2)
+      return found.length === 0 ? null : [[key.name, entries(found)]]
+    }
+  }
+}
+
+const TYPES = Object.keys(COMMANDS) as ValueType[]
+
+/** Knows each command only with the options that the workload gives it. */
+export function runCommand(keys: Keys, words: Words, told: Reply | undefined): Reply {
+  const name = words[0] ?? ''
+  const type = TYPES.find((each) => name in COMMANDS[each])
+  if (type === undefined) return '-ERR'
+  const [key = '', ...args] = words.slice(name === 'xread' ? -2 : 1)
+  try {
+    return (COMMANDS[type][name] as Run)(new Key(keys, key, type), args as unknown as Args, told)
+  } catch (error) {
+    if (error instanceof WrongType) return '-WRONGTYPE'
+    throw error
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * What a program does and replies. A log has only its effects, so the model finds the call that it came from, runs that
+ * call's commands, and compares. From the effects it takes the revisions, and the bytes of roots.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
+import type { Effects, ProgramOutput, ProgramStep } from '../../../protocols/kv/index.js'
+import type { ProgramCall } from '../clients.js'
+import { show, textOf } from '../text.js'
+import { parseReply, runCommand } from './commands.js'
+import type { Content, Keys, Reply } from './commands.js'
+import { visible } from './timelines.js'
+import type { Item, Moment } from './timelines.js'
+
+/** A program in a committed log that has run a step. */
+export interface AppliedProgram extends Moment {
+  readonly bucket: number
+  readonly revision: number
+  readonly output: ProgramOutput
+  /** The calls that it may have come from. Only blocking commands can be mistaken for each other. */
+  readonly calls: readonly ProgramCall[]
+}
+
+type Find = (key: string) => Item | undefined
+type Written = Map<string, Content | undefined>
+
+/** The first step of a program that is not a blocking command is this unknown command, which its reply quotes. */
+export const markOf = (name: string): string => `mark:${name}`
+export const isMarked = (steps: readonly ProgramStep[]): boolean => steps.length > 1
+
+function contentOf(stored: Item | undefined): Content | undefined {
+  const item = visible(stored)
+  return item && { type: 'string', pairs: [['', item.value]], ...item.content, expiresAtMs: item.expiresAtMs }
+}
+
+class OtherTag extends Error {}
+
+/**
+ * Runs as many steps as the store has, or one more if it has not stopped for lack of room.
+ * @param told the store's replies
+ */
+export function runSteps(
+  { database, steps }: ProgramCall['request'],
+  find: Find,
+  timeMs: number,
+  told: readonly Reply[] = [],
+  isFull = false
+): { replies: Reply[]; written: Written } {
+  const replies: Reply[] = []
+  let written: Written = new Map()
+  for (const { commands, isTransaction, checks, tag } of isFull ? steps.slice(0, told.length) : steps) {
+    const draft = new Map(written)
+    const own = (key: string): string => {
+      if (database === 0 && !key.startsWith(`{${tag}}`)) throw new OtherTag()
+      return key
+    }
+    const keys: Keys = {
+      timeMs,
+      get: (key) => (draft.has(own(key)) ? draft.get(key) : contentOf(find(key))),
+      set: (key, content) => draft.set(own(key), content)
+    }
+    const given = told[replies.length]
+    const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
+    try {
+      const holds = checks.every(({ kind, key }) => (kind === 'absent') === (keys.get(textOf(key)) === undefined))
+      const all = holds ? commands.map((words, at) => runCommand(keys, words, each[at])) : null
+      replies.push(isTransaction ? all : (all?.[0] ?? null))
+    } catch (error) {
+      if (error instanceof OtherTag) break
+      throw error
+    }
+    written = draft
+  }
+  return { replies, written }
+}
+
+/** `runSteps`, for an output of the store. `problem` says how the model's differs. */
+export function compare(
+  request: ProgramCall['request'],
+  find: Find,
+  timeMs: number,
+  output: ProgramOutput
+): { written: Written; problem: (() => string) | undefined } {
+  const told = output.replies.map(parseReply)
+  const isFull = output.stop?.kind === 'full'
+  const { replies, written } = runSteps(request, find, timeMs, told, isFull)
+  const stop = replies.length === request.steps.length ? undefined : isFull ? 'full' : 'key'
+  if (stop === output.stop?.kind && isDeepStrictEqual(replies, told)) return { written, problem: undefined }
+  const at = request.steps.findIndex((_, each) => !isDeepStrictEqual(replies[each], told[each]))
+  const problem = (): string =>
+    `${show(request.steps[at]?.commands)} replies ${show(told[at])} instead of ${show(replies[at])}, with the stop ${show(output.stop)}`
+  return { written, problem }
+}
+
+/** The partition before the effects. */
+interface Before {
+  readonly find: Find
+  readonly revision: number
+  readonly timeMs: number
+}
+
+/** @param possible the calls that the origin had sent to this bucket and database by then */
+export function evaluateEffects(
+  { keys, result }: Effects,
+  possible: readonly ProgramCall[],
+  { find, revision, timeMs }: Before
+): { output: ProgramOutput; calls: ProgramCall[]; items: Map<string, Item | undefined>; problem: string | undefined } {
+  const output = decodeProgramOutput(result.output as Uint8Array)
+  const [first] = output.replies
+  const mark = /^-ERR unknown command '(mark:.*)'/.exec(first ?? '')?.[1]
+  // Without a reply, it has collected garbage, or is a blocking command that has found nothing.
+  const tries = (first === undefined ? [] : possible)
+    .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
+    .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
+  const fitting = tries.filter((each) => each.problem === undefined)
+  const written: Written = (fitting[0] ?? tries.at(-1))?.written ?? new Map()
+  let problem =
+    first !== undefined && fitting.length === 0
+      ? (tries.at(-1)?.problem?.() ?? `no client has sent what replies ${show(output.replies)}`)
+      : undefined
+  const items = new Map<string, Item | undefined>()
+  for (const { key: bytes, patch, typeTag, expiresAtMs, keepsRevision } of keys) {
+    const key = textOf(bytes)
+    const before = find(key)
+    const content = written.has(key) ? written.get(key) : contentOf(before)
+    const old = before?.value ?? ''
+    const value = patch && old.slice(0, patch.keptStart) + textOf(patch.bytes) + old.slice(old.length - patch.keptEnd)
+    const describe = (type: string, ends?: number, text?: string): string =>
+      show([type, ends, type === 'string' && text])
+    const logged = patch && describe(typeOfTag(typeTag), expiresAtMs, value)
+    const due = content && describe(content.type, content.expiresAtMs, content.pairs[0]?.[1])
+    if (logged !== due) problem ??= `${key} becomes ${logged} instead of ${due}`
+    if (keepsRevision && !isDeepStrictEqual(content?.pairs, contentOf(before)?.pairs))
+      problem ??= `${key} changes, but keeps its revision`
+    const kept = keepsRevision ? before?.revision : undefined
+    items.set(
+      key,
+      value === undefined
+        ? undefined
+        : { value, revision: kept ?? result.revision, expiresAtMs, isEnded: false, ...(content && { content }) }
+    )
+  }
+  for (const [key, content] of written)
+    if (!items.has(key) && !isDeepStrictEqual(content, contentOf(find(key)))) problem ??= `the change of ${key} is lost`
+  const least = revision + Number(keys.some(({ keepsRevision }) => !keepsRevision))
+  if (result.revision < least || result.revision > revision + 1)
+    problem ??= `the revision ${result.revision} follows ${revision}`
+  return { output, calls: fitting.map(({ call }) => call), items, problem }
+}

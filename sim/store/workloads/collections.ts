@@ -1,0 +1,376 @@
+/**
+ * The workload `collections`: programs and blocking commands on a few keys of all types, and plain writes over them.
+ */
+import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
+import type { ClearRequest } from '../../../src/ports/index.js'
+import type { VirtualNode } from '../../world/world.js'
+import type { ProgramCall, SentProgram } from '../clients.js'
+import { bucketFor } from '../model/model.js'
+import { markOf } from '../model/programs.js'
+import { bytesOf } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+
+/** Keys that one program may combine. */
+interface Space {
+  readonly database: number
+  readonly tag: string | undefined
+}
+
+/** The tags lie in different halves of the buckets. */
+export const SPACES: readonly Space[] = [
+  { database: 0, tag: 'c1' },
+  { database: 0, tag: 'c3' },
+  { database: 1, tag: undefined }
+]
+/** Each key mostly has one type. Consumers wait for `jobs`, `mail`, `due` and `log`. */
+const KEYS = {
+  list: ['list', 'list', 'jobs', 'mail'],
+  hash: ['hash'],
+  set: ['set'],
+  zset: ['zset', 'zset', 'due'],
+  stream: ['log']
+} as const satisfies Record<CollectionType, readonly string[]>
+const TYPES = Object.keys(KEYS) as CollectionType[]
+const NAMES = [...new Set(Object.values(KEYS).flat()), 'spare']
+/** Values of over 512 bytes get a record of their own, and those of over 4 KiB are not cached. */
+const SIZES = [0, 0, 0, 0, 100, 100, 100, 480, 480, 600, 600, 5000]
+/** At most so many commands are blocked at once. */
+const BLOCKED_COUNT_MAX = 8
+
+export const keyOf = ({ tag }: Space, name: string): string => (tag === undefined ? name : `{${tag}}${name}`)
+export const stepOf = ({ tag }: Space, commands: readonly Words[], isTransaction = false): ProgramStep => ({
+  commands,
+  isTransaction,
+  checks: [],
+  tag,
+  answers: []
+})
+export const requestOf = (space: Space, steps: readonly ProgramStep[], isRead: boolean): SentProgram => ({
+  database: space.database,
+  protocol: 2,
+  steps,
+  isRead,
+  bucket: bucketFor(space.database, keyOf(space, ''))
+})
+const READ_ALL: Readonly<Record<CollectionType, (key: string) => Words>> = {
+  list: (key) => ['lrange', key, '0', '-1'],
+  hash: (key) => ['hgetall', key],
+  set: (key) => ['smembers', key],
+  zset: (key) => ['zrange', key, '0', '-1', 'withscores'],
+  stream: (key) => ['xrange', key, '-', '+']
+}
+
+export class CollectionClients extends Actor {
+  /** The commands that have no answer yet, with the functions that cancel them. */
+  readonly #blocked = new Map<ProgramCall, () => void>()
+  /** The elements that were sent to each key, so that later commands can name them. */
+  readonly #sent = new Map<string, string[]>()
+  /** The ids of the entries of streams that clients have seen. */
+  readonly #ids = ['0-0']
+  /** Few, so that clients meet. */
+  readonly #spaces: readonly Space[]
+  #openCount = 0
+
+  constructor(stage: Stage) {
+    super(stage, 'collections')
+    this.#spaces = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
+    for (const space of this.#spaces) this.#fill(space)
+    this.keepSending(1, () => this.#sendProgram())
+    this.keepSending(0.3, () => this.#produce(this.pick(this.#spaces), this.pick([1, 1, 2, 3])))
+    this.keepSending(0.3, () => this.withNode((node) => this.#consume(node)))
+    this.keepSending(0.1, () => this.#overwrite())
+    this.keepSending(0.01, () => this.#clear())
+  }
+
+  get blocked(): ProgramCall[] {
+    return [...this.#blocked.keys()]
+  }
+
+  get isIdle(): boolean {
+    return this.#openCount === 0
+  }
+
+  /** For the end of a run: one more command waits for ever on each node. */
+  block(): void {
+    for (const node of this.stage.world.running()) if (node.isOpen) this.#consume(node, true)
+  }
+
+  /** For the end of a run: there is an element for each command that waits, even at a node that has vanished. */
+  feed(): void {
+    for (const space of this.#spaces) {
+      const commands = (['jobs', 'mail', 'due', 'log'] as const).flatMap((name) =>
+        this.#adding(name === 'due' ? 'zset' : name === 'log' ? 'stream' : 'list', space, name, BLOCKED_COUNT_MAX, 0)
+      )
+      this.#insist(space, commands, false)
+    }
+  }
+
+  /** For the end of a run: cancels the commands that wait, and reads all keys. */
+  finish(): void {
+    for (const cancel of this.#blocked.values()) cancel()
+    for (const space of this.#spaces)
+      this.#insist(
+        space,
+        TYPES.flatMap((type) => NAMES.map((name) => READ_ALL[type](keyOf(space, name)))),
+        true
+      )
+  }
+
+  #insist(space: Space, commands: readonly Words[], isRead: boolean): void {
+    this.#openCount++
+    this.#run(space, [stepOf(space, commands, true)], isRead, ({ answer }) => {
+      if (answer?.kind === 'ran') return void this.#openCount--
+      this.after(50_000, () => {
+        this.#openCount--
+        this.#insist(space, commands, isRead)
+      })
+    })
+  }
+
+  #run(space: Space, steps: readonly ProgramStep[], isRead: boolean, over?: (call: ProgramCall) => void): void {
+    const isOrdered = !isRead || this.random.chance(1, 8)
+    const marked = [stepOf(space, [[markOf(this.unique())]]), ...steps]
+    this.withNode((node) => {
+      const request = { ...requestOf(space, marked, !isOrdered), isOrdered }
+      this.stage.clients.run(node, request, this.options(), (call) => {
+        const replies = call.answer?.kind === 'ran' && !isRead ? call.answer.replies : []
+        for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
+        over?.(call)
+      })
+    })
+  }
+
+  /** Makes trees of several levels. Long members make short branches; a list needs 400 elements for that. */
+  #fill(space: Space): void {
+    const { random } = this
+    const commands = this.#adding('stream', space, 'log', 1)
+    if (random.chance(1, 12)) commands.push(...this.#adding('list', space, 'list', 450, 480))
+    if (random.chance(1, 3)) commands.push(...this.#adding('zset', space, 'zset', 170, 110))
+    for (const type of TYPES)
+      if (random.chance(1, 2)) commands.push(...this.#adding(type, space, KEYS[type][0], 12, this.pick([200, 600])))
+    this.#run(space, [stepOf(space, commands, true)], false)
+  }
+
+  #element(key: string, size = this.pick(SIZES)): string {
+    const element = this.unique().padEnd(size, '\xfe')
+    this.#sent
+      .set(key, this.#sent.get(key) ?? [])
+      .get(key)
+      ?.push(element)
+    return element
+  }
+
+  #known(key: string): string {
+    return this.pick(this.#sent.get(key) ?? ['none'])
+  }
+
+  /** Commands that add elements. Only hashes, sets and sorted sets may get one that they have. */
+  #adding(type: CollectionType, space: Space, name: string, count: number, size?: number): Words[] {
+    const key = keyOf(space, name)
+    const many = <Item>(draw: () => Item): Item[] => Array.from({ length: count }, draw)
+    const member = (): string =>
+      size === undefined && this.random.chance(1, 4) ? this.#known(key) : this.#element(key, size)
+    const value = (): string => this.#element('', size)
+    switch (type) {
+      case 'list':
+        return [[this.pick(['rpush', 'rpush', 'lpush']), key, ...many(() => this.#element(key, size))]]
+      case 'hash':
+        return [['hset', key, ...many(() => [member(), value()]).flat()]]
+      case 'set':
+        return [['sadd', key, ...many(member)]]
+      case 'zset':
+        return [['zadd', key, ...many(() => [String(this.random.below(20)), member()]).flat()]]
+      case 'stream':
+        return many(() => ['xadd', key, '*', 'f', value()])
+    }
+  }
+
+  #commands(space: Space, isRead: boolean): Words[] {
+    const { random } = this
+    const type = this.pick<CollectionType>([...TYPES, 'list', 'list', 'zset'])
+    const name = random.chance(1, 12) ? this.pick(NAMES) : this.pick<string>(KEYS[type])
+    const key = keyOf(space, name)
+    const other = keyOf(space, this.pick<string>([...KEYS[type], 'spare', 'spare']))
+    const known = (): string => this.#known(key)
+    const rank = (): string => String(this.pick([0, 1, -1, -2, random.between(-30, 30), random.between(-200, 200)]))
+    const span = (): Words => {
+      const start = Number(rank())
+      return [String(start), String(start + this.pick([0, 3, 20]))]
+    }
+    const count = String(this.pick([1, 2, 5, 30]))
+    const id = (): string => this.pick(this.#ids.slice(-8))
+    const end = (): string => this.pick(['left', 'right'])
+    if (!isRead && random.chance(2, 5)) return this.#adding(type, space, name, this.pick([1, 1, 2, 4, 10]))
+    const forAll: Words[] = isRead
+      ? [['type', key], ['get', key], READ_ALL[type](key)]
+      : [
+          ['del', key],
+          ['set', key, this.#element('')],
+          ['rename', key, other],
+          ['rename', other, key],
+          ['copy', key, other, 'replace'],
+          ['pexpire', key, String(this.pick([1, 20, 100]))],
+          ['pexpire', key, String(this.pick([400, 86_400_000]))],
+          ['persist', key]
+        ]
+    if (random.chance(1, 4)) return [this.pick(forAll)]
+    const reads: Record<CollectionType, () => Words[]> = {
+      list: () => [
+        ['llen', key],
+        ['lindex', key, rank()],
+        ['lrange', key, ...span()]
+      ],
+      hash: () => [
+        ['hlen', key],
+        ['hget', key, known()]
+      ],
+      set: () => [
+        ['scard', key],
+        ['sismember', key, known()]
+      ],
+      zset: () => [
+        ['zcard', key],
+        ['zscore', key, known()],
+        ['zrank', key, known()],
+        ['zrange', key, ...span(), 'withscores']
+      ],
+      stream: () => [
+        ['xlen', key],
+        ['xread', 'count', '2', 'streams', key, id()]
+      ]
+    }
+    const writes: Record<CollectionType, () => Words[]> = {
+      list: () => [
+        [this.pick(['lpop', 'rpop']), key, ...this.pick([[], [count]])],
+        ['lmove', key, other, end(), end()],
+        ['ltrim', key, this.pick(['0', '1', '9', rank()]), this.pick(['-1', '-2', '-9', rank()])],
+        ['lrem', key, '0', known()],
+        ['lset', key, rank(), this.#element('')],
+        ['linsert', key, 'before', known(), this.#element('')]
+      ],
+      hash: () => [['hdel', key, known(), known(), known()]],
+      set: () => [
+        ['srem', key, known(), known()],
+        ['spop', key, count]
+      ],
+      zset: () => [
+        ['zrem', key, known(), known()],
+        ['zpopmin', key, count],
+        ['zremrangebyrank', key, ...span()]
+      ],
+      stream: () => [
+        ['xtrim', key, 'maxlen', count],
+        ['xdel', key, id()]
+      ]
+    }
+    return [this.pick((isRead ? reads : writes)[type]())]
+  }
+
+  #step(space: Space, isRead: boolean): ProgramStep {
+    const { random } = this
+    const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
+      this.#commands(space, isRead || random.chance(1, 5))
+    ).flat()
+    // A key with another tag stops the program, after the step has changed something.
+    if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
+    const step = stepOf(space, commands, commands.length > 1)
+    if (!step.isTransaction || random.chance(7, 8)) return step
+    return {
+      ...step,
+      checks: [{ kind: this.pick(['absent', 'present'] as const), key: bytesOf(keyOf(space, this.pick(NAMES))) }]
+    }
+  }
+
+  /** Often two at once, so that they share a wave, or one arrives while the other is not applied yet. */
+  #sendProgram(): void {
+    const space = this.pick(this.#spaces)
+    for (let left = this.pick([1, 1, 2]); left > 0; left--) {
+      const isRead = this.random.chance(1, 4)
+      this.#run(
+        space,
+        Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.#step(space, isRead)),
+        isRead
+      )
+    }
+  }
+
+  #produce(space: Space, count: number): void {
+    const [type, name] = this.pick([
+      ['list', 'jobs'],
+      ['list', 'jobs'],
+      ['list', 'mail'],
+      ['zset', 'due'],
+      ['stream', 'log']
+    ] as const)
+    const commands = this.#adding(type, space, name, count)
+    this.#run(space, [stepOf(space, commands, commands.length > 1)], false)
+  }
+
+  /** Commands with the same reply have the same effect, because the model cannot tell which of them a log has. */
+  #consume(node: VirtualNode, isLast = false): void {
+    if (!isLast && (this.stage.isClosing || this.#blocked.size >= BLOCKED_COUNT_MAX)) return
+    const space = this.pick(this.#spaces)
+    const [jobs = '', mail = '', due = '', log = ''] = ['jobs', 'mail', 'due', 'log'].map((name) => keyOf(space, name))
+    const waitMs = isLast ? Infinity : this.pick([5, 100, 500, 500, Infinity, Infinity])
+    const ms = String(waitMs === Infinity ? 0 : waitMs)
+    const seconds = String(Number(ms) / 1000)
+    const [type, keys, words] = this.pick<[CollectionType, Words, Words]>([
+      ['list', [jobs], ['blpop', jobs, seconds]],
+      ['list', [jobs], ['brpop', jobs, seconds]],
+      ['list', [mail, jobs], ['blpop', mail, jobs, seconds]],
+      ['list', [jobs], ['blmove', jobs, mail, 'left', 'right', seconds]],
+      ['zset', [due], ['bzpopmin', due, seconds]],
+      ['stream', [log], ['xread', 'count', '2', 'block', ms, 'streams', log, this.#ids.at(-1) as string]]
+    ])
+    const step = stepOf(space, [words])
+    const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }
+    const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) =>
+      this.#blocked.delete(over)
+    )
+    this.#blocked.set(call, cancel)
+    if (isLast || this.random.chance(3, 4)) return
+    // Often just when an element arrives.
+    this.after(this.pick([1000, 200_000]), () => {
+      if (!this.#blocked.has(call) || this.stage.isClosing) return
+      if (this.random.chance(1, 2)) this.#produce(space, 1)
+      this.after(2000, () => {
+        if (!this.#blocked.has(call)) return
+        this.stage.totals.add('blocking commands: cancels')
+        cancel()
+      })
+    })
+  }
+
+  /** A plain set or delete, which knows nothing of trees. */
+  #overwrite(): void {
+    const space = this.pick(this.#spaces)
+    const key = bytesOf(keyOf(space, this.pick(NAMES)))
+    const set: Operation = { op: 'set', key, value: bytesOf(this.unique()) }
+    const remove: Operation = { op: 'delete', key }
+    // The value tells the checks which call a log has. A string would be in the way of the other commands for long.
+    const operations = this.pick([
+      [set],
+      [set],
+      [set, remove],
+      [{ ...set, expiry: { kind: 'after', ms: 50 } } as const]
+    ])
+    this.transact({ database: space.database, checks: [], operations, onFailure: 'abort' }, () => {
+      if (!this.stage.isClosing) this.#run(space, [stepOf(space, [['del', key.toString('latin1')]])], false)
+    })
+  }
+
+  #clear(): void {
+    const space = this.pick(this.#spaces)
+    const { database } = space
+    const request = this.pick<ClearRequest>([
+      { database },
+      { database, prefix: bytesOf(keyOf(space, this.pick(['l', 'z']))) }
+    ])
+    this.withNode((node) => {
+      this.stage.clients.clear(node, request, this.options(), () => {
+        if (!this.stage.isClosing) this.#fill(space)
+      })
+    })
+  }
+}

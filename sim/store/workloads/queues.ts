@@ -1,0 +1,171 @@
+/** The workload `queues`: workers wait in line for jobs, and no client gives up. */
+import type { Words } from '../../../protocols/kv/index.js'
+import { AVAILABLE_BYTES } from '../../disk/virtual-disk.js'
+import { calmLink } from '../../network/link-options.js'
+import type { Action, Scenario } from '../../scenario/index.js'
+import type { VirtualNode } from '../../world/world.js'
+import type { Report } from '../checks/evidence.js'
+import { describeCall, outcomeOf } from '../clients.js'
+import type { ProgramCall } from '../clients.js'
+import { markOf } from '../model/programs.js'
+import { canonical } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import { keyOf, requestOf, SPACES, stepOf } from './collections.js'
+
+/** The steps that hold up no message and disturb no clock. */
+export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
+  'crash',
+  'stop',
+  'start',
+  'scale',
+  'cancel-plan',
+  'leave',
+  'without-copies'
+])
+
+/** The order of arrival is only exact to the delay of a message, and long faults outlast any client's patience. */
+export const isOrderly = ({ network, clocks, slowness, steps }: Scenario): boolean =>
+  canonical([network, clocks, slowness]) === canonical([calmLink, {}, {}]) &&
+  steps.every(({ action }) => ORDERLY_ACTIONS.has(action.do))
+
+const PATIENT = { timeoutMs: 30_000 }
+/** Workers arrive at least this many µs after each other. */
+const GAP_US = 10_000
+const BLOCKED_COUNT_MAX = 12
+/** Longer than a forwarded request waits before it may be sent again. */
+const SILENCE_MS = 1500
+/** Nodes learn of each other's free space within this many virtual ms. */
+const NOTICE_MS = 1500
+
+export class QueueClients extends Actor {
+  /** The blocking commands, oldest first. */
+  readonly pops: ProgramCall[] = []
+  readonly isOrderly: boolean
+  readonly #blocked = new Map<ProgramCall, () => void>()
+  readonly #report: Report
+  readonly #space = this.pick(SPACES)
+  #openCount = 0
+
+  constructor(stage: Stage, orderly: boolean, report: Report) {
+    super(stage, 'queues')
+    this.isOrderly = orderly
+    this.#report = report
+    // More workers come than jobs, so that a line forms.
+    this.keepSending(1, () => this.withNode((node) => this.#consume(node)))
+    this.keepSending(0.4, () => this.#run(this.#push('line', this.pick([1, 1, 2, 3]))))
+  }
+
+  get blocked(): ProgramCall[] {
+    return [...this.#blocked.keys()]
+  }
+
+  get isIdle(): boolean {
+    return this.#openCount === 0
+  }
+
+  /** One job after the other, so that their order matters. */
+  feed(count = this.#blocked.size): void {
+    if (count > 0) this.#run(this.#push('line', 1), () => this.feed(count - 1))
+  }
+
+  cancel(): void {
+    for (const cancel of this.#blocked.values()) cancel()
+  }
+
+  /** Some time must pass in which commands wait, and no node begins or ends a request. */
+  async checkSilence(): Promise<void> {
+    const { world, totals } = this.stage
+    const counts = (): string => canonical(world.running().map(({ driver }) => driver?.status().requests))
+    if (this.#blocked.size === 0) return
+    for (let tries = 0; tries < 10; tries++) {
+      const before = counts()
+      await world.run(SILENCE_MS)
+      if (counts() === before) return totals.add('blocking commands: waited in silence', this.#blocked.size)
+    }
+    this.#report('no-polling', world.events.nowUs, `requests go on while ${this.#blocked.size} commands wait`)
+  }
+
+  /**
+   * In a third of the runs, fills all disks under a backlog, and takes its jobs.
+   * @param collect waits until the garbage is gone
+   */
+  async drainFullDisks(collect: () => Promise<void>): Promise<void> {
+    const { world, totals } = this.stage
+    if (!this.random.chance(1, 3)) return
+    const hasReserve = this.random.chance(1, 2)
+    const [backlog = '', active = '', due = ''] = ['backlog', 'active', 'due'].map((name) => keyOf(this.#space, name))
+    const expect = async (isTaken: boolean, ...commands: Words[]): Promise<void> => {
+      this.#run(commands, (call) => {
+        const { answer } = call
+        const isRun = answer?.kind === 'ran' && answer.stop === undefined
+        if (answer !== undefined && isRun !== isTaken && (answer.kind === 'ran' || answer.detail.code === 'disk_full'))
+          this.#report('drains', call.returnedUs, `${hasReserve ? 'with' : 'without'} a reserve: ${describeCall(call)}`)
+      })
+      await world.until(() => this.isIdle, 2 * PATIENT.timeoutMs)
+    }
+    const scored = Array.from({ length: 60 }, () => ['1', this.#job()]).flat()
+    await expect(true, ...this.#push('backlog', 60), ['zadd', due, ...scored])
+    for (const { disk } of world.nodes.values()) disk.availableBytes = hasReserve ? 0 : -1
+    await world.run(NOTICE_MS)
+    await expect(false, ...this.#push('backlog', 1))
+    // A worker that takes a job also writes its lock. That may use up the reserve, but no more.
+    await expect(hasReserve, ['lmove', backlog, active, 'left', 'right'], ...this.#push('active', 1, 2000))
+    for (let count = 0; count < 5; count++) {
+      await expect(true, [this.pick(['lpop', 'rpop']), backlog])
+      await expect(true, ['zpopmin', due, '1'])
+    }
+    await expect(true, ['del', backlog], ['del', due])
+    await collect()
+    for (const { disk } of world.nodes.values()) disk.availableBytes = AVAILABLE_BYTES
+    totals.add(`queues: drained ${hasReserve ? 'with' : 'without'} a reserve`)
+  }
+
+  #job(size = this.pick([0, 100, 480, 600])): string {
+    return this.unique().padEnd(size, '\xfe')
+  }
+
+  #push(name: string, count: number, size?: number): Words[] {
+    return [['rpush', keyOf(this.#space, name), ...Array.from({ length: count }, () => this.#job(size))]]
+  }
+
+  #run(commands: readonly Words[], over?: (call: ProgramCall) => void): void {
+    const space = this.#space
+    const steps = [stepOf(space, [[markOf(this.unique())]]), stepOf(space, commands, commands.length > 1)]
+    this.#openCount++
+    this.withNode((node) =>
+      this.stage.clients.run(node, requestOf(space, steps, false), PATIENT, (call) => {
+        this.#openCount--
+        this.#checkKept(node, call)
+        over?.(call)
+      })
+    )
+  }
+
+  #consume(node: VirtualNode): void {
+    const { world, clients, isClosing } = this.stage
+    const isEarly = world.events.nowUs < (this.pops.at(-1)?.calledUs ?? 0) + GAP_US
+    if (isClosing || isEarly || this.#blocked.size >= BLOCKED_COUNT_MAX) return
+    const key = keyOf(this.#space, 'line')
+    const step = stepOf(this.#space, [['blpop', key, '0']])
+    const request = {
+      ...requestOf(this.#space, [step], false),
+      step,
+      keys: [key],
+      type: 'list',
+      waitMs: Infinity
+    } as const
+    const { call, cancel } = clients.runBlocking(node, request, PATIENT, (over) => {
+      this.#blocked.delete(over)
+      this.#checkKept(node, over)
+    })
+    this.pops.push(call)
+    this.#blocked.set(call, cancel)
+  }
+
+  /** Only a node that ends may leave its client in doubt. */
+  #checkKept(node: VirtualNode, call: ProgramCall): void {
+    if (this.isOrderly && node.isOpen && call.answer !== undefined && outcomeOf(call) === 'unknown')
+      this.#report('reply-kept', call.returnedUs, describeCall(call))
+  }
+}
