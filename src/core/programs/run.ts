@@ -10,20 +10,21 @@ import type {
   ProgramStop,
   Words
 } from '../../../protocols/kv/index.js'
+import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { replyTooLarge } from './commands/arguments.js'
 import type { Context, Host } from './commands/command.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
 import { CommandError, Interruption, LimitError, wrongArity } from './errors.js'
 import { encodeReply, errorReply, NO_ARRAY } from './reply.js'
 import type { Reply } from './reply.js'
-import type { Keyspace } from './storage/keyspace.js'
+import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work.js'
 
 /** A program begins no further step once it has written and replied this many bytes, or done this much work. */
 const PROGRAM_SHARE = { bytes: 256 * 1024, work: 20_000 } as const
 /**
- * On a full disk, a step that removes something may add this many bytes more. A worker that takes a job from a queue
- * also writes its lock, and later its result.
+ * While a full disk has its reserve, a step that removes something may add this many bytes more. A worker that takes a
+ * job from a queue also writes its lock, and later its result.
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 
@@ -31,7 +32,7 @@ const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 export interface Conditions {
   /** A program that is not logged may have only commands that read. */
   readonly isLogged: boolean
-  readonly hasFreeSpace: boolean
+  readonly freeSpace: FreeSpace
 }
 
 /** Whether any command of these steps may change a key. */
@@ -86,8 +87,9 @@ export function runProgram(
     work.beginStep()
     try {
       const reply = encodeReply(runStep(context), protocol)
-      const { writtenBytes, grownBytes, hasRemoved } = keys.stepCost
-      if (!conditions.hasFreeSpace && grownBytes > (hasRemoved ? DRAINING_GROWTH_BYTES_MAX : 0)) {
+      const cost = keys.stepCost
+      const { writtenBytes } = cost
+      if (!fits(cost, conditions.freeSpace)) {
         keys.undoStep()
         return replies.length === 0 ? 'disk-full' : output({ kind: 'full' })
       }
@@ -107,6 +109,12 @@ export function runProgram(
   }
   return output()
 }
+
+/** A step that only removes always fits, although a tree may need a few bytes more afterwards. */
+const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpace): boolean =>
+  freeSpace === 'ample' ||
+  !hasAdded ||
+  grownBytes <= (hasRemoved && freeSpace === 'short' ? DRAINING_GROWTH_BYTES_MAX : 0)
 
 /** The bytes of a step's reply and messages. @throws {LimitError} if they, or its changes, are too large */
 function checkedOutputBytes(

@@ -30,6 +30,11 @@ export class FollowersFreeSpace {
     )
   }
 
+  /** Whether the leader and a quorum have at least the space that is reserved for deletions. */
+  get hasReserve(): boolean {
+    return this.#state.freeSpace !== 'none' && (!this.isAnyShort || this.canSkipFull)
+  }
+
   /**
    * Whether the voters that still have free space form a quorum, so that the leader can stop sending entries to
    * followers that have none.

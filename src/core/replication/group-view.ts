@@ -256,6 +256,12 @@ export class GroupView {
     return role.role === 'leader' && role.hasFreeSpace
   }
 
+  /** Whether this replica leads, and both it and a quorum have at least the space that is reserved for deletions. */
+  get hasReserve(): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.hasReserve
+  }
+
   /**
    * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a
    * quorum. Clients' writes must then be refused.

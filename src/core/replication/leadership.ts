@@ -182,6 +182,12 @@ export class Leadership {
     return this.#followersSpace.isAmple
   }
 
+  /** See `FollowersFreeSpace.hasReserve`. */
+  get hasReserve(): boolean {
+    if (this.#followersSpace.isAnyShort) this.#readLiveness()
+    return this.#followersSpace.hasReserve
+  }
+
   /**
    * Whether no quorum can be formed without a follower whose log has reached its size limit
    * (`FollowersFreeSpace.needsFullLog`).

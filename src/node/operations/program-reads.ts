@@ -33,7 +33,7 @@ export function readProgram(
   const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new Work())
   keys.beginProgram(machine.revision)
   const output = encodeProgramOutput(
-    runProgram(program, keys, host, { isLogged: false, hasFreeSpace: true }) as ProgramOutput
+    runProgram(program, keys, host, { isLogged: false, freeSpace: 'ample' }) as ProgramOutput
   )
   queue.countRead(output.length + BYTES_PER_WORK * keys.work.spent)
   if (!isLocal && queue.waitsForTime(work, firstExpiryMs)) return

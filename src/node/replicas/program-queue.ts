@@ -97,18 +97,20 @@ export class ProgramQueue {
     if (!machine.owns(work.bucket)) return work.settle(failed('misrouted', MOVED))
     this.noteReign(nowMs)
     this.#waiters.withdraw(query)
-    const isFirst = nowMs >= this.#reign.gathersUntilMs && !this.#waiters.hasLine(query)
-    if (query.keys.length === 0 || this.#needsNoWait(work.bucket, query, isFirst)) work.settle(READY)
+    if (query.keys.length === 0 || this.#needsNoWait(work.bucket, query)) work.settle(READY)
     else this.#waiters.add(work, query)
   }
 
-  /** Whether a key has another type, which is an error, or has something for a command that none is ahead of. */
-  #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery, isFirst: boolean): boolean {
+  /**
+   * Whether a key has another type, which is an error, or has something for a command that only reads. One that takes
+   * an element always needs an offer: if it came too late, it would be away from the line while later ones are served.
+   */
+  #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery): boolean {
     try {
       for (const { key } of keys) {
         const stored = this.#queue.machine.head(bucket, key, database)
         if (stored === undefined || stored.revision <= (after ?? -1)) continue
-        if (isFirst || after !== undefined || typeOfTag(stored.typeTag) !== typeOfTag(typeTag)) return true
+        if (after !== undefined || typeOfTag(stored.typeTag) !== typeOfTag(typeTag)) return true
       }
       return false
     } catch (error) {
@@ -154,7 +156,8 @@ export class ProgramQueue {
     const { programPace, services } = this.#limits
     const { group } = replica
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    const wave = new Wave(machine, services.programHost, stamp, group.hasFreeSpace && !group.needsFullLog)
+    const freeSpace = !group.hasReserve ? 'none' : group.hasFreeSpace ? 'ample' : 'short'
+    const wave = new Wave(machine, services.programHost, stamp, freeSpace)
     const waiters = this.#waiters
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]

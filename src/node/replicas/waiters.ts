@@ -64,11 +64,6 @@ export class Waiters {
     return this.#waiters.size + this.#offers.size
   }
 
-  /** Whether a command on one of these keys would have to wait for others. */
-  hasLine({ database, keys }: WaitQuery): boolean {
-    return this.#lines.size > 0 && keys.some(({ key }) => this.#lines.has(nameOf(database, keyText(key))))
-  }
-
   /** Ends the earlier wait of the same command, and the offer that it has got. */
   withdraw({ peer, ticket }: WaitQuery): void {
     const name = ticketOf(peer, ticket)

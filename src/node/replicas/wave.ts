@@ -4,6 +4,7 @@ import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
 import type { Changes, Host, Moment } from '../../core/programs/index.js'
 import { changesBytes, commandOf, encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Command, OriginCommands, Program } from '../../../protocols/kv/index.js'
+import type { FreeSpace } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite } from './pending-request.js'
@@ -34,7 +35,7 @@ export class Wave {
   readonly work = new Work()
   readonly #machine: KvMachine
   readonly #host: Host
-  readonly #hasFreeSpace: boolean
+  readonly #freeSpace: FreeSpace
   readonly #moment: Moment
   readonly #keyspaces = new Map<number, Keyspace>()
   readonly #ran: Ran[] = []
@@ -44,10 +45,10 @@ export class Wave {
   #bytes = 0
 
   /** @param stamp the time that the entry will carry */
-  constructor(machine: KvMachine, host: Host, stamp: Stamp | undefined, hasFreeSpace: boolean) {
+  constructor(machine: KvMachine, host: Host, stamp: Stamp | undefined, freeSpace: FreeSpace) {
     this.#machine = machine
     this.#host = host
-    this.#hasFreeSpace = hasFreeSpace
+    this.#freeSpace = freeSpace
     this.#revision = machine.revision
     const loggedMs = machine.counts.timeMs
     const timeMs = (): number => {
@@ -92,7 +93,7 @@ export class Wave {
     keys.beginProgram(this.#revision)
     let outcome: ReturnType<typeof runProgram>
     try {
-      outcome = runProgram(program, keys, this.#host, { isLogged: true, hasFreeSpace: this.#hasFreeSpace })
+      outcome = runProgram(program, keys, this.#host, { isLogged: true, freeSpace: this.#freeSpace })
     } catch (error) {
       keys.undoProgram()
       throw error

@@ -48,6 +48,8 @@ export interface StepCost {
   readonly grownBytes: number
   /** Whether it has deleted a key, or an element of anything but a stream. */
   readonly hasRemoved: boolean
+  /** Whether it has written a value or an element. */
+  readonly hasAdded: boolean
 }
 
 /** `revision` is the partition's newest after the program. */
@@ -71,6 +73,7 @@ export class Keyspace {
   readonly #lost = new Set<Content>()
   #tag: ByteString | undefined
   #hasRemoved = false
+  #hasAdded = false
   #totalsBeforeStep: TreeTotals
   #totalsBeforeProgram: TreeTotals
 
@@ -197,7 +200,8 @@ export class Keyspace {
 
   readonly #onChange = (collection: Collection, hasShrunk: boolean): void => {
     this.#changed.add(collection)
-    if (hasShrunk && collection.type !== 'stream') this.#hasRemoved = true
+    if (!hasShrunk) this.#hasAdded = true
+    else if (collection.type !== 'stream') this.#hasRemoved = true
   }
 
   #isPast(expiresAtMs: number | undefined): boolean {
@@ -211,6 +215,7 @@ export class Keyspace {
     this.#dropTrees(this.#keys.get(key))
     this.work.spend(COST.write + COST.byte * (after?.content.length ?? 0))
     this.#keys.set(key, after)
+    this.#hasAdded ||= after !== undefined
   }
 
   #dropTrees(entry: Entry | undefined): void {
@@ -252,7 +257,7 @@ export class Keyspace {
   /** @param tag see `ProgramStep.tag` */
   beginStep(tag: ByteString | undefined): void {
     this.#tag = tag
-    this.#hasRemoved = false
+    this.#hasRemoved = this.#hasAdded = false
     this.#totalsBeforeStep = { ...this.#trees.totals }
   }
 
@@ -268,7 +273,7 @@ export class Keyspace {
     const { versions } = this.#trees
     for (const id of versions.beforeStep.keys())
       writtenBytes += PROGRAM_PART_OVERHEAD_BYTES.effect + (versions.get(id)?.length ?? 0)
-    return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved }
+    return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
   /** The bytes that would be logged for the step alone. They are at most `StepCost.writtenBytes`. */
