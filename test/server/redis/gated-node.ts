@@ -1,5 +1,6 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import type { NearbyRequest, NearbyValue, NodeApi, Requester, StoreApi } from '../../../src/ports/index.js'
+import { hasWrites } from '../../../src/core/programs/index.js'
+import type { ProgramRequest, NearbyRequest, NearbyValue, NodeApi, Requester, StoreApi } from '../../../src/ports/index.js'
 import type { RedisNode } from '../../../src/server/redis/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { World } from '../../../sim/world/world.js'
@@ -7,9 +8,11 @@ import { until } from '../../waiting.js'
 
 /** A call of the store that has not been answered. */
 export interface StoreCall {
-  readonly kind: 'transact' | 'scan' | 'clear' | 'count'
+  readonly kind: 'transact' | 'run' | 'scan' | 'clear' | 'count'
   /** Only for `transact`. The node's plain `get` and `write` are shown as transactions too. */
   readonly transaction: Transaction | undefined
+  /** Only for `run`. */
+  readonly program: ProgramRequest | undefined
   readonly isWrite: boolean
   readonly requester: Requester | undefined
   /** Lets the store carry it out, and passes the answer on. */
@@ -30,13 +33,16 @@ export interface HeldBurst {
   answer(values: readonly NearbyValue[]): void
 }
 
+/** Enough of the cluster's time for a blocked command to be woken, and to take its element. */
+const WAKING_MS = 10
+
 const pass = (call: StoreCall): void => {
   call.pass()
 }
 
 /**
  * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to
- * answer, so its clock almost stands still. Every call goes through `onCall` first.
+ * answer, so its clock almost stands still. Every call but a blocking one goes through `onCall` first.
  */
 export class GatedNode implements RedisNode {
   readonly world: World
@@ -48,6 +54,7 @@ export class GatedNode implements RedisNode {
   callCount = 0
   #onBurst: ((burst: HeldBurst) => void) | undefined
   #openCount = 0
+  #blockedCount = 0
   #answers: Array<() => void> = []
   #isScheduled = false
 
@@ -86,6 +93,7 @@ export class GatedNode implements RedisNode {
   advance(ms: number): void {
     const endUs = this.world.events.nowUs + ms * 1000
     while (this.world.events.step(endUs));
+    if (this.#answers.length > 0) this.#schedule()
   }
 
   timeMs(): number {
@@ -159,6 +167,23 @@ export class GatedNode implements RedisNode {
         this.#driver.store.transact(transaction, options, told)
       })
     },
+    run: (request, options, answer) => {
+      this.#call('run', request, options, answer, (told) => {
+        this.#driver.store.run(request, options, told)
+      })
+    },
+    runBlocking: (request, options, answer) => {
+      this.#blockedCount++
+      const cancel = this.#driver.store.runBlocking(request, options, (given) => {
+        this.#blockedCount--
+        this.#answers.push(() => answer(given))
+      })
+      this.#schedule()
+      return () => {
+        cancel()
+        this.#schedule()
+      }
+    },
     scan: (request, options, answer) => {
       this.#call('scan', undefined, options, answer, (told) => {
         this.#driver.store.scan(request, options, told)
@@ -208,12 +233,13 @@ export class GatedNode implements RedisNode {
 
   #call<Answer>(
     kind: StoreCall['kind'],
-    transaction: Transaction | undefined,
+    request: Transaction | ProgramRequest | undefined,
     { requester }: { readonly requester?: Requester | undefined },
     answer: (answer: Answer) => void,
     send: (told: (answer: Answer) => void) => void
   ): void {
     this.callCount++
+    const [program, transaction] = request !== undefined && 'steps' in request ? [request] : [undefined, request]
     const run = (told: (answer: Answer) => void): void => {
       this.#openCount++
       send((given) => {
@@ -227,8 +253,9 @@ export class GatedNode implements RedisNode {
     this.onCall({
       kind,
       transaction,
+      program,
       requester,
-      isWrite: kind === 'clear' || transaction?.operations.some(({ op }) => op !== 'get') === true,
+      isWrite: kind === 'clear' || hasWrites(program?.steps ?? []) || transaction?.operations.some(({ op }) => op !== 'get') === true,
       pass: () => {
         run(answer)
       },
@@ -257,6 +284,7 @@ export class GatedNode implements RedisNode {
       this.#isScheduled = false
       while (this.#answers.length === 0 && this.#openCount > 0 && this.#driver !== undefined)
         this.world.events.step(Infinity)
+      if (this.#blockedCount > 0) this.advance(WAKING_MS)
       const answers = this.#answers
       this.#answers = []
       if (this.#openCount > 0) this.#schedule()
