@@ -7,24 +7,34 @@ export type Protocol = 2 | 3
 /** RESP2 has a null of its own for arrays. */
 export const NO_ARRAY = Symbol('no array')
 
-/** Numbers are integers, and strings are bulk strings. */
-export type Reply =
+/** Its first word is its code, such as `ERR`. */
+export interface ErrorReply {
+  readonly kind: 'error'
+  readonly text: ByteString
+}
+
+/** Numbers are integers, and strings are bulk strings. `Other` is what else it may be made of. */
+export type Reply<Other = never> =
+  | Other
   | null
   | number
   | bigint
   | ByteString
   | typeof NO_ARRAY
-  | readonly Reply[]
-  /** A simple string; an error, whose first word is its code; a double, which is a bulk string in RESP2. */
-  | { readonly kind: 'status' | 'error' | 'double'; readonly text: ByteString }
+  | ReadonlyArray<Reply<Other>>
+  | ErrorReply
+  /** A simple string; a double, which is a bulk string in RESP2. */
+  | { readonly kind: 'status' | 'double'; readonly text: ByteString }
   /** All are flat arrays in RESP2. In RESP3, `pairs` is an array of arrays of two. */
-  | { readonly kind: 'map' | 'set' | 'pairs'; readonly flat: readonly Reply[] }
+  | { readonly kind: 'map' | 'set' | 'pairs'; readonly flat: ReadonlyArray<Reply<Other>> }
 
 export const status = (text: ByteString): Reply => ({ kind: 'status', text })
-export const errorReply = (text: ByteString): Reply => ({ kind: 'error', text })
+export const errorReply = (text: ByteString): ErrorReply => ({ kind: 'error', text })
 export const OK = status('OK')
 
-export const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray(reply)
+export const isList = (reply: unknown): reply is readonly unknown[] => Array.isArray(reply)
+export const isError = (reply: unknown): reply is ErrorReply =>
+  typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'error'
 
 /** A line break would end the reply early. */
 const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')

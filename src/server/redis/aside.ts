@@ -1,11 +1,10 @@
 /** Commands that this node runs for a script or a transaction, because they concern more than one bucket. */
-import { bytesOf, fitsArity } from '../../core/programs/index.js'
+import { bytesOf, errorReply, fitsArity } from '../../core/programs/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { Exclusive } from './commands/command.js'
 import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
-import { ErrorReply } from './resp/reply.js'
 
 /** A script that stops at one of these runs again, so none of them changes anything. */
 const FOR_SCRIPTS: ReadonlySet<string> = new Set(
@@ -24,7 +23,7 @@ export function runExclusive(command: Exclusive, run: () => void): void {
 export function runForScript(words: Words, context: Exclusive): void {
   const [name, ...args] = words.map(bytesOf)
   const command = COMMANDS.get(word(name))
-  const refuse = (text: string): void => context.done(new ErrorReply(text))
+  const refuse = (text: string): void => context.done(errorReply(text))
   if (command === undefined) return refuse('ERR Unknown Redis command called from script')
   if ((command.kind !== 'local' && command.kind !== 'exclusive') || !FOR_SCRIPTS.has(command.name))
     return refuse('ERR This Redis command is not allowed from script')

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { ANONYMOUS, callerOf, Slot } from '../access/index.js'
 import { Incoming, restOfWriteBytes } from '../../net/sockets/index.js'
+import { errorReply } from '../../core/programs/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
@@ -11,7 +12,6 @@ import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
 import type { CommandBudget, GetRun, Input } from './resp/command-reader.js'
-import { ErrorReply } from './resp/reply.js'
 import { ReplyWriter } from './resp/reply-writer.js'
 import type { ServerState } from './server-state.js'
 import { Session } from './session.js'
@@ -48,9 +48,7 @@ export const STALLED_CHECK_COUNT = 8
 const HELD_UP_MS = 1000
 /** How often `checkWait` is called, in ms. */
 export const WAIT_CHECK_MS = 250
-const STOPPED = new ErrorReply(
-  'UNKNOWN this node stopped before the command was answered; it may or may not take effect'
-)
+const STOPPED = errorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
 
 /** Used by one connection at a time. */
 const writer = new ReplyWriter()
@@ -404,7 +402,7 @@ export class Connection implements ReplyListener {
     else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)
     else {
       this.#session.isEnding = true
-      pending.done(new ErrorReply(`ERR Protocol error: ${input.reason}`))
+      pending.done(errorReply(`ERR Protocol error: ${input.reason}`))
     }
     if (this.#arrivingBytes === 0) return
     if (this.#session.transactionBytes <= ALLOWANCE_BYTES) this.#arrivingSinceMs = Infinity

@@ -1,8 +1,7 @@
 import { TLSSocket } from 'node:tls'
-import { describeKvError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { fitsArity } from '../../core/programs/index.js'
-import type { Blocking } from '../../core/programs/index.js'
+import { errorReply, fitsArity, isError, status } from '../../core/programs/index.js'
+import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, Words } from '../../../protocols/kv/index.js'
@@ -38,8 +37,8 @@ import type { PendingCommand, ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
-import { elementsOf, EncodedReply, ErrorReply, programReply, Status } from './resp/reply.js'
-import type { Reply } from './resp/reply.js'
+import { elementsOf, EncodedReply, programReply } from './resp/outgoing.js'
+import type { Reply } from './resp/outgoing.js'
 import { encodedText } from './resp/reply-writer.js'
 import { Addresses } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
@@ -47,10 +46,10 @@ import type { Queued, Session } from './session.js'
 
 const KEYS = COMMANDS.get('keys') as Command & { readonly kind: 'exclusive' }
 const NO_REPLY = new EncodedReply('')
-const ANSWER_TOO_LARGE = new ErrorReply('ERR the reply is too large for a script; use SCAN instead of KEYS')
+const ANSWER_TOO_LARGE = errorReply('ERR the reply is too large for a script; use SCAN instead of KEYS')
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
-const QUEUED = new Status('QUEUED')
+const QUEUED = status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /**
  * The memory of a transaction's commands. A short argument takes several times as much here as in a step, whose size
@@ -204,7 +203,7 @@ export class Dispatcher implements Context, JobHost {
       const { host, port } = new Addresses(socket, self, this.server.options.clientAddress).own
       this.#url = `${socket instanceof TLSSocket ? 'rediss' : 'redis'}://${host.includes(':') ? `[${host}]` : host}:${port}/1`
     }
-    return new ErrorReply(crossSlot(first, second, this.#url))
+    return errorReply(crossSlot(first, second, this.#url))
   }
 
   answer({ store }: Job, database: number, words: Words, done: (reply: ByteString) => void): void {
@@ -400,9 +399,9 @@ export class Dispatcher implements Context, JobHost {
         ? attempt(() => command.action(args, this))
         : () =>
             command.kind === 'local' ? attempt(() => command.reply(args, { session, server, isQueued: true })) : null
-    const problem = entry instanceof ErrorReply || typeof entry === 'function' ? undefined : this.#actionProblem(entry)
+    const problem = isError(entry) || typeof entry === 'function' ? undefined : this.#actionProblem(entry)
     if (problem !== undefined) return this.#refuse(pending, problem)
-    queued.entries.push(entry instanceof ErrorReply ? () => entry : entry)
+    queued.entries.push(isError(entry) ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes
     pending.done(QUEUED)
   }
@@ -472,7 +471,7 @@ export class Dispatcher implements Context, JobHost {
     if (pending.name === 'exec') this.session.endTransaction()
     this.#fail(
       pending,
-      new ErrorReply(
+      errorReply(
         pending.name === 'exec' ? `EXECABORT Transaction discarded because of: ${text.replace(/^ERR /, '')}` : text
       )
     )
@@ -496,7 +495,7 @@ export class Dispatcher implements Context, JobHost {
 function keysProblem({ keys }: Action): string | undefined {
   for (const key of keys) {
     const problem = keyProblem(key)
-    if (problem !== undefined) return `ERR ${describeKvError(problem)}`
+    if (problem !== undefined) return failureReply(problem).text
   }
   return undefined
 }

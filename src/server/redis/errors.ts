@@ -2,19 +2,14 @@
 import { NO_CONNECTIONS_LEFT } from '../access/index.js'
 import { describeKvError, outcomeByCode } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail } from '../../base/index.js'
+import { CommandError, errorReply, WRONG_TYPE } from '../../core/programs/index.js'
+import type { ErrorReply } from '../../core/programs/index.js'
 import { readableKey } from '../../ports/index.js'
-import { CommandError as ProgramError, WRONG_TYPE } from '../../core/programs/index.js'
-import { ErrorReply, programError } from './resp/reply.js'
-
-/** Thrown while a command's arguments are read. The client gets the message as an error reply. */
-export class CommandError extends Error {
-  override readonly name = 'CommandError'
-}
+import { utf8 } from './resp/outgoing.js'
 
 /** Anything but a `CommandError` is a bug, and is thrown again. */
 export function errorOf(thrown: unknown): ErrorReply {
-  if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
-  if (thrown instanceof ProgramError) return programError(thrown.message)
+  if (thrown instanceof CommandError) return errorReply(thrown.message)
   throw thrown
 }
 
@@ -26,15 +21,15 @@ export function attempt<Result>(work: () => Result): Result | ErrorReply {
   }
 }
 
-export { NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/programs/index.js'
+export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/programs/index.js'
 
-export const WRONG_TYPE_REPLY = new ErrorReply(WRONG_TYPE)
-export const ANSWER_LOST = new ErrorReply(
+export const WRONG_TYPE_REPLY = errorReply(WRONG_TYPE)
+export const ANSWER_LOST = errorReply(
   'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
 )
-export const tryAgain = (reason: string): ErrorReply => new ErrorReply(`TRYAGAIN ${reason}; nothing was changed`)
+export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
 export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
-export const REPLY_TOO_LARGE = new ErrorReply(
+export const REPLY_TOO_LARGE = errorReply(
   'ERR the reply does not fit into the memory that this node has for replies; ask for fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
 )
 
@@ -50,8 +45,12 @@ export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request do
 /** @param url that of database 1 at this node */
 export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
-    `give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
+    utf8(
+      `nothing is atomic across partitions, so give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0: connect to ${url} (or SELECT 1, or set network.redis_database)`
+    )
   )
+
+const described = (detail: KvErrorDetail): string => utf8(describeKvError(detail))
 
 const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
   'no_quorum',
@@ -73,16 +72,15 @@ export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
  * nothing was written.
  */
 export function failureReply(detail: KvErrorDetail): ErrorReply {
-  if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (outcomeByCode[detail.code] === 'unknown') return errorReply(`UNKNOWN ${described(detail)}`)
   if (detail === CLIENT_LEFT) return DROPPED
-  if (detail === NO_CONNECTIONS_LEFT) return new ErrorReply(TOO_MANY_CLIENTS)
-  if (detail.code === 'unauthorized') return new ErrorReply(`NOAUTH Authentication required: ${detail.reason}`)
-  if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)
-  if (detail.code === 'overloaded' || detail.code === 'client_limited')
-    return new ErrorReply(`BUSY ${describeKvError(detail)}`)
+  if (detail === NO_CONNECTIONS_LEFT) return errorReply(TOO_MANY_CLIENTS)
+  if (detail.code === 'unauthorized') return errorReply(`NOAUTH Authentication required: ${utf8(detail.reason)}`)
+  if (detail.code === 'forbidden') return errorReply(`NOPERM ${described(detail)}`)
+  if (detail.code === 'overloaded' || detail.code === 'client_limited') return errorReply(`BUSY ${described(detail)}`)
   if (detail.code === 'batch_too_large')
-    return new ErrorReply(
+    return errorReply(
       `ERR the command or transaction has ${detail.count} ${detail.what}, but at most ${detail.countMax} are atomic; nothing was changed, divide it`
     )
-  return new ErrorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${describeKvError(detail)}`)
+  return errorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${described(detail)}`)
 }

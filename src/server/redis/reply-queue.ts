@@ -1,6 +1,8 @@
 import { ANONYMOUS } from '../access/index.js'
 import { assert } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
+import { isError } from '../../core/programs/index.js'
+import type { ErrorReply, Protocol } from '../../core/programs/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
 import { ANSWER_LOST, NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
@@ -8,8 +10,8 @@ import type { PatientStore } from './execution/patient-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
 import type { ReplyOrder } from './execution/reply-budget.js'
 import type { WholeJob } from './execution/spread.js'
-import { ErrorReply, replyBytes } from './resp/reply.js'
-import type { Protocol, Reply } from './resp/reply.js'
+import { replyBytes } from './resp/outgoing.js'
+import type { Reply } from './resp/outgoing.js'
 import type { ReplyWriter } from './resp/reply-writer.js'
 import { SLOW_MS } from './server-state.js'
 import type { ServerState } from './server-state.js'
@@ -71,7 +73,7 @@ export class PendingCommand implements WholeJob {
 
   keep(part: Reply): Reply {
     const refusal = this.reserve(replyBytes(part))
-    if (refusal === undefined || part instanceof ErrorReply) return part
+    if (refusal === undefined || isError(part)) return part
     return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : refusal
   }
 
@@ -187,7 +189,7 @@ export class ReplyQueue implements ReplyOrder {
       count++
       writer?.add(reply, protocol)
       this.budget.hold(-heldBytes)
-      if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
+      if (!isError(reply)) this.#session.slot.client.countBytes(heldBytes)
       if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '' && !command.isBlocking)
         this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
@@ -202,7 +204,7 @@ export class ReplyQueue implements ReplyOrder {
    */
   #logAccess(log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller, slot } = this.#session
-    const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'
+    const outcome = isError(reply) ? reply.text.split(' ', 1)[0] : 'done'
     const fields = {
       command,
       who: principal.name,

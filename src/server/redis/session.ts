@@ -1,6 +1,7 @@
 import { ANONYMOUS, Principal } from '../access/index.js'
 import type { Caller, Gate, Slot } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
+import type { Protocol } from '../../core/programs/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
@@ -9,7 +10,7 @@ import { Presence } from './execution/presence.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { Outbox } from './pubsub/outbox.js'
 import { Subscriptions } from './pubsub/subscriptions.js'
-import type { Protocol, Reply } from './resp/reply.js'
+import type { Reply } from './resp/outgoing.js'
 
 /** The commands since `MULTI`. */
 export interface Queued {

@@ -1,3 +1,4 @@
+import { errorReply, NO_ARRAY, OK } from '../../../src/core/programs/index.js'
 import fc from 'fast-check'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { addDecimals, parseDecimal } from '../../../src/core/programs/commands/decimal.js'
@@ -5,8 +6,8 @@ import { globOf } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
-import { ErrorReply, MapReply, NO_ARRAY, OK, TextReply } from '../../../src/server/redis/resp/reply.js'
-import type { Reply } from '../../../src/server/redis/resp/reply.js'
+import { mapReply, TextReply } from '../../../src/server/redis/resp/outgoing.js'
+import type { Reply } from '../../../src/server/redis/resp/outgoing.js'
 import { ReplyWriter } from '../../../src/server/redis/resp/reply-writer.js'
 import { expect, suite } from '../../harness.js'
 import { encoded } from './resp-client.js'
@@ -154,7 +155,7 @@ suite('the writer of replies', ({ test }) => {
   const large = 'v'.repeat(20_000)
   const table: Array<[Reply, resp2: string, resp3?: string]> = [
     [OK, '+OK\r\n'],
-    [new ErrorReply('ERR a\r\nb'), '-ERR a  b\r\n'],
+    [errorReply('ERR a\r\nb'), '-ERR a  b\r\n'],
     [-3, ':-3\r\n'],
     [2n ** 63n - 1n, ':9223372036854775807\r\n'],
     ['é', '$2\r\n\xc3\xa9\r\n'],
@@ -164,7 +165,7 @@ suite('the writer of replies', ({ test }) => {
     [NO_ARRAY, '*-1\r\n', '_\r\n'],
     [[], '*0\r\n'],
     [[1, [null]], '*2\r\n:1\r\n*1\r\n$-1\r\n', '*2\r\n:1\r\n*1\r\n_\r\n'],
-    [new MapReply({ a: [1] }), '*2\r\n$1\r\na\r\n*1\r\n:1\r\n', '%1\r\n$1\r\na\r\n*1\r\n:1\r\n'],
+    [mapReply({ a: [1] }), '*2\r\n$1\r\na\r\n*1\r\n:1\r\n', '%1\r\n$1\r\na\r\n*1\r\n:1\r\n'],
     [new TextReply('hi'), '$2\r\nhi\r\n', '=6\r\ntxt:hi\r\n'],
     [[1, bytes(large), bytes(large), 2], `*4\r\n:1\r\n$20000\r\n${large}\r\n$20000\r\n${large}\r\n:2\r\n`]
   ]

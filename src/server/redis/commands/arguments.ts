@@ -1,16 +1,16 @@
 /** Reads arguments as Redis does, and throws its errors. */
 import { DATABASE_MAX, integerOf } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
-import type { Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import type { Args, Context } from './command.js'
 
 /** An error shows this many bytes of an argument. */
 export const SHOWN_BYTES_MAX = 128
 
-export const shown = (arg: Buffer | undefined): string => arg?.toString('utf8', 0, SHOWN_BYTES_MAX) ?? ''
+export const shown = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX) ?? ''
 
 /** A name or an option, in lower case. */
-export const word = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX).toLowerCase() ?? ''
+export const word = (arg: Buffer | undefined): string => shown(arg).toLowerCase()
 
 /** The value of an option, which must be there. */
 export function required(arg: Buffer | undefined): Buffer {

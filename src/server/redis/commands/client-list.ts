@@ -1,8 +1,9 @@
 /** `CLIENT LIST`, `CLIENT INFO` and `CLIENT UNBLOCK`. */
 import type { Principal } from '../../access/index.js'
+import { errorReply, NO_ARRAY } from '../../../core/programs/index.js'
 import type { NamedClient } from '../../../../protocols/cluster/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
-import { ErrorReply, NO_ARRAY, TextReply } from '../resp/reply.js'
+import { TextReply } from '../resp/outgoing.js'
 import type { Session } from '../session.js'
 import { integer, word } from './arguments.js'
 import type { Args, Context, Exclusive } from './command.js'
@@ -76,6 +77,6 @@ export function unblockClient([idArg, how]: Args, { server, session: { principal
     throw new CommandError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
   const other = [...server.sessions].find((each) => each.id === id)
   if (other?.unblock === undefined || !(principal.isAdmin || other.principal.name === principal.name)) return 0
-  other.unblock(reason === 'error' ? new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK') : NO_ARRAY)
+  other.unblock(reason === 'error' ? errorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK') : NO_ARRAY)
   return 1
 }

@@ -1,9 +1,9 @@
 /** How a command is declared. `table.ts` has them all. */
-import type { Command as Row } from '../../../core/programs/index.js'
+import type { Command as Row, ErrorReply } from '../../../core/programs/index.js'
 import type { Publication } from '../../../ports/index.js'
 import type { Action } from '../execution/action.js'
 import type { PatientStore } from '../execution/patient-store.js'
-import type { ErrorReply, Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
 import type { Need } from './needs.js'

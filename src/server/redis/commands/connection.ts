@@ -1,9 +1,10 @@
 /** The commands about the connection itself. */
 import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
+import { OK, status } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
 import { copies } from '../resp/copies.js'
-import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import { mapReply, TextReply, utf8 } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import { integerOf } from '../../../../protocols/kv/index.js'
 import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
@@ -12,7 +13,7 @@ import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { anyToken } from './needs.js'
 
-const PONG = new Status('PONG')
+const PONG = status('PONG')
 const LABEL_BYTES_MAX = 256
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled'
 
@@ -35,7 +36,7 @@ function authenticate(
     )
     if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
     gate.noteRefusal(session.caller.address)
-    throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
+    throw new CommandError(`${WRONG_PASSWORD}: ${utf8(found.reason)}`)
   }
   if (!isOwnSecret(secret) && name !== found.name) {
     if (name === undefined)
@@ -80,7 +81,7 @@ function hello([version, ...options]: Args, context: Context): Reply {
   if (problem !== undefined) throw new CommandError(failureReply(problem).text)
   session.protocol = protocol
   session.name = name
-  return new MapReply({
+  return mapReply({
     server: 'redis',
     version: REDIS_VERSION,
     proto: protocol,
@@ -152,7 +153,7 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   }),
   control('RESET', 1, 'Makes the connection as it was at first', 'nothing', (_args, { session }) => {
     session.reset()
-    return new Status('RESET')
+    return status('RESET')
   }),
   {
     // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and

@@ -1,9 +1,9 @@
 /** The commands on whole databases: they list, count and clear keys. */
 import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
+import { errorReply, OK } from '../../../core/programs/index.js'
 import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
-import { ErrorReply, OK } from '../resp/reply.js'
 import { EncodedList } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
@@ -38,7 +38,7 @@ function page(
     else
       command.done(
         answer.detail.code === 'bad_request' && answer.detail.field === 'cursor'
-          ? new ErrorReply(INVALID_CURSOR)
+          ? errorReply(INVALID_CURSOR)
           : failureReply(answer.detail)
       )
   })

@@ -1,7 +1,7 @@
 /** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the figures of `/metrics`. */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
-import { TextReply } from '../resp/reply.js'
+import { TextReply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
 import { word } from './arguments.js'

@@ -34,7 +34,7 @@ export function unknownCommand([name, ...args]: Args, isInTransaction: boolean):
   const feature = featureByName.get(word(name))
   let beginning = ''
   for (const arg of args) {
-    const restBytes = SHOWN_BYTES_MAX - Buffer.byteLength(beginning)
+    const restBytes = SHOWN_BYTES_MAX - beginning.length
     if (restBytes <= 0) break
     beginning += `'${shown(arg.subarray(0, restBytes))}' `
   }

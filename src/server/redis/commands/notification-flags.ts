@@ -1,7 +1,7 @@
 /** `CONFIG SET notify-keyspace-events`, the one setting that a client can change. */
+import { OK } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
-import { OK } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import { shown, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 

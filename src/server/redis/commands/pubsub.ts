@@ -1,11 +1,11 @@
 /** Publish/subscribe. The node spreads messages and counts over the cluster; `../pubsub` has a connection's side. */
 import type { Right } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
+import { status } from '../../../core/programs/index.js'
 import type { Publication, TopicKind } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'
 import { copies } from '../resp/copies.js'
-import { Status } from '../resp/reply.js'
 import { EncodedList } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import type { Subcommands } from './arguments.js'
@@ -96,7 +96,7 @@ const HELP = [
   'CHANNELS [pattern], SHARDCHANNELS [pattern]: the channels that have subscribers.',
   'NUMSUB [channel ...], SHARDNUMSUB [channel ...]: how many subscribers each has, without those of patterns.',
   'NUMPAT: how many different patterns have subscribers.'
-].map((line) => new Status(line))
+].map((line) => status(line))
 
 const pubsubNeed: Need = (principal, [subcommand, ...args], database) => {
   const name = word(subcommand)

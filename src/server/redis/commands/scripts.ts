@@ -1,9 +1,8 @@
 /** This node's part in scripts: it keeps their texts. The master of their keys runs them. */
-import { bytesOf } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, OK } from '../../../core/programs/index.js'
 import type { Command as Row } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import type { Action } from '../execution/action.js'
-import { ErrorReply, OK, programError } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import { local } from './command.js'
@@ -12,7 +11,7 @@ import { anyToken, mayRunScripts } from './needs.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
 
-const NOT_BUSY = new ErrorReply('NOTBUSY No scripts in execution right now.')
+const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
 /** All four commands become `EVALSHA` or `EVALSHA_RO`, so that the text is sent only to a master that lacks it. */
 export function scriptAction(row: Row, [first, ...args]: Args, { server, session }: Context): Action {
@@ -37,7 +36,7 @@ function load([, given]: Args, command: Exclusive): void {
   const { options, scripts } = command.server
   const text = required(given)
   const checked = (error?: string): void => {
-    command.done(error === undefined ? scripts.add(text) : programError(error))
+    command.done(error === undefined ? scripts.add(text) : errorReply(error))
   }
   if (options.scripts === undefined) checked()
   else options.scripts.check(latin1(text), checked)

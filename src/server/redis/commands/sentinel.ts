@@ -1,8 +1,9 @@
 /** The commands with which clients in Sentinel mode find a node (`../DESIGN.md`, "Sentinel"). */
+import { NO_ARRAY } from '../../../core/programs/index.js'
 import type { MemberReport } from '../../../ports/index.js'
 import { attempt, CommandError } from '../errors.js'
-import { MapReply, NO_ARRAY } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import { mapReply, utf8 } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { Addresses } from '../sentinel/addresses.js'
 import type { Address } from '../sentinel/addresses.js'
 import type { Outlook } from '../sentinel/outlook.js'
@@ -37,7 +38,7 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
   const master = (): NamedNode | undefined =>
     place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own
   const describeMaster = (name: string, node: NamedNode): Reply =>
-    new MapReply({
+    mapReply({
       ...fieldsOf(name, node, 'master'),
       'role-reported': 'master',
       'config-epoch': '0',
@@ -71,11 +72,13 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
       0,
       () => {
         const node = master()
-        const names = new Set([USUAL_NAME, server.options.clusterName, session.name].filter((name) => name !== ''))
+        const names = new Set(
+          [USUAL_NAME, utf8(server.options.clusterName), session.name].filter((name) => name !== '')
+        )
         return node === undefined ? [] : [...names].map((name) => describeMaster(name, node))
       }
     ],
-    sentinels: [1, 1, () => sentinels.map((node) => new MapReply(fieldsOf(node.peer, node, 'sentinel')))],
+    sentinels: [1, 1, () => sentinels.map((node) => mapReply(fieldsOf(node.peer, node, 'sentinel')))],
     replicas: [1, 1, () => []],
     slaves: [1, 1, () => []]
   })(args, context)

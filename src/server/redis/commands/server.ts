@@ -1,9 +1,10 @@
 /** The commands with which clients and tools ask about the server. Each answer is about the node that is asked. */
+import { OK } from '../../../core/programs/index.js'
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import { MapReply, OK } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import { mapReply } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
 import { integer, subcommands, word } from './arguments.js'
@@ -38,7 +39,7 @@ function configGet(patterns: Args, { options, node }: ServerState): Reply {
     for (const [name, value] of Object.entries(settings))
       if (glob.matches(Buffer.from(name))) found[name] = String(value)
   }
-  return new MapReply(found)
+  return mapReply(found)
 }
 
 const SLOW_LOG_RESET = 'reset the slow log'

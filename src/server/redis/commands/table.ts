@@ -1,7 +1,7 @@
 /** All commands by name, and `COMMAND`, which describes them. */
-import { COMMAND_GROUPS } from '../../../core/programs/index.js'
-import { MapReply, Status } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import { COMMAND_GROUPS, status } from '../../../core/programs/index.js'
+import { mapReply } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { subcommands, word } from './arguments.js'
 import { local } from './command.js'
 import type { Args, Command } from './command.js'
@@ -30,7 +30,7 @@ const describing = subcommands('command', {
     0,
     ASKED_COUNT_MAX,
     (names) =>
-      new MapReply(
+      mapReply(
         Object.fromEntries(
           named(names).flatMap((command) => (command === undefined ? [] : [[command.name, docsOf(command)]]))
         )
@@ -76,17 +76,19 @@ const named = (names: Args): Array<Command | undefined> =>
 
 /** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
 function infoOf(command: Command): Reply {
-  const access = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
-  const flags = PUBSUB_COMMANDS.includes(command) ? [new Status('pubsub')] : access
-  return [command.name, command.arity, flags, ...(command.keys ?? [0, 0, 0]), [], [], [], []]
+  const row = command.kind === 'keyed' ? command.row : undefined
+  const flags = PUBSUB_COMMANDS.includes(command) ? ['pubsub'] : 'isWrite' in command ? [command.isWrite ? 'write' : 'readonly'] : []
+  if (row?.blocking !== undefined) flags.push('blocking')
+  if (row?.positions[0] === 0) flags.push('movablekeys')
+  return [command.name, command.arity, flags.map(status), ...(command.keys ?? [0, 0, 0]), [], [], [], []]
 }
 
 function docsOf(command: Command): Reply {
   const group = Object.keys(GROUPS).find((name) => GROUPS[name]?.includes(command)) ?? ''
   const words = command.syntax.split(' ').filter((each) => each !== '')
-  return new MapReply({
+  return mapReply({
     summary: command.summary,
     group,
-    arguments: words.map((name) => new MapReply({ name, type: 'string' }))
+    arguments: words.map((name) => mapReply({ name, type: 'string' }))
   })
 }

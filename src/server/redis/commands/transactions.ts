@@ -1,10 +1,9 @@
+import { OK } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { Check, OperationResult } from '../../../../protocols/kv/index.js'
-import { describeKvError } from '../../../base/index.js'
 import { keyProblem } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic } from '../errors.js'
-import { OK } from '../resp/reply.js'
-import type { ErrorReply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { control, exclusive, local } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
@@ -36,7 +35,7 @@ function watch(args: Args, command: Exclusive): void {
     throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
   for (const [, key] of keys) {
     const problem = keyProblem(key)
-    if (problem !== undefined) throw new CommandError(`ERR ${describeKvError(problem)}`)
+    if (problem !== undefined) throw new CommandError(failureReply(problem).text)
   }
   let failure: ErrorReply | undefined
   let readerCount = READ_COUNT_MAX

@@ -2,7 +2,7 @@
 import { tagOf } from '../../../core/placement/index.js'
 import { givenValueBytes, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, Operation, ProgramStep, ScriptRights, Words } from '../../../../protocols/kv/index.js'
-import type { Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import { latin1 } from '../resp/reply-writer.js'
 
 /** `GET`, `SET` without options, or `DEL` of one key. These need no program. */

@@ -1,9 +1,11 @@
 /** Carries out jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
+import { OK } from '../../../core/programs/index.js'
+import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
 import type { Failed, ProgramAnswer, TransactionAnswer } from '../../../ports/index.js'
 import type { Check, OperationResult, ProgramStep, ProgramStop } from '../../../../protocols/kv/index.js'
 import { ANSWER_LOST, failureReply, tryAgain, WRONG_TYPE_REPLY } from '../errors.js'
-import { OK, programReply, replyBytes } from '../resp/reply.js'
-import type { ErrorReply, Protocol, Reply } from '../resp/reply.js'
+import { programReply, replyBytes } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { isPlain, stepTag, wordsOf } from './action.js'
 import type { Action, Plain } from './action.js'
 import type { PatientStore } from './patient-store.js'

@@ -1,7 +1,7 @@
 import type { NearbyValue } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 import { encodedSize, encodeValues } from '../resp/runs.js'
-import { EncodedReply } from '../resp/reply.js'
+import { EncodedReply } from '../resp/outgoing.js'
 import type { Job } from './batch.js'
 import type { ReplyBudget } from './reply-budget.js'
 

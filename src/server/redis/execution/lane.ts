@@ -1,9 +1,10 @@
-import { bytesOf } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, isError } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, ProgramStop, Words } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'
-import { ErrorReply, replyBytes } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import { replyBytes } from '../resp/outgoing.js'
+import type { Reply } from '../resp/outgoing.js'
 import { actionBytes } from './action.js'
 import { firstKey, isWrite, runBatch } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
@@ -19,10 +20,10 @@ const SMALL_REPLIES_BYTES = 8 * 1024
 /** How many commands a job's scripts may ask of this node. They run again from their start for each. */
 const ANSWER_COUNT_MAX = 64
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
-const TOO_MANY_ANSWERS = new ErrorReply(
+const TOO_MANY_ANSWERS = errorReply(
   `ERR a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
 )
-const NO_SCRIPTS = new ErrorReply('ERR the master of these keys cannot run scripts; nothing was changed')
+const NO_SCRIPTS = errorReply('ERR the master of these keys cannot run scripts; nothing was changed')
 
 /** What jobs need of their connection. */
 export interface JobHost {
@@ -143,7 +144,7 @@ export class Lane {
     const canBePutOff = hasPublished !== true && !jobs.some(isWrite)
     for (let at = 0; at < replies.length; at++) {
       const [job, reply] = [jobs[at] as WholeJob, replies[at] as Reply]
-      if (canBePutOff && reply instanceof ErrorReply && this.#spreads(at)) return this.resume(at)
+      if (canBePutOff && isError(reply) && this.#spreads(at)) return this.resume(at)
       if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
         this.#countMax = Math.max(1, at)

@@ -1,10 +1,10 @@
 import type { Bucket } from '../../../base/index.js'
 import { bucketOf, tagOf } from '../../../core/placement/index.js'
+import { OK } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import { isTextKey } from '../../../ports/index.js'
 import type { KvAnswer } from '../../../ports/index.js'
 import { failureReply, isTransient } from '../errors.js'
-import { OK } from '../resp/reply.js'
-import type { ErrorReply } from '../resp/reply.js'
 import type { Job } from './batch.js'
 import type { Lane } from './lane.js'
 

@@ -1,6 +1,7 @@
+import { errorReply, isError } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import { mayHaveChanged, WRONG_TYPE_REPLY } from '../errors.js'
-import { ErrorReply } from '../resp/reply.js'
-import type { Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import type { Action, Spread } from './action.js'
 import type { Job } from './batch.js'
 
@@ -36,8 +37,8 @@ export function spreadJobs(
     keep,
     done: (reply) => {
       // Only a part of `MGET` can find the wrong type.
-      replies[at] = keep(reply instanceof ErrorReply && reply.text === WRONG_TYPE_REPLY.text ? null : reply)
-      hasFailed ||= replies[at] instanceof ErrorReply
+      replies[at] = keep(isError(reply) && reply.text === WRONG_TYPE_REPLY.text ? null : reply)
+      hasFailed ||= isError(replies[at])
       if (--missingCount > 0) return
       if (hasFailed) whole.done(errorOf(replies, keys.length, isWrite))
       else if (replies.length === keys.length) whole.done(spread.merge(replies))
@@ -59,11 +60,11 @@ export function spreadJobs(
  * @param replies for the keys that were tried; at least one is an error
  */
 function errorOf(replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
-  const errors = replies.filter((reply) => reply instanceof ErrorReply)
+  const errors = replies.filter(isError)
   const first = errors[0] as ErrorReply
   if (!isWrite || (errors.length === replies.length && !errors.some(mayHaveChanged))) return first
   const cause = first.text.replace(/^\S+ |; nothing was changed.*$/g, '')
-  return new ErrorReply(
+  return errorReply(
     `UNKNOWN ${replies.length - errors.length} of ${keyCount} keys were written, and the others may not have been: ${cause}`
   )
 }

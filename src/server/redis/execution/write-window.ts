@@ -5,8 +5,8 @@
  */
 import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import { isTransient } from '../errors.js'
-import type { ErrorReply } from '../resp/reply.js'
 import { actionBytes } from './action.js'
 import type { Job, Outcome } from './batch.js'
 

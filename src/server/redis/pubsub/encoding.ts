@@ -1,6 +1,6 @@
 /** What subscribers are sent. Strings are Latin-1: one character is one byte. */
+import type { Protocol } from '../../../core/programs/index.js'
 import type { Publication, Topic, TopicKind } from '../../../ports/index.js'
-import type { Protocol } from '../resp/reply.js'
 import { COPIED_BYTES_MAX, latin1 } from '../resp/reply-writer.js'
 
 /** A piece of a message. Subscribers share it. */

@@ -1,7 +1,7 @@
 import type { CallOptions, Publication, PublishAnswer } from '../../../ports/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'
 import type { PendingCommand, ReplyQueue } from '../reply-queue.js'
-import type { Reply } from '../resp/reply.js'
+import type { Reply } from '../resp/outgoing.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
 

@@ -1,5 +1,7 @@
-import { EncodedReply, ErrorReply, isList, MapReply, NO_ARRAY, Status } from './reply.js'
-import type { Protocol, Reply, TextReply } from './reply.js'
+import { encodeReply, isList, OK } from '../../../core/programs/index.js'
+import type { Protocol } from '../../../core/programs/index.js'
+import { EncodedReply, TextReply } from './outgoing.js'
+import type { Reply } from './outgoing.js'
 
 /** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
 export const COPIED_BYTES_MAX = 16 * 1024
@@ -13,18 +15,14 @@ export class ReplyWriter {
   #text = ''
 
   add(reply: Reply, protocol: Protocol): void {
-    if (reply instanceof Status) this.#text += reply.line
+    if (reply === OK) this.#text += '+OK\r\n'
     else if (reply instanceof Uint8Array) this.#bulk('$', reply)
     else if (reply instanceof EncodedReply) this.#pass(reply.bytes)
-    else if (reply === null) this.#text += protocol === 3 ? '_\r\n' : '$-1\r\n'
-    else if (typeof reply === 'number' || typeof reply === 'bigint') this.#text += `:${reply}\r\n`
-    else if (typeof reply === 'string') this.#bulk('$', Buffer.from(reply))
-    else if (reply === NO_ARRAY) this.#text += protocol === 3 ? '_\r\n' : '*-1\r\n'
+    else if (reply instanceof TextReply) this.#verbatim(reply, protocol)
     else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
-    else if (reply instanceof ErrorReply) this.#text += `-${Buffer.from(reply.text).toString('latin1')}\r\n`
-    else if (reply instanceof MapReply)
-      this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
-    else this.#verbatim(reply, protocol)
+    else if (typeof reply !== 'object' || reply === null || 'text' in reply) this.#text += encodeReply(reply, protocol)
+    // Of its own, the port has no sets or pairs.
+    else this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
   }
 
   /** Returns what was added since the last call, in order. */

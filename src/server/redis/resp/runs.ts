@@ -3,9 +3,9 @@
  * `GET`s, without an object for each command.
  */
 import { viewOf } from '../../../base/index.js'
+import type { Protocol } from '../../../core/programs/index.js'
 import { KEY_BYTES_MAX } from '../../../ports/index.js'
 import type { NearbyValue } from '../../../ports/index.js'
-import type { Protocol } from './reply.js'
 
 const [LF, CR, DOLLAR, ZERO] = [0x0a, 0x0d, 0x24, 0x30]
 const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }

@@ -1,34 +1,7 @@
-/** Replies as values. `reply-writer.ts` encodes them in RESP2 or RESP3. */
-
-export type Protocol = 2 | 3
-
-/** A simple string, such as `OK`. */
-export class Status {
-  readonly line: string
-
-  constructor(text: string) {
-    this.line = `+${text}\r\n`
-  }
-}
-
-/** An error. Its first word is its code, such as `ERR`. */
-export class ErrorReply {
-  readonly text: string
-
-  constructor(text: string) {
-    this.text = text.replace(/[\r\n]/g, ' ') // a line break would end the reply early
-  }
-}
-
-/** A map in RESP3, and a flat array in RESP2. */
-export class MapReply {
-  /** Keys and values in turn. */
-  readonly flat: readonly Reply[]
-
-  constructor(entries: Readonly<Record<string, Reply>>) {
-    this.flat = Object.entries(entries).flat(1)
-  }
-}
+/** The core's replies, with the forms in which the port holds bytes until `reply-writer.ts` sends them. */
+import { errorReply, isList } from '../../../core/programs/index.js'
+import type { Reply as ReplyWith } from '../../../core/programs/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
 
 /** Text for people: a verbatim string in RESP3, and a bulk string in RESP2. */
 export class TextReply {
@@ -48,48 +21,34 @@ export class EncodedReply {
   }
 }
 
-/** RESP2 has a null of its own for arrays. */
-export const NO_ARRAY = Symbol('no array')
+/** Bytes are bulk strings. */
+export type Reply = ReplyWith<Uint8Array | TextReply | EncodedReply>
 
-/** Numbers are integers. Strings are sent in UTF-8, and like bytes as bulk strings. */
-export type Reply =
-  | null
-  | number
-  | bigint
-  | string
-  | Uint8Array
-  | Status
-  | ErrorReply
-  | MapReply
-  | TextReply
-  | EncodedReply
-  | typeof NO_ARRAY
-  | readonly Reply[]
+export const mapReply = (entries: Readonly<Record<string, Reply>>): Reply => ({
+  kind: 'map',
+  flat: Object.entries(entries).flat(1)
+})
 
-export const OK = new Status('OK')
+/** A text in UTF-8. All strings in a reply are bytes, so each that may not be ASCII needs this. */
+export const utf8 = (text: string): ByteString => Buffer.from(text).toString('latin1')
 
 /** What each element of a reply is assumed to take in memory besides its bytes. */
 const ELEMENT_BYTES = 16
 
-export const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray(reply)
-
 /** About how much memory a reply takes. */
 export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === 'string') return ELEMENT_BYTES + reply.length
-  if (reply instanceof ErrorReply || reply instanceof TextReply) return ELEMENT_BYTES + reply.text.length
+  if (reply === null || typeof reply !== 'object') return ELEMENT_BYTES
   if (reply instanceof EncodedReply) return ELEMENT_BYTES + reply.bytes.length
-  if (reply instanceof MapReply) return replyBytes(reply.flat)
+  if ('text' in reply) return ELEMENT_BYTES + reply.text.length
   let bytes = ELEMENT_BYTES
-  if (isList(reply)) for (const each of reply) bytes += replyBytes(each)
+  for (const each of isList(reply) ? reply : reply.flat) bytes += replyBytes(each)
   return bytes
 }
 
-/** @param text one character for each byte */
-export const programError = (text: string): ErrorReply => new ErrorReply(Buffer.from(text, 'latin1').toString())
-
 /** One of `ProgramOutput.replies`. */
 export const programReply = (text: string): Reply =>
-  text.startsWith('-') ? programError(text.slice(1, -2)) : new EncodedReply(text)
+  text.startsWith('-') ? errorReply(text.slice(1, -2)) : new EncodedReply(text)
 
 /** The elements of a program's reply to a transaction, or undefined if it is no array. */
 export function elementsOf(reply: Reply): readonly Reply[] | undefined {
