@@ -22,6 +22,8 @@ import { COST } from './work.js'
 
 /** A program begins no further step once it has written and replied this many bytes, or done this much work. */
 const PROGRAM_SHARE = { bytes: 256 * 1024, work: 20_000 } as const
+/** A logged program ends before a read with a longer reply, unless that is its first step. */
+const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
  * While a full disk has its reserve, a step that removes something may add this many bytes more. A worker that takes a
  * job from a queue also writes its lock, and later its result.
@@ -87,6 +89,8 @@ export function runProgram(
     work.beginStep()
     try {
       const reply = encodeReply(runStep(context), protocol)
+      if (reply.length > LOGGED_READ_BYTES_MAX && conditions.isLogged && replies.length > 0 && !hasWrites([step]))
+        throw new Interruption({ kind: 'full' })
       const cost = keys.stepCost
       const { writtenBytes } = cost
       if (!fits(cost, conditions.freeSpace)) {

@@ -141,6 +141,11 @@ export class Connection implements ReplyListener {
     return this.#replies.length === 0
   }
 
+  /** Whether a command such as `BLPOP` waits. It is the only one then. */
+  get isBlocked(): boolean {
+    return this.#session.unblock !== undefined
+  }
+
   get isDrained(): boolean {
     return this.#unsentBytes === 0
   }

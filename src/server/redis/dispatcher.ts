@@ -44,7 +44,8 @@ import { Addresses } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
-const KEYS = COMMANDS.get('keys') as Command & { readonly kind: 'exclusive' }
+/** These read many buckets, so in a transaction they run after its commit. */
+const LISTINGS: ReadonlySet<string> = new Set(['keys', 'scan'])
 const NO_REPLY = new EncodedReply('')
 const ANSWER_TOO_LARGE = errorReply('ERR the reply is too large for a script; use SCAN instead of KEYS')
 const GET_WORD = Buffer.from('get')
@@ -380,7 +381,7 @@ export class Dispatcher implements Context, JobHost {
     if (
       command.kind !== 'keyed' &&
       command.kind !== 'publish' &&
-      command !== KEYS &&
+      !LISTINGS.has(command.name) &&
       (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)
     ) {
       return this.#refuse(pending, NOT_IN_TRANSACTION)
@@ -393,7 +394,8 @@ export class Dispatcher implements Context, JobHost {
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
-    if (command === KEYS) queued.listings.set(queued.entries.length, args)
+    if (command.kind === 'exclusive')
+      queued.listings.set(queued.entries.length, (context) => command.run(args, context))
     const entry =
       command.kind === 'keyed'
         ? attempt(() => command.action(args, this))
@@ -426,7 +428,7 @@ export class Dispatcher implements Context, JobHost {
       else this.#lanes.add(watched?.database ?? database, pending)
     }
     // Commands without keys are carried out when the others are done, and no later command may come before them.
-    // Messages, `KEYS`, and scripts whose lane is not known also follow the connection's earlier commands.
+    // Messages, listings, and scripts whose lane is not known also follow the connection's earlier commands.
     const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
     const follows = publications.size + queued.listings.size > 0 || hasNoLane
     if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }
@@ -441,13 +443,13 @@ export class Dispatcher implements Context, JobHost {
     const all = entries.map((entry) => (typeof entry === 'function' ? entry() : (replies[next++] as Reply)))
     const unlisted = [...listings]
     const list = (): void => {
-      const [at, args] = unlisted.shift() ?? []
-      if (at === undefined || args === undefined) return pending.done(all)
+      const [at, run] = unlisted.shift() ?? []
+      if (at === undefined || run === undefined) return pending.done(all)
       const context = this.#exclusiveOf(pending, (found) => {
         all[at] = found
         list()
       })
-      runExclusive(context, () => KEYS.run(args, context))
+      runExclusive(context, () => run(context))
     }
     if (publications.size > 0) this.#publisher.publishAll(pending, publications, all, list)
     else list()

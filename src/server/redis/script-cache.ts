@@ -1,15 +1,25 @@
 import { createHash } from 'node:crypto'
 import type { ByteString } from '../../../protocols/kv/index.js'
 
-/** Beyond this, the scripts that were not used for longest are forgotten. Clients send them again after `NOSCRIPT`. */
-const BYTES_MAX = 16 * 1024 * 1024
 /** What a script takes in memory besides its text. */
 const ENTRY_BYTES = 256
 
 /** The texts of the scripts that this node's clients have sent, by their SHA-1 in hex. */
 export class ScriptCache {
   readonly #texts = new Map<string, ByteString>()
+  readonly #bytesMax: number
   #bytes = 0
+
+  /**
+   * Beyond `bytesMax`, those that were not used for longest are forgotten. Clients send them again after `NOSCRIPT`.
+   */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  get count(): number {
+    return this.#texts.size
+  }
 
   /** @returns the sum */
   add(text: Buffer): string {
@@ -18,7 +28,7 @@ export class ScriptCache {
     this.#texts.set(sum, text.toString('latin1'))
     this.#bytes += ENTRY_BYTES + text.length
     for (const [oldest, { length }] of this.#texts) {
-      if (this.#bytes <= BYTES_MAX) break
+      if (this.#bytes <= this.#bytesMax || oldest === sum) break
       this.#texts.delete(oldest)
       this.#bytes -= ENTRY_BYTES + length
     }

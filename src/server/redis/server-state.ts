@@ -24,6 +24,8 @@ export const SLOW_MS = 100
  * pipelines are slowed down.
  */
 const READ_AHEAD_SHARE = 3 / 8
+/** The texts of scripts may take this share of `commandsBytesMax`, in addition. */
+const SCRIPTS_SHARE = 1 / 4
 /** Unread messages may take this share of `repliesBytesMax`, in addition, so that they never hold up a reply. */
 const MESSAGES_SHARE = 1 / 2
 
@@ -34,7 +36,7 @@ export class ServerState {
   readonly gate: Gate
   /** Undefined unless each command is logged. */
   readonly accessLog: Logger | undefined
-  readonly scripts = new ScriptCache()
+  readonly scripts: ScriptCache
   readonly writes: WriteBudget
   /** Connections whose client has been admitted. */
   readonly connections: Budget
@@ -68,6 +70,7 @@ export class ServerState {
     this.node = node
     this.options = options
     this.outlooks = new Outlooks(node)
+    this.scripts = new ScriptCache(SCRIPTS_SHARE * options.commandsBytesMax)
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.outboxes = new Outboxes(MESSAGES_SHARE * options.repliesBytesMax, gate)

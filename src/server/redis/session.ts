@@ -4,6 +4,7 @@ import type { KvErrorDetail } from '../../base/index.js'
 import type { Protocol } from '../../core/programs/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
+import type { Exclusive } from './commands/command.js'
 import type { Action } from './execution/action.js'
 import { PatientStore } from './execution/patient-store.js'
 import { Presence } from './execution/presence.js'
@@ -18,8 +19,8 @@ export interface Queued {
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
-  /** The arguments of `KEYS`, by its places in `entries`. It runs once the transaction is committed. */
-  readonly listings: Map<number, readonly Buffer[]>
+  /** `KEYS` and `SCAN`, by their places in `entries`. They run once the transaction is committed. */
+  readonly listings: Map<number, (command: Exclusive) => void>
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number

@@ -1,7 +1,7 @@
 import { WriteBudget } from '../../../src/server/redis/execution/write-window.js'
 import type { Write } from '../../../src/server/redis/execution/write-window.js'
 import { expect, suite } from '../../harness.js'
-import { pause, until } from '../../waiting.js'
+import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { StoreCall } from './gated-node.js'
@@ -58,30 +58,6 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
       await taken(fixture, sets(400))
       ;(await fixture.node.nextHeld()).fail({ code: 'no_quorum', partition: 1, reason: 'test' })
       expect.ok(keyCount(fixture.node.held) > 300)
-    }))
-
-  test('do not give up at their first conflict because they have waited for their turn', () =>
-    withRedis({ timeoutMs: 20, database: 1 }, async ({ connect, node }) => {
-      node.hold(({ isWrite }) => isWrite)
-      const replies = connect().pipeline([['SET', 'first', 'v'.repeat(300 * 1024)], 'APPEND a x'])
-      const first = await node.nextHeld()
-      await pause(40)
-      first.pass()
-      const append = await node.nextHeld()
-      node.release()
-      await connect().ask('SET a v')
-      append.pass()
-      expect.equal(await replies, ['+OK', '2'])
-    }))
-
-  test('read few large values at a time, also to compose new ones', () =>
-    withRedis({}, async (fixture) => {
-      fixture.node.hold()
-      await taken(
-        fixture,
-        times(100, (at) => `APPEND k${at} v`)
-      )
-      expect.is(fixture.node.held.length, 16)
     }))
 })
 

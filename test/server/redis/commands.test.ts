@@ -4,7 +4,6 @@ import { expect, suite } from '../../harness.js'
 import { converse, startRedis } from './fixture.js'
 import type { Dialogue, RedisFixture } from './fixture.js'
 import type { RespClient } from './resp-client.js'
-import { SUMS } from './script-sums.js'
 
 const [OK, QUEUED, SYNTAX, NO_INTEGER] = [
   '+OK',
@@ -294,10 +293,10 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['SETRANGE a 1048576 v', TOO_LONG],
     ['SETRANGE a 1048575 v', '1048576'],
     ['MGET a a a a a', `[${Array.from({ length: 5 }, () => `"${MIB}"`).join(', ')}]`],
-    [['MSET', ...numbered(258)], /^-ERR the transaction has 129 operations/],
+    [['MSET', ...numbered(5).flatMap((key) => [key, MIB])], /^-ERR .*are atomic; nothing was changed/],
     ['EXISTS k0', '0'],
-    [['MSET', ...numbered(256)], OK],
-    [['DEL', ...numbered(300)], '128'],
+    [['MSET', ...numbered(2200)], OK],
+    [['DEL', ...numbered(2300)], '1100'],
     [['WATCH', ...numbered(129)], /^-ERR at most 128/],
     ['UNWATCH', OK],
     ['SELECT 0', OK],
@@ -342,7 +341,9 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['CONFIG GET notify-*', '["notify-keyspace-events", "AK"]'],
     ['TIME', /^\["18934560\d\d", "\d{1,6}"\]$/],
     ['COMMAND COUNT', String(COMMANDS.size)],
-    ['COMMAND', /^\[\["set", -3, \[\+write/],
+    ['COMMAND', /\["set", -3, \[\+write/],
+    ['COMMAND INFO blmpop', /^\[\["blmpop", -5, \[\+write, \+blocking, \+movablekeys\], 0, 0, 0, /],
+    ['COMMAND DOCS zadd', /"group", "sorted-set"/],
     ['COMMAND INFO mset x', /^\[\["mset", -3, \[\+write\], 1, -1, 2, .*, nil\]$/],
     ['COMMAND DOCS get', /^\["get", \["summary", /],
     ['MODULE LIST', '[]'],
@@ -354,7 +355,6 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     [['NOSUCH', 'a', 'x'.repeat(200), 'b'], /with: 'a' 'x{124}' $/],
     ['DIGEST a', /^-ERR unknown command 'DIGEST', .*no digests.*IFEQ or IFNE/],
     ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with SCAN/],
-    ['LPUSH a b', /^-ERR unknown command 'LPUSH', .*no lists/],
     ['GET', "-ERR wrong number of arguments for 'get' command"],
     ['GET a b', /wrong number/],
     ['SET a', /wrong number/]
@@ -387,7 +387,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['DELIFEQ a 9223372036854775807', QUEUED],
     ['EXEC', /^\[\+OK, -ERR .*overflow, 1\]$/]
   ],
-  'a transaction that lacks a command is not carried out': ['NOSUCH', 'GET', 'GET ', 'KEYS *', 'HELLO 3'].flatMap(
+  'a transaction that lacks a command is not carried out': ['NOSUCH', 'GET', 'GET ', 'DBSIZE', 'HELLO 3'].flatMap(
     (refused): Dialogue => [
       ['MULTI', OK],
       ['SET a 1', QUEUED],
@@ -400,52 +400,41 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
       ['GET a', 'nil']
     ]
   ),
-  "the limiters' scripts count within a window, and repair a counter without one": [
-    [`EVALSHA ${SUMS.readHits} 1 a`, '[nil, -2]'],
-    [`EVALSHA ${SUMS.countHit} 1 a 100000`, new RegExp(`^\\[1, ${LEFT}\\]$`)],
-    [`EVALSHA ${SUMS.countHit} 1 a 5`, new RegExp(`^\\[2, ${LEFT}\\]$`)],
-    [`EVALSHA ${SUMS.readHits} 1 a`, new RegExp(`^\\["2", ${LEFT}\\]$`)],
-    ['PERSIST a', '1'],
-    [`EVALSHA ${SUMS.countHit} 1 a 7000`, '[1, 7000]'],
-    ['TTL a', '7'],
-    [`EVALSHA ${SUMS.consumePoints} 1 b 3 100`, new RegExp(`^\\[3, ${LEFT}\\]$`)],
-    [`EVALSHA ${SUMS.consumePoints} 1 b 4 5`, new RegExp(`^\\[7, ${LEFT}\\]$`)],
-    ['PERSIST b', '1'],
-    [`EVALSHA ${SUMS.consumePoints} 1 b 1 9`, '[8, 9000]'],
-    ['TTL b', '9']
+  'a collection is no value, but it is a key': ['SELECT 0', 'SELECT 1'].flatMap((select): Dialogue => [
+    [select, OK],
+    ['HSET h f 1', '1'],
+    ['SET {h}s 1', OK],
+    ['GET h', /^-WRONGTYPE/],
+    ['MGET h {h}s', '[nil, "1"]'],
+    ['MGET h x {h}s', '[nil, nil, "1"]'],
+    ['EXISTS h x', '1'],
+    ['SCAN 0 TYPE hash', '["0", ["h"]]'],
+    ['SET h 1', OK],
+    ['RPUSH l 1', '1'],
+    ['DEL l h x', '2']
+  ]),
+  'KEYS and SCAN in a transaction follow its commit': [
+    ['MULTI', OK],
+    ['KEYS *', QUEUED],
+    ['ZADD z 1 m', QUEUED],
+    ['SCAN 0', QUEUED],
+    ['SCAN x', QUEUED],
+    ['ZRANGE z 0 -1 WITHSCORES', QUEUED],
+    ['EXEC', '[["z"], 1, ["0", ["z"]], -ERR invalid cursor, ["m", "1"]]']
   ],
-  ...Object.fromEntries(
-    [
-      ['redlock', SUMS.lock, SUMS.extend, SUMS.release, '', 1],
-      ['@sesamecare-oss/redlock', SUMS.lockIn, SUMS.extendIn, SUMS.releaseIn, '2 ', 2]
-    ].map(([library, lock, extend, release, first, database]): [string, Dialogue] => [
-      `the scripts of ${library} lock all keys or none, and release only their own`,
-      [
-        [`EVALSHA ${lock} 2 a b ${first}mine 5000`, '2'],
-        [`EVALSHA ${lock} 2 c b ${first}other 5000`, '0'],
-        [`EVALSHA ${extend} 2 a b ${first}other 9000`, '0'],
-        [`EVALSHA ${extend} 2 a c ${first}mine 9000`, '0'],
-        [`EVALSHA ${extend} 1 b ${first}mine 7000`, '1'],
-        [`EVALSHA ${release} 1 a ${first}other`, '0'],
-        [`SELECT ${database}`, OK],
-        ['TTL a', '5'],
-        ['TTL b', '7'],
-        ['SET c other NX', OK],
-        [`EVALSHA ${release} 3 a a c ${first}mine`, '1'],
-        [`EVALSHA ${release} 1 b ${first}mine`, '1'],
-        ['KEYS *', '["c"]']
-      ]
-    ])
-  ),
-  'other scripts are refused': [
-    [['SCRIPT', 'EXISTS', ...Object.values(SUMS), 'f'.repeat(40)], '[1, 1, 1, 1, 1, 1, 1, 1, 1, 0]'],
-    [`EVALSHA ${'f'.repeat(40)} 0`, /^-NOSCRIPT/],
-    [['EVAL', 'return 1', 0], /^-ERR .*runs no Lua.*DELIFEQ/],
-    [['SCRIPT', 'LOAD', 'return 1'], /runs no Lua/],
-    ['SCRIPT FLUSH', OK],
-    [`EVALSHA ${SUMS.lock} 0`, /^-ERR/],
-    [`EVALSHA ${SUMS.lock} 2 a`, /greater than/],
-    [`EVALSHA ${SUMS.lock} 1 a`, /^-ERR/]
+  'what GoKeyDB lacks is refused by its name': [
+    ['XREADGROUP GROUP g c STREAMS s >', /^-ERR unknown command 'XREADGROUP', .*no consumer groups/],
+    ['FCALL f 0', /no functions/],
+    ['FUNCTION LOAD f', /no functions/],
+    ['GEOADD a 1 2 m', /no geospatial/],
+    ['SETBIT a 1 1', /no bitmaps/],
+    ['PFADD a m', /no HyperLogLogs/],
+    ['CONFIG SET maxmemory-policy allkeys-lru', /no eviction/],
+    ['SELECT 0', OK],
+    ['LMOVE a b LEFT LEFT', /^-CROSSSLOT .*across partitions.* redis:\/\/127\.0\.0\.1:\d+\/1 /],
+    ['BLPOP a b 0', CROSSSLOT],
+    // In UTF-8, this key's letter has no byte of a line break. Its code point has.
+    [['RENAME', Buffer.from('\u010d'), 'b'], /give "\xc4\x8d" and "b"/]
   ]
 }
 
@@ -505,6 +494,26 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
         '["2"]',
         end.join()
       )
+    }
+  })
+
+  test('EXEC fails if a watched collection has changed, also deep in its tree', async () => {
+    await client.ask(['RPUSH', 'l', ...numbered(1000)])
+    const table = [
+      ['LSET l 500 same', 'nil[]'],
+      ['LINDEX l 500', '[1000]'],
+      ['LREM l 0 none', '[1000]'],
+      ['DEL l', 'nil[]']
+    ] as const
+    for (const [change, reply] of table)
+      expect.is((await client.pipeline(['WATCH l', change, 'MULTI', 'LLEN l', 'EXEC'])).at(-1), reply, change)
+  })
+
+  test('a collection among pipelined GETs spoils only its own reply', async () => {
+    for (const database of [0, 1]) {
+      await client.pipeline([`SELECT ${database}`, 'SADD s m', 'SET {s}a 1'])
+      const replies = await client.pipeline(['GET {s}a', 'GET s', 'GET {s}a', 'GET s'])
+      expect.match(replies.join(), /^"1",-WRONGTYPE [^,]*,"1",-WRONGTYPE /)
     }
   })
 

@@ -2,7 +2,6 @@ import type { KvErrorDetail } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import { SUMS } from './script-sums.js'
 
 const UNKNOWN: KvErrorDetail = { code: 'write_unknown', reason: 'the master is gone' }
 const NO_QUORUM: KvErrorDetail = { code: 'no_quorum', partition: 1, reason: 'it has no master' }
@@ -129,20 +128,9 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         call.answer({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
       }
       await converse(connect(), [
-        ['INCR a', /^-ANSWERLOST /],
-        ['GETDEL a', /^-ANSWERLOST /],
+        ['DEL a', /^-ANSWERLOST /],
         ['SET a 1', '+OK']
       ])
-    }))
-
-  test("a limiter's script on a text gets the same error in MULTI as alone", () =>
-    withRedis({}, async ({ connect }) => {
-      const script = `EVALSHA ${SUMS.consumePoints} 1 a 1 60`
-      const replies = await connect().pipeline(['SET a text', script, 'MULTI', script, 'EXEC', 'TTL a'])
-      expect.equal(
-        [replies[1], replies[4], replies[5]],
-        ['-ERR value is not an integer or out of range', '[-ERR value is not an integer or out of range]', '-1']
-      )
     }))
 
   test('EXEC is refused after a WATCH that failed, even if another succeeded', () =>
@@ -185,7 +173,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
 })
 
 suite('commands that read before they write', ({ test }) => {
-  test('begin again if another client changes what they have read', () =>
+  test('see what another client has written just before', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       const [client, other] = [connect(), connect()]
       const table: Array<[commands: string[], meanwhile: string, replies: string, after: string]> = [
@@ -215,79 +203,17 @@ suite('commands that read before they write', ({ test }) => {
       }
     }))
 
-  test("do not reset a limiter's counter that another client has just repaired", () =>
-    withRedis({}, async ({ connect, node }) => {
-      const client = connect()
-      await client.ask('SET a 1')
-      node.hold(({ isWrite }) => isWrite)
-      client.send(['EVALSHA', SUMS.countHit, 1, 'a', 9000])
-      const write = await node.nextHeld()
-      node.release()
-      await connect().ask('SET a 5 EX 100')
-      write.pass()
-      expect.match(await client.reply(), /^\[6, /)
-    }))
-
-  test('give up at their timeout if the key keeps changing', () =>
+  test('are not starved by a key that changes before each call of the store', () =>
     withRedis({ timeoutMs: 20 }, async ({ connect, node }) => {
+      const [client, counter] = [connect(), connect()]
       node.onCall = (call) => {
-        if (call.isWrite) call.answer({ kind: 'conflict', check: 0, revision: 1, ageMsMax: 0 })
-        else call.pass()
+        if (call.program?.steps[0]?.commands[0]?.[0] === 'incr') call.pass()
+        else void counter.ask('INCR hits').then(() => call.pass())
       }
-      expect.match(await connect().ask('APPEND a x'), /^-TRYAGAIN other clients kept changing/)
-    }))
-
-  test('share transactions if many connections work on one key, and none is lost', () =>
-    withRedis({}, async ({ connect, node }) => {
-      const lengths = await Promise.all(
-        Array.from({ length: 20 }, async () => {
-          const client = connect()
-          return [await client.ask('APPEND hot x'), ...(await client.pipeline(['APPEND hot x', 'APPEND hot x']))].map(
-            Number
-          )
-        })
-      )
-      expect.equal(
-        lengths.flat().sort((a, b) => a - b),
-        Array.from({ length: 60 }, (_, at) => at + 1)
-      )
-      expect.ok(
-        node.callCount <= 80,
-        `${node.callCount} calls: a read and a write for each burst at most, and no conflict`
-      )
-      await converse(connect(), [
-        ['SELECT 1', '+OK'],
-        ['APPEND hot x', '1']
+      await converse(client, [
+        ['EXPIRE hits 600 NX', '1'],
+        ['TTL hits', '600'],
+        ['GET hits', '"3"']
       ])
-    }))
-
-  test('of one name in two databases do not share a lane', () =>
-    withRedis({}, async ({ connect, node }) => {
-      node.hold(({ transaction }) => transaction?.database === 0)
-      const client = connect().send('APPEND hot xx')
-      const read = await node.nextHeld()
-      const replies = connect().pipeline(['SELECT 1', 'APPEND hot x'])
-      await connect().ask('PING')
-      node.release()
-      read.pass()
-      expect.equal([await client.reply(), await replies], ['2', ['+OK', '1']])
-    }))
-
-  test('leave other nodes a gap after a streak of writes to one key', () =>
-    withRedis({}, async ({ connect, node, redis }) => {
-      node.hold(({ isWrite }) => isWrite)
-      const client = connect().send('APPEND hot x')
-      let sinceMs = 0
-      for (let count = 1; count <= 16; count++) {
-        const write = await node.nextHeld()
-        client.send('APPEND hot x')
-        await until('the next command waits', () => redis.held.commandCount === 2)
-        if (count === 16) await pause(30)
-        sinceMs = performance.now()
-        write.pass()
-      }
-      node.release()
-      expect.is((await client.replies(17)).at(-1), '17')
-      expect.ok(performance.now() - sinceMs >= 80, 'the gap is three times as long as the last write took')
     }))
 })

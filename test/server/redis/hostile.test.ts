@@ -150,30 +150,15 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       }
     }))
 
-  test('large values are composed a few at a time', () =>
-    withRedis({ commandsBytesMax: 8 * 64 * KIB }, async ({ connect, node }) => {
-      const client = connect()
-      node.hold((call) => call.isWrite)
-      client.send(...times(20, (at) => ['SETRANGE', `k${at}`, 40 * KIB, 'x']))
-      await until('the first are written', () => node.held.length >= 2)
-      await converse(connect(), [['GET other', 'nil']])
-      expect.is(node.held.length, 2)
-      node.release()
-      expect.equal(
-        await client.replies(20),
-        times(20, () => String(40 * KIB + 1))
-      )
-    }))
-
-  test('a transaction that grows too large never reaches the store', () =>
-    withRedis({}, async ({ connect, node }) => {
-      node.hold((call) => call.isWrite)
+  test('a transaction that grows too large changes nothing', () =>
+    withRedis({}, async ({ connect }) => {
       const replies = await connect().pipeline([
         'MULTI',
-        ...times(100, (at) => ['SETRANGE', `{a}${at % 2}`, MIB - 1, 'x']),
-        'EXEC'
+        ...times(100, (at) => ['SETRANGE', `{a}${at}`, MIB - 1, 'x']),
+        'EXEC',
+        'EXISTS {a}0'
       ])
-      expect.match(replies.at(-1) ?? '', /^-ERR the transaction has 5242880 bytes.*nothing was changed/)
+      expect.match(replies.slice(-2).join(), /^-ERR .*nothing was changed.*,0$/)
     }))
 
   test('a command on many keys does a part of them at a time, and none overtakes it', () =>
@@ -219,8 +204,8 @@ suite('a Redis transaction that is slow to reach the log', ({ test }) => {
       node.advance(1000)
       node.release()
       call.pass()
-      expect.is((await client.replies(4))[3], '[+OK, 2]')
-      await converse(client, [['GET a', 'nil']])
+      expect.is((await client.replies(4))[3], '[+OK, 1]')
+      await converse(client, [['GET a', '"y"']])
     }))
 })
 

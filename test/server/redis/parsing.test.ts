@@ -6,7 +6,7 @@ import { globOf } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
-import { mapReply, TextReply } from '../../../src/server/redis/resp/outgoing.js'
+import { mapReply, TextReply, utf8 } from '../../../src/server/redis/resp/outgoing.js'
 import type { Reply } from '../../../src/server/redis/resp/outgoing.js'
 import { ReplyWriter } from '../../../src/server/redis/resp/reply-writer.js'
 import { expect, suite } from '../../harness.js'
@@ -158,7 +158,7 @@ suite('the writer of replies', ({ test }) => {
     [errorReply('ERR a\r\nb'), '-ERR a  b\r\n'],
     [-3, ':-3\r\n'],
     [2n ** 63n - 1n, ':9223372036854775807\r\n'],
-    ['é', '$2\r\n\xc3\xa9\r\n'],
+    [utf8('é'), '$2\r\n\xc3\xa9\r\n'],
     [bytes(''), '$0\r\n\r\n'],
     [Uint8Array.of(0, 0xff, 13, 1).subarray(1, 3), '$2\r\n\xff\r\r\n'],
     [null, '$-1\r\n', '_\r\n'],

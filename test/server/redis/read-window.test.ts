@@ -5,8 +5,8 @@ import type { RedisFixture } from './fixture.js'
 
 /** Sends 100 reads, and waits until the node has taken them all. The store answers none. */
 async function heldReads({ connect, node, redis }: RedisFixture): Promise<void> {
-  node.hold()
-  connect().send(...Array.from({ length: 100 }, (_each, at) => `STRLEN k${at}`))
+  node.hold() // so a run of GETs has no short way
+  connect().send(...Array.from({ length: 100 }, (_each, at) => `GET k${at}`))
   await until('the reads are under way', () => redis.held.commandCount === 100 && node.held.length >= 16)
   expect.is(node.held.length, 16)
 }

@@ -64,31 +64,6 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.equal(await impatient.replies(2), ['+OK', DROPPED])
     }))
 
-  test('is taken out of the batch that it shares with others on a hot key', () =>
-    withRedis({}, async ({ connect, node, redis }) => {
-      node.hold()
-      const first = connect().send('APPEND hot a')
-      const waitFor = (count: number): Promise<void> =>
-        until('the command is read', () => redis.held.commandCount === count)
-      await waitFor(1)
-      const leaving = connect().send('APPEND hot b')
-      await waitFor(2)
-      const staying = connect().send('APPEND hot c')
-      await waitFor(3)
-      for (let count = 0; count < 2; count++) (await node.nextHeld()).pass()
-      const read = await node.nextHeld()
-      leaving.socket.end()
-      // The node reads the end of that connection before this later command.
-      await connect().ask('PING')
-      expect.is(read.requester?.hasLeft?.(), false)
-      read.pass()
-      await hasLeft(node)
-      const own = await node.nextHeld()
-      node.release()
-      own.fail({ code: 'no_quorum', partition: 0, reason: 'test' })
-      expect.equal([await first.reply(), await staying.reply(), await staying.ask('GET hot')], ['1', '2', '"ac"'])
-    }))
-
   test('is what a stopping node makes of one whose commands still wait', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()

@@ -44,6 +44,7 @@ function defaultSections(
       used_memory: rss,
       used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`,
       used_memory_rss: rss,
+      number_of_cached_scripts: server.scripts.count,
       maxmemory: 0,
       maxmemory_policy: 'noeviction'
     },

@@ -27,16 +27,21 @@ const featureByName: ReadonlyMap<string, string> = new Map(
 
 export const isMissingCommand = (name: string): boolean => featureByName.has(name)
 
+/** What to say after the error for an unknown command. Empty if Redis does not have it either. */
+export function missingFeature(name: Buffer | undefined): string {
+  const feature = featureByName.get(word(name))
+  return feature === undefined ? '' : `(GoKeyDB has no ${feature})`
+}
+
 /** The error begins as Redis' does, because clients look for these words. */
 export function unknownCommand([name, ...args]: Args, isInTransaction: boolean): string {
   if (isInTransaction && ['save', 'shutdown'].includes(word(name)))
     return 'ERR Command not allowed inside a transaction'
-  const feature = featureByName.get(word(name))
   let beginning = ''
   for (const arg of args) {
     const restBytes = SHOWN_BYTES_MAX - beginning.length
     if (restBytes <= 0) break
     beginning += `'${shown(arg.subarray(0, restBytes))}' `
   }
-  return `ERR unknown command '${shown(name)}', with args beginning with: ${beginning}${feature === undefined ? '' : `(GoKeyDB has no ${feature})`}`
+  return `ERR unknown command '${shown(name)}', with args beginning with: ${beginning}${missingFeature(name)}`
 }

@@ -35,6 +35,10 @@ function flagsText(flags: ReadonlySet<string>): string {
 export function configSet(args: Args, { server, session }: Context): Reply {
   if (args.length % 2 !== 0) throw new CommandError(SYNTAX)
   const other = args.find((name, at) => at % 2 === 0 && word(name) !== NOTIFICATION_SETTING)
+  if (word(other).startsWith('maxmemory'))
+    throw new CommandError(
+      'ERR GoKeyDB has no eviction: keys stay on the disks until they are deleted; give them an expiry'
+    )
   if (other !== undefined)
     throw new CommandError(
       `ERR Unknown option or number of arguments for CONFIG SET - '${shown(other)}'. GoKeyDB sets only ${NOTIFICATION_SETTING} this way; its own settings are in config.yaml.`

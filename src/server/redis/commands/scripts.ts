@@ -11,6 +11,7 @@ import { anyToken, mayRunScripts } from './needs.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
 
+const NO_FUNCTIONS = 'ERR GoKeyDB has no functions; send the script with EVAL'
 const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
 /** All four commands become `EVALSHA` or `EVALSHA_RO`, so that the text is sent only to a master that lacks it. */
@@ -76,11 +77,8 @@ export const SCRIPT_COMMANDS: readonly Command[] = [
     ),
     alone: (args) => (args.length === 2 && word(args[0]) === 'load' ? load : undefined)
   },
-  local(
-    'FUNCTION FLUSH|LIST',
-    -2,
-    'There are no functions; use EVAL',
-    anyToken,
-    subcommands('function', { flush: [0, 1, checkFlush], list: [0, 3, () => []] })
-  )
+  local('FUNCTION FLUSH|LIST', -2, 'There are no functions; use EVAL', anyToken, (args) => {
+    if (!['flush', 'list'].includes(word(args[0]))) throw new CommandError(NO_FUNCTIONS)
+    return word(args[0]) === 'list' ? [] : checkFlush(args.slice(1))
+  })
 ]

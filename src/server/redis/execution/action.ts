@@ -38,9 +38,9 @@ export function wordsOf({ command }: Action): Words {
   return command.op === 'set' ? ['set', key, latin1(command.value)] : [command.op === 'get' ? 'get' : 'del', key]
 }
 
-/** About the bytes that are sent for it, at most. */
-export const actionBytes = ({ command, script }: Action): number =>
-  isPlain(command) ? givenValueBytes(command) : wordsBytes(command) + (script?.text.length ?? 0)
+/** About the bytes that are sent for it. The text of a script seldom is. */
+export const actionBytes = ({ command }: Action): number =>
+  isPlain(command) ? givenValueBytes(command) : wordsBytes(command)
 
 /** `ProgramStep.tag` for a step with this key. */
 export const stepTag = (database: number, key: Uint8Array | undefined): ProgramStep['tag'] =>

@@ -110,7 +110,9 @@ export class Lane {
     const jobs = this.#jobs
     if (jobs.length === 1) return 1
     const first = jobs[0] as Job
-    const [isFirstWrite, mixes] = [isWrite(first), Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN]
+    const isFirstWrite = isWrite(first)
+    // A program with writes ends before a large read, which must not be logged in the next batch either.
+    const mixes = isFirstWrite && Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN
     let [count, bytes] = [0, 0]
     for (const job of jobs) {
       for (const action of job.actions) bytes += actionBytes(action)

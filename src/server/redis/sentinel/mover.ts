@@ -58,7 +58,8 @@ export class Mover {
     // Unseen members may be switched off. Commands then do best to wait here, until they begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
-      if (overdueMs >= 0 || connection.isIdle) connection.endAt(overdueMs < PIPELINE_MS ? 'pause' : 'command')
+      if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)
+        connection.endAt(overdueMs < PIPELINE_MS ? 'pause' : 'command')
     if (isFirst && place === 'ready') this.#server.lastReplies = this.#lastReplies()
   }
 
