@@ -6,6 +6,7 @@ import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
 import { isClosed } from '../core/cluster-map/index.js'
 import { MemoryDisk } from '../disk/memory/index.js'
+import { LuaEngine } from '../lua/index.js'
 import { acceptedCount } from '../net/sockets/index.js'
 import { Cable, createSignatures, createTransport, loneTransport, transportLimits } from '../net/transport/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../node/index.js'
@@ -134,6 +135,7 @@ async function open(
     else driver.input(each)
   }
   const api = lateApi(() => driver)
+  const scripts = new LuaEngine(() => performance.now())
   const connections = connectionLimits(budgets, log)
   const cable = settings.canBeCut === true ? new Cable() : settings.lab && cableOf(settings.lab)
   const clients = await openClientPorts(
@@ -144,6 +146,7 @@ async function open(
       figures: () =>
         driver && { disk: disk.measurement(), peers: transport.counters(), sendQueue: transport.fullestQueue() },
       signatures,
+      scripts,
       budgets,
       connectionsMax: connections.clients,
       requestsMax: tuning.requestsMax
@@ -199,7 +202,7 @@ async function open(
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
-    { ...ports, ...ends, memory: settings.memory, namedClients: clients.namedClients },
+    { ...ports, ...ends, scripts, memory: settings.memory, namedClients: clients.namedClients },
     nowMs()
   )
   driver = started

@@ -58,6 +58,7 @@ const MODULES = [
   'ports',
   ...CORES,
   'node',
+  'lua',
   'disk/log',
   'disk/level',
   'disk/memory',
@@ -93,6 +94,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
   'disk/log': { modules: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
+  lua: { modules: ['protocols', 'core/programs'], packages: ['node:'], pure: false },
   'disk/level': {
     ...adapter,
     modules: [...adapter.modules, 'disk/log'],
@@ -202,7 +204,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   program: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {
-    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'disk/log', 'overview'],
+    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'overview'],
     packages: ['node:', 'yaml'],
     pure: false
   }

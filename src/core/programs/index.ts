@@ -1,9 +1,11 @@
 /** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
 export { ProgramCounts, type Blocking, type Command, type Host } from './commands/command.js'
+export { fitsArity } from './commands/command.js'
+export { double, formatDouble } from './commands/double.js'
 export { COMMAND_GROUPS, PROGRAM_COMMANDS } from './commands/table.js'
 export * from './errors.js'
 export * from './reply.js'
-export { fitsArity, hasWrites, keysOfCommand, runProgram } from './run.js'
+export { hasWrites, keysOfCommand, runProgram } from './run.js'
 export type { ScriptCall, ScriptEngine } from './scripts.js'
 export { bytesOf } from './storage/byte-strings.js'
 export { Keyspace, type Changes } from './storage/keyspace.js'

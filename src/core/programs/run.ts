@@ -12,6 +12,7 @@ import type {
 } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { replyTooLarge } from './commands/arguments.js'
+import { fitsArity } from './commands/command.js'
 import type { Context, Host } from './commands/command.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
 import { CommandError, Interruption, LimitError, wrongArity } from './errors.js'
@@ -84,7 +85,7 @@ export function runProgram(
     if (bytes >= PROGRAM_SHARE.bytes || work.spent - spentBefore >= PROGRAM_SHARE.work) return output({ kind: 'full' })
     const { protocol } = program
     const mayBlock = program.ticket !== undefined && !step.isTransaction
-    const context: Context = { keys, host, program, step, protocol, mayBlock, messages: [], run: runCommand }
+    const context: Context = { keys, host, program, step, protocol, mayBlock, messages: [], commands: PROGRAM_COMMANDS, run: runCommand }
     keys.beginStep(step.tag)
     work.beginStep()
     try {
@@ -168,7 +169,3 @@ function runCommand(words: Words, context: Context): Reply {
   context.keys.endCommand()
   return reply
 }
-
-/** @param wordCount with the command's name */
-export const fitsArity = (arity: number, wordCount: number): boolean =>
-  arity < 0 ? wordCount >= -arity : wordCount === arity

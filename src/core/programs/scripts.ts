@@ -9,22 +9,25 @@ export interface ScriptCall {
   readonly sum: string
   readonly keys: Words
   readonly args: Words
-  /** The version of RESP that the client speaks. */
-  readonly protocol: Protocol
+  /** Whether the client has called it as one that only reads. */
+  readonly isReadOnly: boolean
   /** The engine adds the script's own time to it, in µs, and ends the script when nothing is left. */
   readonly work: Work
   /**
    * Runs a command, whose name may be in any case. A command's error is a reply. Whatever this throws ends the script,
    * which cannot catch it, and is thrown by `run`.
    * @param protocol the version of RESP that the script has chosen
+   * @param isReadOnly also if the script itself says that it only reads
    */
-  call(words: Words, protocol: Protocol): Reply
+  call(words: Words, protocol: Protocol, isReadOnly: boolean): Reply
+  /** Whether the client has the rights for a command. */
+  allows(words: Words): boolean
+  /** A random number, for a script that asks for any. */
+  seed(): number
 }
 
 export interface ScriptEngine {
-  /** False until the interpreter is loaded. The first call begins to load it. */
-  isReady(): boolean
-  /** Compiles a script, as soon as the interpreter is loaded. The error begins with its code. */
+  /** Compiles a script, in a later turn. The error begins with its code. */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
   /** Keeps a script under its SHA-1. It may push out others, but not those of the present program. */

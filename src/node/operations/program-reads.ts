@@ -4,7 +4,6 @@ import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
-import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import { ProgramSource } from '../replicas/program-source.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
@@ -20,8 +19,6 @@ export function readProgram(
   host: Host,
   { isLocal, ageMsMax }: ReadMoment
 ): void {
-  if (program.scripts.length > 0 && host.scripts?.isReady() === false)
-    return work.settle(failed('misrouted', 'the replica is loading its interpreter for scripts'))
   const { machine, timeMs } = queue
   const passedMs = isLocal ? timeMs : machine.counts.timeMs
   let firstExpiryMs: number | undefined

@@ -219,8 +219,6 @@ export class ProgramQueue {
       session.outcomes.keepsMoreOutputThan(KEPT_OUTPUT_BYTES_MAX, floor)
     )
       return refuse('misrouted', 'the partition keeps too many replies that this node has not confirmed')
-    if (program.scripts.length > 0 && this.#limits.services.programHost.scripts?.isReady() === false)
-      return refuse('misrouted', 'the master is loading its interpreter for scripts')
     return this.#limits.largeWrites.admits(programBytes(program), nowMs) ? ADMIT : SHORT_OF_MEMORY
   }
 }

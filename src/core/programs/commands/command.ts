@@ -44,6 +44,8 @@ export interface Context {
   readonly mayBlock: boolean
   /** What the step's scripts have published. */
   readonly messages: ProgramMessage[]
+  /** All commands, by name. */
+  readonly commands: ReadonlyMap<string, Command>
   /** Runs another command. Its error is a reply. */
   run(words: Words, context: Context): Reply
 }
@@ -75,6 +77,10 @@ export interface Command {
   /** It has to find its errors before it changes anything. */
   run(args: Args, context: Context): Reply
 }
+
+/** @param wordCount with the command's name */
+export const fitsArity = (arity: number, wordCount: number): boolean =>
+  arity < 0 ? wordCount >= -arity : wordCount === arity
 
 /** Where a command's keys are: at fixed positions, or as its arguments say. Default: the first argument. */
 interface Options extends Pick<Command, 'blocking'> {

@@ -1,3 +1,114 @@
-import type { Command } from './command.js'
+/** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
+import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
+import { CommandError, Interruption } from '../errors.js'
+import { decodeReply, errorReply } from '../reply.js'
+import type { Reply } from '../reply.js'
+import { COST } from '../work.js'
+import { integer, shown, word } from './arguments.js'
+import { fitsArity, reading, writing } from './command.js'
+import type { Args, Command, Context } from './command.js'
 
-export const SCRIPT_COMMANDS: readonly Command[] = []
+const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
+
+function keysOf(args: Args): Args {
+  const count = integer(args[1])
+  if (count < 0) throw new CommandError("ERR Number of keys can't be negative")
+  if (count > args.length - 2) throw new CommandError("ERR Number of keys can't be greater than number of args")
+  return args.slice(2, 2 + count)
+}
+
+const isPublish = (name: string): boolean => name === 'publish' || name === 'spublish'
+
+const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
+  patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
+
+/** The error for a command, with its name in lower case, that touches a key or channel that the client may not. */
+function denial(words: Words, command: Command | undefined, rights: ScriptRights | undefined): Reply | undefined {
+  if (rights === undefined) return undefined
+  const isChannel = isPublish(words[0] as string)
+  const right = isChannel || command?.isWrite === true ? 'write' : 'read'
+  let names: Args
+  try {
+    names = isChannel ? words.slice(1, 2) : (command?.keys(words.slice(1)) ?? [])
+  } catch (error) {
+    if (error instanceof CommandError) return errorReply(error.message)
+    throw error
+  }
+  const denied = names.find((name) => !covers(rights.write, name) && (right === 'write' || !covers(rights.read, name)))
+  if (denied === undefined) return undefined
+  return errorReply(`NOPERM ${rights.who} may not ${isChannel ? 'publish to' : right} "${shown(denied)}"`)
+}
+
+/** @param words with the name in lower case */
+function call(words: Words, context: Context, isReadOnly: boolean): Reply {
+  const name = words[0] as string
+  const command = context.commands.get(name)
+  if (command !== undefined && SCRIPT_COMMANDS.includes(command))
+    return errorReply('ERR This Redis command is not allowed from script')
+  if (command === undefined && !isPublish(name)) return name === 'time' ? time(words, context) : ask(words, context)
+  if (!fitsArity(command?.arity ?? 3, words.length)) return WRONG_ARITY
+  if (isReadOnly && (command?.isWrite ?? true))
+    return errorReply('ERR Write commands are not allowed from read-only scripts.')
+  return (
+    denial(words, command, context.program.rights) ??
+    (command === undefined ? publish(words, context) : context.run(words, context))
+  )
+}
+
+/** The message is sent after the commit, so the number of its receivers is not known. */
+function publish([name, channel = '', payload = '']: Words, { keys, messages }: Context): Reply {
+  keys.work.spend(COST.write + COST.byte * (channel.length + payload.length))
+  messages.push({ isShard: name === 'spublish', channel, payload })
+  return 0
+}
+
+function time(words: Words, { keys: { moment } }: Context): Reply {
+  if (words.length > 1) return WRONG_ARITY
+  const ms = Math.floor(moment.timeMs() - moment.aheadMs)
+  return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
+}
+
+/** Any other command is the origin's business. It answers, and the script runs again. */
+function ask(words: Words, { keys, step }: Context): Reply {
+  const isSame = (other: Words): boolean =>
+    other.length === words.length && other.every((each, at) => each === words[at])
+  const answer = step.answers.find(({ command }) => isSame(command))
+  if (answer === undefined) throw new Interruption({ kind: 'command', words })
+  keys.work.spend(COST.command + COST.item * step.answers.length + COST.byte * answer.reply.length)
+  return decodeReply(answer.reply)
+}
+
+const named = (words: Words): Words => words.with(0, word(words[0]))
+
+const evaluate =
+  (isReadOnly: boolean) =>
+  (sum: ByteString, args: Args, outer: Context): Reply => {
+    const { host, keys, program, commands } = outer
+    if (host.scripts === undefined) throw new CommandError('ERR this node runs no scripts')
+    const declared = keysOf(args)
+    let context: Context = { ...outer, mayBlock: false }
+    return host.scripts.run({
+      sum,
+      keys: declared,
+      args: args.slice(2 + declared.length),
+      isReadOnly,
+      work: keys.work,
+      seed: () => host.random.below(2 ** 31),
+      allows: (words) => denial(named(words), commands.get(word(words[0])), program.rights) === undefined,
+      call(words, protocol, mayOnlyRead) {
+        if (protocol !== context.protocol) context = { ...context, protocol }
+        return call(named(words), context, mayOnlyRead)
+      }
+    })
+  }
+
+const REST = 'numkeys [key ...] [arg ...]'
+const KEYS = { keys: keysOf }
+
+/** In a program, all four name their script by its SHA-1 (`Program.scripts`). */
+export const SCRIPT_COMMANDS: readonly Command[] = [
+  writing(`EVAL script ${REST}`, -3, 'Runs a Lua script', evaluate(false), KEYS),
+  writing(`EVALSHA sha1 ${REST}`, -3, 'Runs a Lua script that was sent before', evaluate(false), KEYS),
+  reading(`EVAL_RO script ${REST}`, -3, 'Runs a Lua script that only reads', evaluate(true), KEYS),
+  reading(`EVALSHA_RO sha1 ${REST}`, -3, 'Runs a Lua script that was sent before and only reads', evaluate(true), KEYS)
+]

@@ -1,0 +1,39 @@
+import { LimitError } from '../core/programs/index.js'
+import type { Work } from '../core/programs/index.js'
+
+/** What is counted, in µs: a value that passes between Lua and JavaScript, a byte of it or of a copy, an error. */
+export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2 } as const
+/** The interpreter reports after this many steps, which count as this many µs. */
+export const SLICE = { steps: 16_384, work: 20 } as const
+/** The stopwatch is read after this much counted work. */
+const TIMED_WORK = 100
+/** Such a stretch costs at most this many times its count, so a pause of the whole process ends no script. */
+const SLOWNESS_MAX = 40
+
+/** Charges a script's time to the work of its step. */
+export class Budget {
+  readonly #work: Work
+  readonly #stopwatch: (() => number) | undefined
+  #timedWork: number
+  #timedMs: number
+
+  /** @param stopwatch in ms. Without it, work is only counted, so that a run can be repeated exactly */
+  constructor(work: Work, stopwatch: (() => number) | undefined) {
+    this.#work = work
+    this.#stopwatch = stopwatch
+    this.#timedWork = work.spent
+    this.#timedMs = stopwatch?.() ?? 0
+  }
+
+  /** @throws {LimitError} */
+  spend(amount: number): void {
+    const work = this.#work
+    const counted = (work.spent += amount) - this.#timedWork
+    if (counted < TIMED_WORK) return
+    const nowMs = this.#stopwatch?.() ?? 0
+    work.spent += Math.max(0, Math.min(1000 * (nowMs - this.#timedMs), SLOWNESS_MAX * counted) - counted)
+    this.#timedWork = work.spent
+    this.#timedMs = nowMs
+    if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call')
+  }
+}

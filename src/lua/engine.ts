@@ -1,0 +1,110 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { errorReply, LimitError, Work } from '../core/programs/index.js'
+import type { Reply, ScriptCall, ScriptEngine } from '../core/programs/index.js'
+import type { ByteString } from '../../protocols/kv/index.js'
+import { Budget } from './budget.js'
+import { Interpreter } from './interpreter.js'
+import { Run } from './run.js'
+import { sourceOf } from './shebang.js'
+import type { Source } from './shebang.js'
+
+/** Beyond this, the texts that were not used for longest are forgotten. Those of one program take less than half. */
+const TEXT_BYTES_MAX = 16 * 2 ** 20
+const TEXT_OVERHEAD_BYTES = 128
+/** What it takes to start an interpreter, in µs. */
+const START_WORK = 3000
+
+const bytesOf = ({ body }: Source): number => TEXT_OVERHEAD_BYTES + body.length
+
+/** Runs scripts in Lua 5.1. It loads nothing until the first one. */
+export class LuaEngine implements ScriptEngine {
+  readonly #stopwatch: (() => number) | undefined
+  /** By SHA-1, in the order of their last use. */
+  readonly #sources = new Map<string, Source>()
+  #sourceBytes = 0
+  #interpreter: Interpreter | undefined
+  #checks: Promise<unknown> = Promise.resolve()
+
+  /** @param stopwatch in ms. Without it, a script's time is estimated from its steps, and is the same in every run */
+  constructor(stopwatch?: () => number) {
+    this.#stopwatch = stopwatch
+  }
+
+  has(sum: string): boolean {
+    const source = this.#sources.get(sum)
+    if (source === undefined) return false
+    this.#sources.delete(sum)
+    this.#sources.set(sum, source)
+    return true
+  }
+
+  add(sum: string, text: ByteString): void {
+    if (this.has(sum)) return
+    const source = sourceOf(text)
+    this.#sources.set(sum, source)
+    this.#sourceBytes += bytesOf(source)
+    for (const [oldest, each] of this.#sources) {
+      if (this.#sourceBytes <= TEXT_BYTES_MAX) break
+      this.#sources.delete(oldest)
+      this.#sourceBytes -= bytesOf(each)
+    }
+  }
+
+  /** Each check is followed by a rest of its own length, so that many do not keep the node from its heartbeats. */
+  check(text: ByteString, done: (error: ByteString | undefined) => void): void {
+    this.#checks = this.#checks.then(() => {
+      const work = new Work()
+      work.beginStep()
+      done(this.#problemOf(sourceOf(text), work))
+      return delay(work.spent / 1000)
+    })
+  }
+
+  #problemOf({ body, error }: Source, work: Work): ByteString | undefined {
+    try {
+      return error ?? this.#use(work, (interpreter, budget) => interpreter.check(body, budget))
+    } catch (thrown) {
+      if (thrown instanceof LimitError) return thrown.message
+      throw thrown
+    }
+  }
+
+  run(call: ScriptCall): Reply {
+    const source = this.#sources.get(call.sum)
+    if (source === undefined) return errorReply('NOSCRIPT No matching script. Please use EVAL.')
+    const { body, mayWrite, error } = source
+    if (error !== undefined) return errorReply(error)
+    if (mayWrite === true && call.isReadOnly)
+      return errorReply('ERR Can not execute a script with write flag using *_ro command.')
+    const run = new Run(call, call.isReadOnly || mayWrite === false)
+    const reply = this.#use(call.work, (interpreter, budget) => interpreter.run(run, body, budget))
+    if (run.interruption !== undefined) throw run.interruption.thrown
+    return reply
+  }
+
+  /** Keeps the interpreter only if `act` returns: it may have been stopped in the middle of anything. */
+  #use<Result>(work: Work, act: (interpreter: Interpreter, budget: Budget) => Result): Result {
+    if (this.#interpreter === undefined) work.spend(START_WORK)
+    const interpreter = this.#interpreter ?? start()
+    this.#interpreter = undefined
+    try {
+      const result = act(interpreter, new Budget(work, this.#stopwatch))
+      if (!interpreter.isWorn) this.#interpreter = interpreter
+      return result
+    } catch (error) {
+      // The stack of the process is full, or Lua has left its memory.
+      if (error instanceof RangeError || error instanceof WebAssembly.RuntimeError)
+        throw new LimitError(`the script has stopped the interpreter (${error.message})`, 'nest it less deeply')
+      throw error
+    }
+  }
+}
+
+/** A node that cannot run scripts, such as one without WebAssembly or address space, still serves all else. */
+function start(): Interpreter {
+  try {
+    return new Interpreter()
+  } catch (error) {
+    throw new LimitError(`this node cannot start Lua (${String(error)})`, 'check its installation and its memory')
+  }
+}

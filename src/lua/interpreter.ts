@@ -1,0 +1,93 @@
+import { errorReply } from '../core/programs/index.js'
+import type { Reply } from '../core/programs/index.js'
+import type { ByteString } from '../../protocols/kv/index.js'
+import type { Budget } from './budget.js'
+import { REGISTRY, TYPE } from './c-api.js'
+import { Machine } from './machine.js'
+import { pushList, replyAt, textField } from './replies.js'
+import type { Run } from './run.js'
+import { openSandbox } from './sandbox.js'
+import { Stack } from './stack.js'
+
+/** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
+const WORN_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
+/** What a compiled script counts as besides its text. */
+const SCRIPT_OVERHEAD_BYTES = 512
+/** What stays on the stack between scripts. */
+const [PREPARE, ON_ERROR] = [1, 2]
+
+/** A Lua state with the scripts that it has compiled. If a method throws, it must not be used again. */
+export class Interpreter {
+  readonly #lua: Stack
+  /** By SHA-1, their places in Lua's registry. */
+  readonly #compiled = new Map<string, number>()
+  #compiledBytes = 0
+  #run: Run | undefined
+
+  constructor() {
+    const machine = new Machine()
+    this.#lua = new Stack(machine, machine.c.luaL_newstate())
+    openSandbox(this.#lua, () => this.#run as Run)
+    this.#lua.pushFunction((lua) => noteError(lua, this.#run as Run))
+  }
+
+  get isWorn(): boolean {
+    return this.#compiledBytes > WORN_BYTES.compiled || this.#lua.machine.memoryBytes > WORN_BYTES.memory
+  }
+
+  /** @returns the error, if the text does not compile */
+  check(text: ByteString, budget: Budget): ByteString | undefined {
+    this.#lua.machine.budget = budget
+    const error = this.#load(text)
+    if (error === undefined) this.#lua.pop()
+    return error
+  }
+
+  run(run: Run, text: ByteString, budget: Budget): Reply {
+    const lua = this.#lua
+    const { c, state } = lua
+    const { sum, keys, args } = run.call
+    lua.machine.budget = budget
+    let place = this.#compiled.get(sum)
+    if (place === undefined) {
+      const error = this.#load(text)
+      if (error !== undefined) return errorReply(error)
+      this.#compiled.set(sum, (place = c.luaL_ref(state, REGISTRY)))
+      this.#compiledBytes += SCRIPT_OVERHEAD_BYTES + text.length
+    }
+    lua.pushCopy(PREPARE)
+    pushList(lua, keys, 2)
+    pushList(lua, args, 2)
+    c.lua_call(state, 2, 0)
+    lua.pushElement(REGISTRY, place)
+    this.#run = run
+    const hasFailed = c.lua_pcall(state, 0, 1, ON_ERROR) !== 0
+    this.#run = undefined
+    const reply = hasFailed
+      ? errorReply(run.error ?? `ERR Error running script ${sum}, ${lua.string(-1)}`)
+      : replyAt(lua, ON_ERROR + 1, run.protocol)
+    lua.pop()
+    return reply
+  }
+
+  /** Pushes the compiled script. @returns the error, if there is none */
+  #load(text: ByteString): ByteString | undefined {
+    if (this.#lua.load(text, '@user_script')) return undefined
+    const error = `ERR Error compiling script (new function): ${this.#lua.string(-1)}`
+    this.#lua.pop()
+    return error
+  }
+}
+
+/** Runs where an error is raised that the script does not catch, while its line is still known. */
+function noteError(lua: Stack, run: Run): number {
+  const type = lua.type(1)
+  const other = type === TYPE.boolean ? String(lua.isTrue(1)) : lua.typeName(1)
+  const text =
+    type === TYPE.table
+      ? (textField(lua, 1, 'err') ?? 'ERR unknown error')
+      : `ERR ${type === TYPE.string || type === TYPE.number ? lua.string(1) : other}`
+  const place = [1, 2, 3].map((level) => lua.place(level)).find((each) => each?.source === '@user_script')
+  run.error = `${text} script: ${run.call.sum}, on @user_script:${place?.line ?? '?'}.`
+  return 1
+}

@@ -1,0 +1,167 @@
+/** One instance of the WebAssembly module with Lua. It can reach nothing but the functions that it is given here. */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { LimitError } from '../core/programs/index.js'
+import type { ByteString } from '../../protocols/kv/index.js'
+import { COST, SLICE } from './budget.js'
+import type { Budget } from './budget.js'
+import { DEBUG } from './c-api.js'
+import type { CApi, Pointer } from './c-api.js'
+import { metered } from './metering.js'
+
+export const MEMORY_BYTES_MAX = 64 * 2 ** 20
+const PAGE_BYTES = 65_536
+const GROWTH_BYTES = 4 * 2 ** 20
+const SCRATCH_BYTES = 16_384
+/** Up to this length, a loop copies a string faster than a call into Node.js does. */
+const SHORT_BYTES = 48
+
+/** An import of the right type that only Lua's `os` library would call. */
+const REFILL = '_emscripten_get_now_is_monotonic'
+/** `(module (func (export "f") (import "e" "f") (param i32) (result i32)))`: a table takes only such functions. */
+const ADAPTER = '0061736d0100000001060160017f017f02070101650166000007050101660000'
+/** What C's `longjmp` throws, with which Lua raises errors. */
+const LONG_JUMP = Object.freeze(new Error('longjmp'))
+
+type CFunction = (...args: number[]) => number
+
+let modules: { readonly lua: WebAssembly.Module; readonly adapter: WebAssembly.Module } | undefined
+
+/** The package's JavaScript is not used: it would give Lua files and processes. */
+function loadModules(): NonNullable<typeof modules> {
+  const path = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
+  return {
+    lua: new WebAssembly.Module(new Uint8Array(metered(readFileSync(path), REFILL))),
+    adapter: new WebAssembly.Module(Buffer.from(ADAPTER, 'hex'))
+  }
+}
+
+/** If anything but an error of Lua is thrown through its code, a machine must not be used again. */
+export class Machine {
+  readonly c: CApi
+  /** Room for results of the C API: a `size_t` or a `lua_Debug`. */
+  readonly out: Pointer
+  /** That of the script that runs. */
+  budget: Budget | undefined
+  /** The number of protected calls and coroutines that are under way. */
+  protectedDepth = 0
+  readonly #adapter: WebAssembly.Module
+  readonly #scratch: Pointer
+  readonly #functions = new Map<Pointer, CFunction>()
+  #heap: Buffer
+
+  constructor() {
+    const { lua, adapter } = (modules ??= loadModules())
+    const given = this.#imports()
+    const imports: Record<string, WebAssembly.ModuleImports> = {}
+    for (const { module, name } of WebAssembly.Module.imports(lua))
+      (imports[module] ??= {})[name] =
+        given[name] ??
+        (() => {
+          throw new WebAssembly.RuntimeError(`it has called ${name}`)
+        })
+    this.c = new WebAssembly.Instance(lua, imports).exports as unknown as CApi
+    this.#adapter = adapter
+    this.#heap = Buffer.from(this.c.memory.buffer)
+    this.c.emscripten_stack_init()
+    this.c.__wasm_call_ctors()
+    this.out = this.c.malloc(DEBUG.bytes)
+    this.#scratch = this.c.malloc(SCRATCH_BYTES)
+  }
+
+  #imports(): Record<string, CFunction | ((...args: number[]) => void)> {
+    return {
+      [REFILL]: () => {
+        this.spend(SLICE.work)
+        return SLICE.steps
+      },
+      environ_sizes_get: () => 1, // an error: there is no environment
+      emscripten_memcpy_js: (to: Pointer, from: Pointer, bytes: number) => {
+        this.spend(COST.value + COST.copiedByte * (bytes >>> 0))
+        this.#heap.copyWithin(to, from, from + bytes)
+      },
+      emscripten_resize_heap: (bytes: number) => {
+        this.#grow(bytes >>> 0)
+        return 1
+      },
+      _emscripten_throw_longjmp: () => {
+        this.spend(COST.error)
+        throw LONG_JUMP
+      },
+      // The call that follows a `setjmp`.
+      invoke_vii: (code: Pointer, first: number, second: number) => {
+        const top = this.c.stackSave()
+        this.protectedDepth++
+        try {
+          this.functionAt(code)(first, second)
+        } catch (error) {
+          if (error !== LONG_JUMP) throw error
+          this.c.stackRestore(top)
+          this.c.setThrew(1, 0)
+        }
+        this.protectedDepth--
+      }
+    }
+  }
+
+  #grow(bytes: number): void {
+    if (bytes > MEMORY_BYTES_MAX)
+      throw new LimitError(
+        `the script needs more than ${MEMORY_BYTES_MAX / 2 ** 20} MiB of memory`,
+        'let it work on less data at once'
+      )
+    this.c.memory.grow((Math.ceil(bytes / GROWTH_BYTES) * GROWTH_BYTES - this.#heap.length) / PAGE_BYTES)
+    this.#heap = Buffer.from(this.c.memory.buffer)
+  }
+
+  get memoryBytes(): number {
+    return this.#heap.length
+  }
+
+  /** @throws {LimitError} */
+  spend(work: number): void {
+    this.budget?.spend(work)
+  }
+
+  functionAt(code: Pointer): CFunction {
+    let found = this.#functions.get(code)
+    if (found === undefined)
+      this.#functions.set(code, (found = this.c.__indirect_function_table.get(code) as CFunction))
+    return found
+  }
+
+  /** Makes a `lua_CFunction`. */
+  addFunction(f: (state: Pointer) => number): Pointer {
+    const table = this.c.__indirect_function_table
+    const { exports } = new WebAssembly.Instance(this.#adapter, { e: { f } })
+    const code = table.grow(1)
+    table.set(code, exports['f'])
+    return code
+  }
+
+  wordAt(address: Pointer): number {
+    return this.#heap.readInt32LE(address)
+  }
+
+  /** Without a length, up to the first NUL. */
+  read(address: Pointer, length = this.#heap.indexOf(0, address) - address): ByteString {
+    this.spend(COST.value + COST.byte * Math.max(0, length))
+    return this.#heap.toString('latin1', address, address + length)
+  }
+
+  /** Copies a string, and a NUL, into the memory. It stays until `release`, or the next `write`. */
+  write(text: ByteString): Pointer {
+    const { length } = text
+    this.spend(COST.value + COST.byte * length)
+    const address = length < SCRATCH_BYTES ? this.#scratch : this.c.malloc(length + 1)
+    const heap = this.#heap
+    if (length > SHORT_BYTES) heap.write(text, address, 'latin1')
+    else for (let at = 0; at < length; at++) heap[address + at] = text.charCodeAt(at)
+    heap[address + length] = 0
+    return address
+  }
+
+  release(address: Pointer): void {
+    if (address !== this.#scratch) this.c.free(address)
+  }
+}

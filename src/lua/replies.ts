@@ -1,0 +1,110 @@
+/** Replies as Lua values, and back (https://redis.io/docs/latest/develop/programmability/lua-api/). */
+import { double, errorReply, inPairs, isList, NO_ARRAY, status } from '../core/programs/index.js'
+import type { Protocol, Reply } from '../core/programs/index.js'
+import { INTEGER_MIN } from '../../protocols/kv/index.js'
+import type { ByteString } from '../../protocols/kv/index.js'
+import { TYPE } from './c-api.js'
+import type { Stack } from './stack.js'
+
+/** Tables are nested at most this deep in a reply. One that contains itself would have no end. */
+const DEPTH_MAX = 200
+
+export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protocol): void {
+  lua.reserve(1)
+  lua.pushTable(replies.length)
+  for (let at = 0; at < replies.length; at++) {
+    pushReply(lua, replies[at] as Reply, protocol)
+    lua.setElement(at + 1)
+  }
+}
+
+/** @param protocol the version of RESP that the script has chosen */
+export function pushReply(lua: Stack, reply: Reply, protocol: Protocol): unknown {
+  if (typeof reply === 'string' || typeof reply === 'number') return lua.push(reply)
+  if (typeof reply === 'bigint') return lua.push(Number(reply))
+  if (reply === null || reply === NO_ARRAY) return lua.push(protocol === 2 ? false : undefined)
+  if (isList(reply)) return pushList(lua, reply, protocol)
+  if ('text' in reply) {
+    if (reply.kind !== 'double') return lua.pushRecord(reply.kind === 'error' ? 'err' : 'ok', reply.text)
+    return protocol === 2
+      ? lua.push(reply.text)
+      : lua.pushRecord('double', Number(reply.text.replace('inf', 'Infinity')))
+  }
+  const { kind, flat } = reply
+  if (protocol === 2) return pushList(lua, flat, protocol)
+  if (kind === 'pairs') return pushList(lua, inPairs(flat), protocol)
+  lua.reserve(3)
+  lua.pushTable()
+  lua.push(kind)
+  lua.pushTable()
+  for (let at = 0; at < flat.length;) {
+    pushReply(lua, flat[at++] as Reply, protocol)
+    if (kind === 'map') pushReply(lua, flat[at++] as Reply, protocol)
+    else lua.push(true)
+    lua.setField()
+  }
+  return lua.setField()
+}
+
+/** The reply that the value at an index from the bottom stands for. */
+export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0): Reply {
+  switch (lua.type(index)) {
+    case TYPE.string:
+      return lua.string(index)
+    case TYPE.number:
+      return integerOf(lua.number(index))
+    case TYPE.boolean:
+      return lua.isTrue(index) ? 1 : protocol === 2 ? null : 0
+    case TYPE.table:
+      if (depth === DEPTH_MAX) return errorReply('ERR reached lua stack limit')
+      lua.reserve(3)
+      return tableReply(lua, index, (inner) => replyAt(lua, inner, protocol, depth + 1))
+    default:
+      return null
+  }
+}
+
+/** As x86 converts it: what does not fit becomes the lowest integer. */
+export function integerOf(number: number): number | bigint {
+  const whole = Math.trunc(number) + 0
+  return Number.isSafeInteger(whole) ? whole : Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INTEGER_MIN
+}
+
+/** A table's field, if it is a string. */
+export function textField(lua: Stack, table: number, name: string): ByteString | undefined {
+  const text = lua.pushField(table, name) === TYPE.string ? lua.string(-1) : undefined
+  lua.pop()
+  return text
+}
+
+function tableReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply {
+  const top = lua.top
+  const special = specialReply(lua, table, inner)
+  lua.pop(lua.top - top)
+  if (special !== undefined) return special
+  const replies: Reply[] = []
+  for (; lua.pushElement(table, replies.length + 1) !== TYPE.nil; lua.pop()) replies.push(inner(top + 1))
+  lua.pop()
+  return replies
+}
+
+/** Undefined for an array. It leaves values on the stack. */
+function specialReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply | undefined {
+  const error = textField(lua, table, 'err')
+  if (error !== undefined) return errorReply(error)
+  const text = textField(lua, table, 'ok')
+  if (text !== undefined) return status(text)
+  if (lua.pushField(table, 'double') === TYPE.number) return double(lua.number(-1))
+  if (lua.pushField(table, 'big_number') === TYPE.string) return lua.string(-1).replace(/[\r\n]/g, ' ')
+  if (lua.pushField(table, 'verbatim_string') === TYPE.table) return textField(lua, lua.top, 'string')
+  for (const kind of ['map', 'set'] as const) {
+    if (lua.pushField(table, kind) !== TYPE.table) continue
+    const flat: Reply[] = []
+    lua.forEach(lua.top, (key, value) => {
+      flat.push(inner(key))
+      if (kind === 'map') flat.push(inner(value))
+    })
+    return { kind, flat }
+  }
+  return undefined
+}

@@ -1,0 +1,23 @@
+import type { Protocol, ScriptCall } from '../core/programs/index.js'
+import type { ByteString } from '../../protocols/kv/index.js'
+
+/** All that a script can change outside Lua's memory. It lasts for one run, so no script sees that of another. */
+export class Run {
+  readonly call: ScriptCall
+  readonly isReadOnly: boolean
+  /** As `redis.setresp` has chosen. */
+  protocol: Protocol = 2
+  /** The state of `math.random`, once it is used. */
+  random: bigint | undefined
+  /** The settings of `cjson` that the script has changed. */
+  json: Map<string, number | boolean> | undefined
+  /** The error that has ended the script, as its client gets it. */
+  error: ByteString | undefined
+  /** What a command has thrown. */
+  interruption: { readonly thrown: unknown } | undefined
+
+  constructor(call: ScriptCall, isReadOnly: boolean) {
+    this.call = call
+    this.isReadOnly = isReadOnly
+  }
+}

@@ -1,0 +1,97 @@
+/** What a script can see, and how it is kept from changing anything that another script sees. */
+import { GLOBALS, TYPE } from './c-api.js'
+import { BIT } from './libraries/bit.js'
+import { cjsonLibrary } from './libraries/cjson.js'
+import { CMSGPACK } from './libraries/cmsgpack.js'
+import { REDIS_CONSTANTS, redisLibrary } from './libraries/redis.js'
+import { baseLibrary, mathLibrary, stringLibrary } from './libraries/standard.js'
+import type { Originals } from './libraries/standard.js'
+import { STRUCT } from './libraries/struct.js'
+import type { Run } from './run.js'
+import type { LuaFunction, Stack } from './stack.js'
+
+/**
+ * Scripts get no shared table, only empty views of them. What `table.insert` puts into a view, past its metatable, is
+ * removed before the next script. This returns the function that does that, and sets `KEYS` and `ARGV`.
+ */
+const SEAL = `
+local error, next, rawset, setmetatable, tostring = error, next, rawset, setmetatable, tostring
+local globals, views = {}, {}
+
+local function refuse() error('Attempt to modify a readonly table', 2) end
+local hidden = {} -- what getmetatable returns for a view
+local function seal(of, made)
+  made = setmetatable(made or {}, { __index = of, __newindex = refuse, __metatable = hidden })
+  views[made] = true
+  return made
+end
+seal({}, hidden)
+
+for name in ([[_VERSION assert collectgarbage error gcinfo getmetatable ipairs loadstring next pairs pcall rawequal
+    rawget select setmetatable tonumber tostring type unpack xpcall]]):gmatch('%S+') do
+  globals[name] = _G[name]
+end
+string.dump = nil
+for name in ('bit cjson cmsgpack coroutine math redis string struct table'):gmatch('%S+') do
+  globals[name] = seal(_G[name])
+end
+getmetatable('').__metatable = seal({ __index = globals.string })
+globals._G = seal(globals)
+function globals.rawset(target, key, value)
+  if views[target] then error('Attempt to modify a readonly table', 0) end
+  return rawset(target, key, value)
+end
+setmetatable(globals, { __index = function(_, name)
+  error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
+end })
+setfenv(0, globals._G)
+
+return function(keys, args)
+  for each in next, views do
+    for key in next, each do each[key] = nil end
+  end
+  globals.KEYS, globals.ARGV = keys, args
+end`
+
+type Fields = Readonly<Record<string, LuaFunction | string | number | null>>
+
+/** Adds fields to a global table, which it creates if need be. Null is the value that JSON's null becomes. */
+function extend(lua: Stack, name: string, fieldsOf: (original: Originals) => Fields): void {
+  const { c, state, machine } = lua
+  lua.pushCopy(GLOBALS)
+  lua.push(name)
+  if (lua.pushField(GLOBALS, name) === TYPE.nil) {
+    lua.pop()
+    lua.pushTable()
+  }
+  const original: Originals = (field) => {
+    lua.pushField(lua.top, field)
+    const code = machine.functionAt(c.lua_tocfunction(state, -1))
+    lua.pop()
+    return (caller) => code(caller.state)
+  }
+  for (const [field, value] of Object.entries(fieldsOf(original))) {
+    lua.push(field)
+    if (typeof value === 'function') lua.pushFunction(value)
+    else if (value === null) c.lua_pushlightuserdata(state, 0)
+    else lua.push(value)
+    lua.setField()
+  }
+  lua.setField()
+  lua.pop()
+}
+
+/** Sets up the globals, and pushes the function that has to be called with `KEYS` and `ARGV` before each script. */
+export function openSandbox(lua: Stack, run: () => Run): void {
+  lua.c.luaL_openlibs(lua.state)
+  extend(lua, '_G', baseLibrary)
+  extend(lua, 'string', stringLibrary)
+  extend(lua, 'math', () => mathLibrary(run))
+  extend(lua, 'redis', () => ({ ...redisLibrary(run), ...REDIS_CONSTANTS }))
+  extend(lua, 'cjson', () => ({ ...cjsonLibrary(run), null: null }))
+  extend(lua, 'cmsgpack', () => CMSGPACK)
+  extend(lua, 'bit', () => BIT)
+  extend(lua, 'struct', () => STRUCT)
+  lua.load(SEAL, '=sandbox')
+  lua.c.lua_call(lua.state, 0, 1)
+}

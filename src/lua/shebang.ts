@@ -1,0 +1,29 @@
+import type { ByteString } from '../../protocols/kv/index.js'
+
+/** Only the first has an effect here. */
+const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']
+const LINE_BYTES_MAX = 1024
+
+export interface Source {
+  /** Without a first line such as `#!lua flags=no-writes`, but with its line break, so that lines keep their numbers. */
+  readonly body: ByteString
+  /** Undefined without such a line. */
+  readonly mayWrite?: boolean
+  /** What is wrong with that line. */
+  readonly error?: ByteString
+}
+
+export function sourceOf(text: ByteString): Source {
+  if (!text.startsWith('#!')) return { body: text }
+  const refused = (error: ByteString): Source => ({ body: text, error: `ERR ${error}` })
+  const end = text.indexOf('\n')
+  if (end < 0 || end > LINE_BYTES_MAX) return refused('Invalid script shebang')
+  const [engine, ...options] = text.slice(0, end).trim().split(/\s+/)
+  if (engine !== '#!lua') return refused(`Unexpected engine in script shebang: ${engine}`)
+  const option = options.find((each) => !each.startsWith('flags='))
+  if (option !== undefined) return refused(`Unknown lua shebang option: ${option}`)
+  const flags = options.flatMap((each) => (each === 'flags=' ? [] : each.slice('flags='.length).split(',')))
+  const flag = flags.find((each) => !FLAGS.includes(each))
+  if (flag !== undefined) return refused(`Unexpected flag in script shebang: ${flag}`)
+  return { body: text.slice(end), mayWrite: !flags.includes('no-writes') }
+}
