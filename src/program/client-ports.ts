@@ -39,6 +39,7 @@ interface ServedNode {
   /** The figures of the disk and the transport. Undefined while the node is starting. */
   readonly figures: () => Surroundings | undefined
   readonly signatures: Signatures
+  readonly scripts: RedisOptions['scripts']
   readonly budgets: MemoryBudgets | undefined
   readonly connectionsMax: number
   readonly requestsMax: number
@@ -75,7 +76,7 @@ const NO_PORTS: ClientPorts = {
  */
 export async function openClientPorts(
   settings: StartSettings & { readonly lab?: LabRelay | undefined; readonly hasNoHttpPort?: boolean },
-  { api, timeMs, figures, signatures, budgets, connectionsMax, requestsMax }: ServedNode,
+  { api, timeMs, figures, signatures, scripts, budgets, connectionsMax, requestsMax }: ServedNode,
   log: Logger,
   undo: Undo
 ): Promise<ClientPorts> {
@@ -95,7 +96,7 @@ export async function openClientPorts(
   }
   const redis: RedisServer = new RedisServer(
     { ...api, timeMs, surroundings },
-    redisOptionsOf(settings, connectionsMax, budgets),
+    { ...redisOptionsOf(settings, connectionsMax, budgets), scripts },
     log,
     gate
   )
