@@ -75,6 +75,8 @@ const LONG: readonly string[] = [
   'core/cluster-map/gathering-exploration.',
   'embedded/host.',
   'embedded/members.',
+  'lua/limits.',
+  'lua/process/',
   'node/last-good-copy.',
   'node/repair/logs.',
   'node/scrub/obstacles.',

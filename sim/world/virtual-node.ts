@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeName } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/core/disk-format/index.js'
+import { LuaEngine } from '../../src/lua/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
 import type { AnswerCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
@@ -252,6 +253,7 @@ export class VirtualNode implements Machine {
         scheduler: timing,
         wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
         newHasher: () => createHash('sha256'),
+        scripts: new LuaEngine(),
         signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
         fatal: (reason) => {
           this.#end(reason)

@@ -6,13 +6,14 @@ import { REGISTRY, TYPE } from './c-api.js'
 import { Machine } from './machine.js'
 import { pushList, replyAt, textField } from './replies.js'
 import type { Run } from './run.js'
-import { openSandbox } from './sandbox.js'
+import { openSandbox, SANDBOX_SOURCE } from './sandbox.js'
 import { Stack } from './stack.js'
 
 /** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
 const WORN_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
 /** What a compiled script counts as besides its text. */
 const SCRIPT_OVERHEAD_BYTES = 512
+const SOURCE = '@user_script'
 /** What stays on the stack between scripts. */
 const [PREPARE, ON_ERROR] = [1, 2]
 
@@ -72,7 +73,7 @@ export class Interpreter {
 
   /** Pushes the compiled script. @returns the error, if there is none */
   #load(text: ByteString): ByteString | undefined {
-    if (this.#lua.load(text, '@user_script')) return undefined
+    if (this.#lua.load(text, SOURCE)) return undefined
     const error = `ERR Error compiling script (new function): ${this.#lua.string(-1)}`
     this.#lua.pop()
     return error
@@ -87,7 +88,8 @@ function noteError(lua: Stack, run: Run): number {
     type === TYPE.table
       ? (textField(lua, 1, 'err') ?? 'ERR unknown error')
       : `ERR ${type === TYPE.string || type === TYPE.number ? lua.string(1) : other}`
-  const place = [1, 2, 3].map((level) => lua.place(level)).find((each) => each?.source === '@user_script')
-  run.error = `${text} script: ${run.call.sum}, on @user_script:${place?.line ?? '?'}.`
+  const places = [1, 2, 3].map((level) => lua.place(level))
+  const place = places.find((each) => each !== undefined && each.line > 0 && each.source !== SANDBOX_SOURCE)
+  run.error = `${text} script: ${run.call.sum}, on ${place?.source ?? SOURCE}:${place?.line ?? '?'}.`
   return 1
 }

@@ -8,6 +8,8 @@ import type { Stack } from './stack.js'
 
 /** Tables are nested at most this deep in a reply. One that contains itself would have no end. */
 const DEPTH_MAX = 200
+/** What it will take to encode an element of a reply, in µs. */
+const ENCODING_WORK = 0.2
 
 export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protocol): void {
   lua.reserve(1)
@@ -48,6 +50,7 @@ export function pushReply(lua: Stack, reply: Reply, protocol: Protocol): unknown
 
 /** The reply that the value at an index from the bottom stands for. */
 export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0): Reply {
+  lua.machine.spend(ENCODING_WORK)
   switch (lua.type(index)) {
     case TYPE.string:
       return lua.string(index)

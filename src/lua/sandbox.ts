@@ -10,25 +10,28 @@ import { STRUCT } from './libraries/struct.js'
 import type { Run } from './run.js'
 import type { LuaFunction, Stack } from './stack.js'
 
+export const SANDBOX_SOURCE = '=sandbox'
+
 /**
- * Scripts get no shared table, only empty views of them. What `table.insert` puts into a view, past its metatable, is
- * removed before the next script. This returns the function that does that, and sets `KEYS` and `ARGV`.
+ * Scripts get no shared table, only empty views of them, which refuse every change. This returns the function that
+ * sets `KEYS` and `ARGV`.
  */
 const SEAL = `
-local error, next, rawset, setmetatable, tostring = error, next, rawset, setmetatable, tostring
+local error, insert, rawset, setmetatable, tostring = error, table.insert, rawset, setmetatable, tostring
+local READ_ONLY = 'Attempt to modify a readonly table'
 local globals, views = {}, {}
-
-local function refuse() error('Attempt to modify a readonly table', 2) end
 local hidden = {} -- what getmetatable returns for a view
-local function seal(of, made)
-  made = setmetatable(made or {}, { __index = of, __newindex = refuse, __metatable = hidden })
-  views[made] = true
-  return made
+
+local function refuse() error(READ_ONLY, 2) end
+local function seal(of, view)
+  view = setmetatable(view or {}, { __index = of, __newindex = refuse, __metatable = hidden })
+  views[view] = true
+  return view
 end
 seal({}, hidden)
 
 for name in ([[_VERSION assert collectgarbage error gcinfo getmetatable ipairs loadstring next pairs pcall rawequal
-    rawget select setmetatable tonumber tostring type unpack xpcall]]):gmatch('%S+') do
+    rawget select tonumber tostring type unpack xpcall]]):gmatch('%S+') do
   globals[name] = _G[name]
 end
 string.dump = nil
@@ -37,21 +40,27 @@ for name in ('bit cjson cmsgpack coroutine math redis string struct table'):gmat
 end
 getmetatable('').__metatable = seal({ __index = globals.string })
 globals._G = seal(globals)
-function globals.rawset(target, key, value)
-  if views[target] then error('Attempt to modify a readonly table', 0) end
-  return rawset(target, key, value)
+
+-- These three change a table without asking its __newindex.
+function globals.rawset(target, ...)
+  if views[target] then error(READ_ONLY, 0) end
+  return rawset(target, ...)
 end
+function globals.setmetatable(target, ...)
+  if views[target] then error(READ_ONLY, 0) end
+  return setmetatable(target, ...)
+end
+function table.insert(target, ...)
+  if views[target] then error(READ_ONLY, 0) end
+  return insert(target, ...)
+end
+
 setmetatable(globals, { __index = function(_, name)
   error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
 end })
 setfenv(0, globals._G)
 
-return function(keys, args)
-  for each in next, views do
-    for key in next, each do each[key] = nil end
-  end
-  globals.KEYS, globals.ARGV = keys, args
-end`
+return function(keys, args) globals.KEYS, globals.ARGV = keys, args end`
 
 type Fields = Readonly<Record<string, LuaFunction | string | number | null>>
 
@@ -92,6 +101,6 @@ export function openSandbox(lua: Stack, run: () => Run): void {
   extend(lua, 'cmsgpack', () => CMSGPACK)
   extend(lua, 'bit', () => BIT)
   extend(lua, 'struct', () => STRUCT)
-  lua.load(SEAL, '=sandbox')
+  lua.load(SEAL, SANDBOX_SOURCE)
   lua.c.lua_call(lua.state, 0, 1)
 }

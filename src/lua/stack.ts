@@ -163,6 +163,13 @@ export class Stack {
     return { count, highest }
   }
 
+  /** Each level of nested tables copies their text again, and that has to be counted. */
+  joined(parts: readonly ByteString[], separator: string): ByteString {
+    const text = parts.join(separator)
+    this.machine.spend(COST.copiedByte * text.length)
+    return text
+  }
+
   /** Compiles source text, and pushes the function, or else the error. @returns whether it is the function */
   load(text: ByteString, name: ByteString): boolean {
     if (text.startsWith(BYTECODE)) {

@@ -1,4 +1,5 @@
 /** Publish/subscribe across the cluster, as every door of a node uses it (`../node/pubsub/DESIGN.md`). */
+import { SENTINEL_EVENTS } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { CallOptions, Requester } from './requester.js'
 import type { Failed } from './store-api.js'
@@ -11,24 +12,6 @@ export interface Topic {
   readonly kind: TopicKind
   readonly name: Uint8Array
 }
-
-/**
- * What Redis clients in Sentinel mode subscribe to on a sentinel (ioredis the first, node-redis the others), and the
- * channels that those patterns match.
- */
-const SENTINEL_EVENTS = new Set([
-  '+switch-master',
-  'switch-master',
-  '[-+]sdown',
-  '[-+]odown',
-  '+sdown',
-  '-sdown',
-  '+odown',
-  '-odown',
-  '+slave',
-  '+sentinel',
-  '+slave-reconf-done'
-])
 
 /**
  * Only administrators may publish there. So any token may subscribe, and no other node's confirmation is waited for.

@@ -1,10 +1,14 @@
 /** The table `bit` (https://bitop.luajit.org/api.html). */
 import type { Library, LuaFunction, Stack } from '../stack.js'
 
-/** Adding this rounds a number to a whole one, and leaves its low 32 bits as they are. */
+/** Adding this rounds a number to a whole one, which is then in the last bits of the sum. */
 const ROUNDER = 2 ** 52 + 2 ** 51
+const sum = new DataView(new ArrayBuffer(8))
 
-const bits = (lua: Stack, index: number): number => (lua.numberArg(index) + ROUNDER) | 0
+function bits(lua: Stack, index: number): number {
+  sum.setFloat64(0, lua.numberArg(index) + ROUNDER)
+  return sum.getInt32(4)
+}
 
 const unary =
   (apply: (value: number) => number): LuaFunction =>

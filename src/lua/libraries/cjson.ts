@@ -78,7 +78,7 @@ function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteSt
       lua.pushElement(table, parts.length + 1)
       parts.push(encode(lua, run, element, depth))
     }
-    return `[${parts.join(',')}]`
+    return `[${lua.joined(parts, ',')}]`
   }
   if (count > 0 && highest < Infinity && setting(run, 'encode_sparse_array') === false)
     lua.fail('Cannot serialise table: excessively sparse array')
@@ -89,7 +89,7 @@ function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteSt
     const name = encode(lua, run, key, depth)
     parts.push(`${type === TYPE.number ? `"${name}"` : name}:${encode(lua, run, value, depth)}`)
   })
-  return `{${parts.join(',')}}`
+  return `{${lua.joined(parts, ',')}}`
 }
 
 /** The names that errors have for tokens. */

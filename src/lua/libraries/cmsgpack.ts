@@ -61,7 +61,7 @@ function pack(lua: Stack, index: number, depth: number): ByteString {
       lua.pushElement(index, parts.length)
       parts.push(pack(lua, element, depth + 1))
     }
-  return parts.join('')
+  return lua.joined(parts, '')
 }
 
 class Unpacker {

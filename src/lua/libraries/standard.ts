@@ -103,8 +103,17 @@ function widenFormat(lua: Stack, format: ByteString): ByteString {
 }
 
 export function stringLibrary(original: Originals): Library {
-  const format = original('format')
+  const [format, sub] = [original('format'), original('sub')]
   return {
+    // A position beyond 32 bits would become the lowest one.
+    sub(lua) {
+      for (let index = 2; index <= 3; index++) {
+        if (!(lua.number(index) > INT_MAX)) continue
+        lua.push(INT_MAX)
+        lua.replace(index)
+      }
+      return sub(lua)
+    },
     format(lua) {
       lua.push(widenFormat(lua, lua.stringArg(1)))
       lua.replace(1)

@@ -1,4 +1,6 @@
 /** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
+import { SENTINEL_EVENTS } from '../../../base/index.js'
+import { wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
 import { CommandError, Interruption } from '../errors.js'
 import { decodeReply, errorReply } from '../reply.js'
@@ -9,6 +11,8 @@ import { fitsArity, reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
 
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
+/** A command for the origin travels in the log. */
+const ASKED_BYTES_MAX = 16_384
 
 function keysOf(args: Args): Args {
   const count = integer(args[1])
@@ -18,6 +22,10 @@ function keysOf(args: Args): Args {
 }
 
 const isPublish = (name: string): boolean => name === 'publish' || name === 'spublish'
+
+/** Clients trust what they hear on the channels of Sentinel and of keyspace notifications. */
+const isReserved = (channel: ByteString): boolean =>
+  SENTINEL_EVENTS.has(channel) || /^__key(space|event)@/.test(channel)
 
 const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
   patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
@@ -34,9 +42,14 @@ function denial(words: Words, command: Command | undefined, rights: ScriptRights
     if (error instanceof CommandError) return errorReply(error.message)
     throw error
   }
-  const denied = names.find((name) => !covers(rights.write, name) && (right === 'write' || !covers(rights.read, name)))
+  const isGranted = (name: ByteString): boolean =>
+    covers(rights.write, name) ? !(isChannel && isReserved(name)) : right === 'read' && covers(rights.read, name)
+  const denied = names.find((name) => !isGranted(name))
   if (denied === undefined) return undefined
-  return errorReply(`NOPERM ${rights.who} may not ${isChannel ? 'publish to' : right} "${shown(denied)}"`)
+  const what = isChannel ? 'publish to the channel' : `${right} the key`
+  return errorReply(
+    `NOPERM the token ${rights.who} may not ${what} "${shown(denied)}"; "gokeydb token list" shows its rights`
+  )
 }
 
 /** @param words with the name in lower case */
@@ -70,6 +83,8 @@ function time(words: Words, { keys: { moment } }: Context): Reply {
 
 /** Any other command is the origin's business. It answers, and the script runs again. */
 function ask(words: Words, { keys, step }: Context): Reply {
+  if (wordsBytes(words) > ASKED_BYTES_MAX)
+    return errorReply(`ERR in a script, '${words[0]}' may have at most ${ASKED_BYTES_MAX} bytes of arguments`)
   const isSame = (other: Words): boolean =>
     other.length === words.length && other.every((each, at) => each === words[at])
   const answer = step.answers.find(({ command }) => isSame(command))

@@ -1,0 +1,17 @@
+/**
+ * What Redis clients in Sentinel mode subscribe to on a sentinel (ioredis the first, node-redis the others), and the
+ * channels that those patterns match.
+ */
+export const SENTINEL_EVENTS: ReadonlySet<string> = new Set([
+  '+switch-master',
+  'switch-master',
+  '[-+]sdown',
+  '[-+]odown',
+  '+sdown',
+  '-sdown',
+  '+odown',
+  '-odown',
+  '+slave',
+  '+sentinel',
+  '+slave-reconf-done'
+])

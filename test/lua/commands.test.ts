@@ -1,0 +1,81 @@
+/** Scripts at the Redis port of a simulated node. */
+import { expect, suite } from '../harness.js'
+import { withGuarded } from '../server/access/fixture.js'
+import { converse, startRedis } from '../server/redis/fixture.js'
+import type { RedisFixture } from '../server/redis/fixture.js'
+import type { Words } from '../server/redis/resp-client.js'
+
+const script = (text: string, ...keys: string[]): Words => ['EVAL', text, keys.length, ...keys]
+
+suite('EVAL', ({ test, before, after }) => {
+  let fixture: RedisFixture
+  before(async () => {
+    fixture = await startRedis({ database: 1 })
+  })
+  after(() => fixture.stop())
+
+  test('keeps the writes before an error, and none before a limit', () =>
+    converse(fixture.connect(), [
+      [script("redis.call('SET', 'a', 'x') redis.call('INCR', 'a')"), /^-ERR value is not an integer.* @user_script:1/],
+      [
+        script("local s = ('x'):rep(1024):rep(1024) for i = 1, 5 do redis.call('SET', 'a' .. i, s) end"),
+        /^-ERR .*4 MiB/
+      ],
+      ['MGET a a1', '["x", nil]']
+    ]))
+
+  test('runs in a transaction, and calls what only its own node can answer', async () => {
+    const text =
+      "return {redis.call('INCR', 'n'), redis.call('KEYS', 'm'), redis.call('BLPOP', 'l', 0), #redis.call('TIME')}"
+    const replies = await fixture.connect().pipeline(['SET m 1', 'MULTI', script(text), 'INCR n', 'EXEC'])
+    expect.is(replies.at(-1), '[[1, ["m"], nil, 2], 2]')
+  })
+
+  test('refuses what a script may not call', () =>
+    converse(fixture.connect(), [
+      [['EVAL_RO', "redis.call('DEL', 'a')", 0], /^-ERR Write commands are not allowed/],
+      [script("#!lua flags=no-writes\nredis.call('DEL', 'a')"), /^-ERR Write commands are not allowed/],
+      [script("redis.call('EVAL', 'return 1', 0)"), /^-ERR This Redis command is not allowed/],
+      [script("redis.call('FLUSHALL')"), /^-ERR This Redis command is not allowed/],
+      [script("redis.call('NOTHING')"), /^-ERR Unknown Redis command/],
+      [script("redis.call('ECHO', ('x'):rep(1e5))"), /^-ERR in a script, 'echo' may have at most/],
+      [['EVAL', 'return 1', 1], /^-ERR Number of keys/]
+    ]))
+
+  test('in database 0 reaches the keys with one tag, declared or not', () =>
+    converse(fixture.connect(), [
+      ['SELECT 0', '+OK'],
+      [script("return redis.call('INCR', '{t}b')", '{t}a'), '1'],
+      [script("return redis.call('INCR', '{t}b')"), '2'],
+      [script("redis.call('INCR', '{t}b') pcall(redis.call, 'GET', 'other')", '{t}a'), /^-CROSSSLOT/],
+      ['GET {t}b', '"2"']
+    ]))
+
+  test('publishes only if it is not undone', async () => {
+    const [subscriber, client] = [fixture.connect(), fixture.connect()]
+    await subscriber.ask('SUBSCRIBE c')
+    await converse(client, [
+      [script("redis.call('PUBLISH', 'c', 'undone') return ('x'):rep(1024):rep(3000)"), /^-ERR the reply would/],
+      [script("return redis.call('PUBLISH', 'c', 'kept')"), '0']
+    ])
+    expect.is(await subscriber.reply(), '["message", "c", "kept"]')
+  })
+
+  test("has its client's rights, for each key and channel", () =>
+    withGuarded({ node: fixture.node, redis: { database: 1 } }, ({ connect, grant }) =>
+      converse(connect(), [
+        [['AUTH', grant('some', { read: ['r*'], write: ['w*'], mayRunScripts: true })], '+OK'],
+        [script("return {redis.call('INCR', 'w'), redis.call('MGET', 'w', 'r')}"), '[1, ["1", nil]]'],
+        [script("redis.call('SET', 'r', 1)"), /^-NOPERM the token some may not write the key "r"/],
+        [script("redis.call('MGET', 'r', 'a')"), /^-NOPERM .* read the key "a"/],
+        [script("redis.call('RENAME', 'w', 'a')"), /^-NOPERM /],
+        [script("redis.call('KEYS', '*')"), /^-NOPERM /],
+        [script("redis.call('PUBLISH', 'r', 1)"), /^-NOPERM .* publish to the channel "r"/],
+        [script("return {redis.acl_check_cmd('GET', 'r'), redis.acl_check_cmd('DEL', 'r')}"), '[1, nil]'],
+        [['AUTH', grant('all', { write: ['*'], mayRunScripts: true })], '+OK'],
+        [script("redis.call('PUBLISH', '+switch-master', 1)"), /^-NOPERM /],
+        [['AUTH', grant('plain', { write: ['*'] })], '+OK'],
+        [script('return 1'), /^-NOPERM .* run scripts/]
+      ])
+    ))
+})

@@ -1,0 +1,76 @@
+/** Each script here ends by itself, in Redis too. It is stopped because its step has little work left. */
+import { expect, suite } from '../harness.js'
+import { Scripts } from './scripts.js'
+
+const WORK_LEFT = 5000
+const LOOP = 'for _ = 1, 1e7 do end'
+
+suite('the limits of a Lua script', ({ test }) => {
+  const scripts = new Scripts()
+
+  test('stop it in its own code, in that of C and in that of a library, whatever it catches', () => {
+    for (const text of [
+      LOOP,
+      `pcall(function() ${LOOP} end)`,
+      `xpcall(error, function() ${LOOP} end)`,
+      `coroutine.resume(coroutine.create(function() ${LOOP} end))`,
+      "pcall(string.find, ('a'):rep(4000), '.-b')",
+      "pcall(string.rep, '', 1e7)",
+      'local t = {} for i = 1, 5e4 do t[i] = -i end pcall(table.sort, t)',
+      "local t = {('x'):rep(1e5)} for _ = 1, 500 do t = {1, t} end pcall(cjson.encode, t)",
+      'local t = {} for _ = 1, 16 do t = {t, t} end return t'
+    ]) {
+      scripts.run('return 1')
+      expect.match(
+        String(scripts.run(text, {}, WORK_LEFT)),
+        /^!ERR the script runs too long; nothing was changed/,
+        text
+      )
+      expect.ok(scripts.work.left > -WORK_LEFT / 2, text)
+    }
+  })
+
+  test('count a slow machine, but not a pause of the process', () => {
+    let [nowMs, stepMs] = [0, 0]
+    const timed = new Scripts(() => (nowMs += stepMs))
+    const run = (): unknown => timed.run('for _ = 1, 2e6 do end return redis.call(1)')
+    expect.equal(run(), ['1'])
+    const paused = "redis.call('a') for _ = 1, 2e6 do end return 1"
+    expect.is(timed.run(paused, { call: () => (nowMs += 10_000) }), 1)
+    stepMs = 1000
+    expect.match(String(timed.run(LOOP)), /runs too long/)
+  })
+
+  test('stop it when it needs too much memory, and the next one has all of it', () => {
+    const holding = (mib: number): string =>
+      `local t, s = {}, ('x'):rep(1024):rep(1024) return {pcall(function() for i = 1, ${mib} do t[i] = s .. i end end)}`
+    expect.match(String(scripts.run(holding(80))), /^!ERR the script needs more than 64 MiB of memory/)
+    expect.equal(scripts.run(holding(40)), [1])
+    expect.equal(scripts.run(holding(40)), [1])
+  })
+
+  test('keep its settings from stopping the collector for the next one', () => {
+    scripts.run("collectgarbage('stop')")
+    expect.is(scripts.run("local s = ('x'):rep(1024):rep(256) for i = 1, 400 do local _ = s .. i end return 1"), 1)
+  })
+
+  test('end deep recursion with an error', () => {
+    scripts.check([
+      ['local function f(n) return n > 0 and 1 + f(n - 1) or 0 end return f(1e5)', /^-ERR .*stack overflow/],
+      ["return cjson.decode(('['):rep(1001))", /too many nested data structures/],
+      ['return unpack({}, 1, 1e5)', /too many results to unpack/]
+    ])
+  })
+
+  test('forget the texts that were not used for longest', () => {
+    const { engine } = new Scripts()
+    for (let count = 0; count < 20; count++) {
+      engine.add(String(count), ' '.repeat(2 ** 20))
+      engine.has('0')
+    }
+    expect.equal(
+      ['0', '1', '19'].map((sum) => engine.has(sum)),
+      [true, false, true]
+    )
+  })
+})

@@ -1,0 +1,45 @@
+import { LimitError, Work } from '../../src/core/programs/index.js'
+import type { Reply, ScriptCall } from '../../src/core/programs/index.js'
+import { LuaEngine } from '../../src/lua/index.js'
+import { expect } from '../harness.js'
+
+/** An engine whose commands reply with their own words. */
+export class Scripts {
+  readonly engine: LuaEngine
+  /** That of the last script. */
+  work = new Work()
+  readonly #sums = new Map<string, string>()
+
+  constructor(stopwatch?: () => number) {
+    this.engine = new LuaEngine(stopwatch)
+  }
+
+  /** @returns an error as `-TEXT`, and an exceeded limit as `!TEXT` */
+  run(text: string, changes: Partial<ScriptCall> = {}, workLeft?: number): Reply {
+    const sum = this.#sums.get(text) ?? `sum${this.#sums.size}`
+    this.#sums.set(text, sum)
+    this.engine.add(sum, text)
+    const work = (this.work = new Work())
+    work.beginStep()
+    if (workLeft !== undefined) work.spent = work.left - workLeft
+    const call = { sum, keys: [], args: [], isReadOnly: false, work, seed: () => 1, allows: () => true }
+    try {
+      const reply = this.engine.run({ ...call, call: (words) => words, ...changes })
+      return typeof reply === 'object' && reply !== null && 'text' in reply && reply.kind === 'error'
+        ? `-${reply.text}`
+        : reply
+    } catch (error) {
+      if (error instanceof LimitError) return `!${error.message}`
+      throw error
+    }
+  }
+
+  /** Each script with its reply, or a pattern of it. */
+  check(cases: ReadonlyArray<readonly [text: string, reply: Reply | RegExp]>): void {
+    for (const [text, expected] of cases) {
+      const reply = this.run(text)
+      if (expected instanceof RegExp) expect.ok(expected.test(String(reply)), `${text}: ${String(reply)}`)
+      else expect.equal(reply, expected, text)
+    }
+  }
+}
