@@ -21,7 +21,7 @@ const REFILL = '_emscripten_get_now_is_monotonic'
 /** `(module (func (export "f") (import "e" "f") (param i32) (result i32)))`: a table takes only such functions. */
 const ADAPTER = '0061736d0100000001060160017f017f02070101650166000007050101660000'
 /** What C's `longjmp` throws, with which Lua raises errors. */
-const LONG_JUMP = Object.freeze(new Error('longjmp'))
+const LONG_JUMP = new Error('longjmp')
 
 type CFunction = (...args: number[]) => number
 

@@ -124,11 +124,11 @@ export const tokenRoutes = [
   })
 ]
 
-const rightsOf = ({ isAdmin, read, write, databases, mayRunScripts = isAdmin }: Rights): object => ({
+const rightsOf = ({ isAdmin, read, write, databases, mayRunScripts }: Rights): object => ({
   admin: isAdmin,
   read,
   write,
-  scripts: mayRunScripts,
+  scripts: mayRunScripts ?? isAdmin,
   db: databases
 })
 
