@@ -12,10 +12,12 @@ export type Limit = 'size' | 'work' | 'time' | 'memory'
 /** The whole step fails with this error, and changes nothing. A script cannot catch it. */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
+  readonly what: string
   readonly limit: Limit
 
   constructor(what: string, remedy: string, limit: Limit = 'size') {
     super(`ERR ${what}; nothing was changed; ${remedy}`)
+    this.what = what
     this.limit = limit
   }
 }
@@ -30,6 +32,12 @@ export class Interruption extends Error {
     this.stop = stop
   }
 }
+
+export const replyTooLarge = (bytesMax: number): LimitError =>
+  new LimitError(
+    `the reply would have more than ${Math.floor(bytesMax / 2 ** 20)} MiB`,
+    'ask for fewer elements at once, with a range, a count or a scan'
+  )
 
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'
 export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'

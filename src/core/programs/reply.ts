@@ -1,6 +1,8 @@
 /** Replies as values, and in RESP (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { DecodeError } from '../../base/index.js'
+import { STEP_OUTPUT_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
+import { replyTooLarge } from './errors.js'
 
 export type Protocol = 2 | 3
 
@@ -39,6 +41,7 @@ export const isError = (reply: unknown): reply is ErrorReply =>
 /** A line break would end the reply early. */
 const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
 
+/** @throws {LimitError} for an array that no step may have as its reply */
 export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
   if (typeof reply === 'number' || typeof reply === 'bigint') return `:${reply}\r\n`
@@ -66,7 +69,11 @@ export const inPairs = (flat: readonly Reply[]): Reply[] =>
 
 function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol): ByteString {
   let text = `${head}\r\n`
-  for (const each of replies) text += encodeReply(each, protocol)
+  for (const each of replies) {
+    text += encodeReply(each, protocol)
+    // A reply that repeats one element could outgrow the longest string that JavaScript has.
+    if (text.length > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
+  }
   return text
 }
 

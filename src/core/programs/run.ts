@@ -11,11 +11,11 @@ import type {
   Words
 } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../../protocols/replication/index.js'
-import { replyTooLarge } from './commands/arguments.js'
+import { advised } from './commands/alternatives.js'
 import { fitsArity } from './commands/command.js'
 import type { Context, Host } from './commands/command.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
-import { CommandError, Interruption, LimitError, wrongArity } from './errors.js'
+import { CommandError, Interruption, LimitError, replyTooLarge, wrongArity } from './errors.js'
 import { encodeReply, errorReply, NO_ARRAY } from './reply.js'
 import type { Reply } from './reply.js'
 import type { Keyspace, StepCost } from './storage/keyspace.js'
@@ -85,7 +85,17 @@ export function runProgram(
     if (bytes >= PROGRAM_SHARE.bytes || work.spent - spentBefore >= PROGRAM_SHARE.work) return output({ kind: 'full' })
     const { protocol } = program
     const mayBlock = program.ticket !== undefined && !step.isTransaction
-    const context: Context = { keys, host, program, step, protocol, mayBlock, messages: [], commands: PROGRAM_COMMANDS, run: runCommand }
+    const context: Context = {
+      keys,
+      host,
+      program,
+      step,
+      protocol,
+      mayBlock,
+      messages: [],
+      commands: PROGRAM_COMMANDS,
+      run: runCommand
+    }
     keys.beginStep(step.tag)
     work.beginStep()
     try {
@@ -107,7 +117,7 @@ export function runProgram(
       if (error instanceof Interruption) return output(error.stop)
       if (!(error instanceof LimitError)) throw error
       if (host.counts !== undefined) host.counts.limitsExceeded[error.limit]++
-      replies.push(encodeReply(errorReply(error.message), protocol))
+      replies.push(encodeReply(errorReply(advised(error, step).message), protocol))
     } finally {
       work.endStep()
     }

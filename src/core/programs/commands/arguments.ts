@@ -1,7 +1,7 @@
 /** Reads arguments as Redis does, and throws its errors. */
 import { INTEGER_MAX, INTEGER_MIN, STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { CommandError, LimitError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
+import { CommandError, NOT_AN_INTEGER, replyTooLarge, SYNTAX, wrongArity } from '../errors.js'
 import type { Args } from './command.js'
 
 /** No plus sign, no spaces, no leading zeros, no "-0". */
@@ -116,12 +116,6 @@ export function multiPop(
   if (rest.length > 0) throw new CommandError(SYNTAX)
   return { keys: args.slice(1, 1 + keyCount), isLast: word(end) === ends[1], count }
 }
-
-export const replyTooLarge = (bytesMax: number): LimitError =>
-  new LimitError(
-    `the reply would have more than ${Math.floor(bytesMax / 2 ** 20)} MiB`,
-    'ask for fewer elements at once, with a range, a count or a scan'
-  )
 
 /** The elements of a reply. @throws {LimitError} before it makes any, if they cannot fit */
 export function listOf<Element>(length: number, elementAt: (at: number) => Element): Element[] {

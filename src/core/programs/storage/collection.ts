@@ -1,5 +1,6 @@
 import { HAS_TREE_RECORDS } from '../../../../protocols/kv/index.js'
 import type { ByteString, CollectionType } from '../../../../protocols/kv/index.js'
+import type { Work } from '../work.js'
 import { encodeRoot } from './root.js'
 import type { Root } from './root.js'
 import { Tree } from './tree.js'
@@ -23,6 +24,7 @@ export class Collection implements TreeOwner {
   readonly trees: readonly Tree[]
   /** See `Root.flags`. They are stored with the next change of a tree. */
   flags: number
+  readonly work: Work
   readonly #onChange: (collection: Collection, hasShrunk: boolean) => void
 
   constructor(
@@ -36,6 +38,7 @@ export class Collection implements TreeOwner {
     this.type = type
     this.flags = flags
     this.trees = nodes.map((node) => new Tree(node, records, this))
+    this.work = records.work
     this.#onChange = onChange
   }
 

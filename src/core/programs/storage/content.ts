@@ -24,11 +24,13 @@ export class Content {
     return new Content(text.length, text)
   }
 
-  /** @throws what reading throws, and {LimitError} */
+  /**
+   * Each use counts as work, because its bytes are then compared or copied.
+   * @throws what reading throws, and {LimitError}
+   */
   text(work: Work): ByteString {
-    if (this.#text !== undefined) return this.#text
     work.spend(COST.byte * this.length)
-    return (this.#text = keyText((this.#read as () => Uint8Array)()))
+    return (this.#text ??= keyText((this.#read as () => Uint8Array)()))
   }
 
   /** How to make these bytes, which are not stored ones, of `before`. Only bytes that were read are relied on. */

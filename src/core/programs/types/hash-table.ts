@@ -3,6 +3,7 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
 import type { Item, Tree } from '../storage/tree.js'
+import { COST } from '../work.js'
 
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128
@@ -43,6 +44,7 @@ export class HashTable {
 
   /** The field's rank. If it is absent, the complement (`~`) of the rank at which it would be inserted. */
   rankOf(field: ByteString): number {
+    this.#collection.work.spend(8 * COST.item + COST.byte * field.length)
     const [tree, key, isSorted] = [this.#tree, keyOf(field), this.#isSorted]
     const { size } = tree
     let rank = isSorted ? tree.rankOf(key) : 0

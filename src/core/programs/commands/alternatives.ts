@@ -1,0 +1,33 @@
+/** What to use in place of a command that a large collection has taken beyond a limit. */
+import type { ProgramStep } from '../../../../protocols/kv/index.js'
+import { LimitError } from '../errors.js'
+
+const NAMES: Readonly<Record<string, string>> = {
+  'read it in parts with HSCAN': 'hgetall hkeys hvals',
+  'read it in parts with SSCAN': 'smembers',
+  'go through the sets in parts with SSCAN and SMISMEMBER':
+    'sinter sunion sdiff sintercard sinterstore sunionstore sdiffstore',
+  'go through the sorted sets in parts with ZSCAN and ZMSCORE':
+    'zinter zunion zdiff zintercard zinterstore zunionstore zdiffstore',
+  'take a shorter range, and repeat': 'lrange zrevrange zremrangebyrank zremrangebyscore zremrangebylex',
+  'take a shorter range or a LIMIT, and repeat':
+    'zrange zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zrangestore',
+  'give a smaller count, and repeat':
+    'xrange xrevrange xread xinfo lpop rpop lmpop blmpop spop zpopmin zpopmax zmpop bzmpop hscan sscan zscan',
+  'search only the ends of the list, with MAXLEN or a negative RANK, or read it in parts with LRANGE': 'lpos',
+  'give a count that begins at the nearer end, or keep such elements in a sorted set, which needs no search': 'lrem',
+  'keep such elements in a sorted set, which needs no search': 'linsert',
+  'keep the elements in a sorted set, which is always in order': 'sort sort_ro',
+  'copy it in parts with a scan or ranges, or move it with RENAME, which costs the same at any size': 'copy',
+  'compare shorter values': 'lcs'
+}
+
+const remedyByName: ReadonlyMap<string, string> = new Map(
+  Object.entries(NAMES).flatMap(([remedy, names]) => names.split(' ').map((name) => [name, remedy]))
+)
+
+/** The error with a remedy for the step's command, if it has only one. */
+export function advised(error: LimitError, { commands }: ProgramStep): LimitError {
+  const remedy = commands.length === 1 ? remedyByName.get(commands[0]?.[0] ?? '') : undefined
+  return remedy === undefined ? error : new LimitError(error.what, remedy, error.limit)
+}
