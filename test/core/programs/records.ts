@@ -2,7 +2,7 @@ import { treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { KeyEffect, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
 import { patched } from '../../../src/core/kv/records.js'
-import { Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
+import { hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
 import type { Protocol, Source, SourceRecord } from '../../../src/core/programs/index.js'
 import { expect } from '../../harness.js'
 
@@ -34,7 +34,7 @@ export class Records implements Source {
     const program = { bucket: toBucket(0), database: this.database, protocol, steps, scripts: [] }
     let reply = ''
     this.run((keys) => {
-      const output = runProgram(program, keys, this.#host, { isLogged: true, hasFreeSpace: true })
+      const output = runProgram(program, keys, this.#host, { isLogged: hasWrites(steps), freeSpace: 'ample' })
       reply = (output as ProgramOutput).replies.join('')
     })
     return reply

@@ -1,6 +1,6 @@
 /** Random commands on keys of all types (`templates.ts`). The seed determines them. */
 import { Prng } from '../../../../src/base/index.js'
-import { CommandError, fitsArity, PROGRAM_COMMANDS } from '../../../../src/core/programs/index.js'
+import { keysOfCommand } from '../../../../src/core/programs/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { ADDING, BLOCKING, EXACT, USUAL } from './templates.js'
 
@@ -124,7 +124,8 @@ export class RandomCollections {
     timeout: () => (this.#oneIn(10) ? this.#pick([...NO_NUMBERS, '-1']) : '0.002'),
     score: () => this.#score(),
     bound: () => (this.#oneIn(3) ? '(' : '') + (this.#oneIn(5) ? this.#pick(['-inf', '+inf']) : this.#score()),
-    letters: () => (this.#oneIn(4) ? this.#pick(['-', '+', '-', '+', '', '+a']) : this.#pick(['(', '[']) + this.#member()),
+    letters: () =>
+      this.#oneIn(4) ? this.#pick(['-', '+', '-', '+', '', '+a']) : this.#pick(['(', '[']) + this.#member(),
     nextId: () => `${(this.#lastId += this.#chance.below(3))}${this.#pick(['', '-*', '-*', '-*', '-1'])}`,
     id: () => this.#id(),
     idBound: () => (this.#oneIn(3) ? this.#pick(['-', '+']) : (this.#oneIn(4) ? '(' : '') + this.#id()),
@@ -175,14 +176,8 @@ export class RandomCollections {
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)
     if (this.#oneIn(4)) args.length = this.#chance.between(0, args.length)
     else args.splice(this.#chance.between(1, args.length), this.#chance.below(2), odd)
-    const command = PROGRAM_COMMANDS.get(name.toLowerCase())
-    try {
-      const keys = command !== undefined && fitsArity(command.arity, args.length + 1) ? command.keys(args) : []
-      if (keys.some((key) => !key.startsWith(TAG))) return words
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error
-    }
-    return [name.toLowerCase(), ...args]
+    const spoiled = [name.toLowerCase(), ...args]
+    return keysOfCommand(spoiled).every((key) => key.startsWith(TAG)) ? spoiled : words
   }
 
   #oneIn(count: number): boolean {

@@ -109,7 +109,8 @@ export const EXACT = [
   'SET string value PXAT,future|EXAT,1',
   'GETEX string PXAT,future|PERSIST?',
   'PEXPIREAT key future|future|1 NX|XX|GT|LT?',
-  'INCRBYFLOAT string 0',
+  'SET string fraction ; INCRBYFLOAT it fraction',
+  'INCRBYFLOAT key nan',
   'HINCRBYFLOAT hash float fraction',
   'HSET hash float fraction',
   // Ranges of strings need equal scores.
@@ -123,10 +124,10 @@ export const EXACT = [
   'XADD scratch * member value ; XADD scratch MAXLEN ~ 5 * member value ; XLEN scratch ; DEL scratch',
   'XSETID stream nextId|id ENTRIESADDED count MAXDELETEDID,id?',
   'XTRIM stream MAXLEN ~ 100000 LIMIT,count?',
-  // Redis' SORT fails if an earlier command has met a number out of range, until one reads a valid number. The order
-  // of texts is that of their bytes only with STORE.
-  'ZADD scratch XX 1 a ; SORT|SORT_RO list|set|zset ASC|DESC? LIMIT,count,position? GET,#|GET,lookup|GET,lookup,GET,#?',
-  'ZADD scratch XX 1 a ; SORT list|set|zset BY,lookup|ALPHA DESC? LIMIT,count,position? GET,lookup? STORE list',
+  // Redis' SORT fails after it has met a number out of range, even in an earlier command or as it converts a sorted
+  // set, until it reads a valid score. It orders texts by their bytes only with STORE.
+  'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT|SORT_RO it ASC|DESC? LIMIT,count,position? GET,#|GET,lookup|GET,lookup,GET,#?',
+  'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT it BY,lookup|ALPHA DESC? LIMIT,count,position? GET,lookup? STORE list',
   'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'
 ]
 
