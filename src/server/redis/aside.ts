@@ -8,9 +8,7 @@ import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
 
 /** A script that stops at one of these runs again, so none of them changes anything. */
-const FOR_SCRIPTS: ReadonlySet<string> = new Set(
-  'scan keys dbsize randomkey info time ping echo pubsub command'.split(' ')
-)
+const FOR_SCRIPTS: ReadonlySet<string> = new Set('scan keys dbsize randomkey info ping echo pubsub command'.split(' '))
 
 /** Gives the command the error that `run` throws, if it does. */
 export function runExclusive(command: Exclusive, run: () => void): void {

@@ -2,7 +2,7 @@
  * The valid requests that `fuzz.test.ts` mutates. Texts are Latin-1: one character is one byte. `$name` stands for a
  * value that the test fills in.
  */
-import { SUMS } from '../redis/script-sums.js'
+import { createHash } from 'node:crypto'
 
 export interface HttpSample {
   /** The status of the answer, as long as the sample is not mutated. */
@@ -226,7 +226,11 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /v1/cluster/scale?partitions=8')
 ]
 
-/** Commands are divided by `; `. None gets an error, except for those in `REFUSED`. */
+/** Without spaces, which divide the words of a sample. */
+const SCRIPT = "return{redis.call('get',KEYS[1]),redis.call('ping')}"
+const SUM = createHash('sha1').update(SCRIPT).digest('hex')
+
+/** Commands are divided by `; `. None gets an error. */
 export const REDIS_SAMPLES: readonly string[] = [
   'SET k v',
   'SET k v XX GET EX 60',
@@ -283,13 +287,27 @@ export const REDIS_SAMPLES: readonly string[] = [
   'WATCH {t}a {t}b; MULTI; SET {t}a 1; INCR {t}a; EXEC',
   'MULTI; GET k; DISCARD',
   'WATCH k; UNWATCH',
-  `EVALSHA ${SUMS.countHit} 1 n 900; EVALSHA ${SUMS.readHits} 1 n`,
-  `EVALSHA ${SUMS.consumePoints} 1 n 2 60`,
-  `EVALSHA ${SUMS.lock} 2 {t}x {t}y v 900; EVALSHA ${SUMS.extend} 1 {t}x v 900; EVALSHA ${SUMS.release} 2 {t}x {t}y v`,
-  `EVALSHA ${SUMS.lockIn} 1 x 1 v 900`,
-  'EVAL return 1 k',
-  'SCRIPT LOAD return',
-  `SCRIPT EXISTS ${SUMS.lock}; SCRIPT FLUSH SYNC`,
+  'LCS {t}a {t}b IDX MINMATCHLEN 1; OBJECT ENCODING k',
+  'HSET h f 1 g 2; HMSET h i 3; HSETNX h f 1; HINCRBY h f 1; HINCRBYFLOAT h g 0.5; HDEL h i',
+  'HSET h f 1; HGET h f; HMGET h f g; HEXISTS h f; HSTRLEN h f; HLEN h; HGETALL h; HKEYS h; HVALS h',
+  'HSET h f 1; HRANDFIELD h -2 WITHVALUES; HSCAN h 0 MATCH f* COUNT 2',
+  'RPUSH l 1 2; LPUSH l 3; LPUSHX l 4; RPUSHX l 5; LSET l 0 6; LINSERT l BEFORE 1 7; LREM l -1 2; LTRIM l 0 2; LPOP l 1; RPOP l',
+  'RPUSH l 2 1; LLEN l; LINDEX l -1; LRANGE l 0 1; LPOS l 1 RANK 1 COUNT 2; SORT_RO l LIMIT 0 1 DESC; SORT l ALPHA',
+  'RPUSH {t}l 1 2 3; RPOPLPUSH {t}l {t}m; LMOVE {t}l {t}m LEFT RIGHT; LMPOP 2 {t}l {t}m LEFT COUNT 2',
+  'RPUSH {t}l 1 2 3 4 5; BLPOP {t}l 1; BRPOP {t}l 0.5; BRPOPLPUSH {t}l {t}m 1; BLMOVE {t}l {t}m LEFT LEFT 1; BLMPOP 1 1 {t}l LEFT',
+  'SADD {t}s 1 2 a; SREM {t}s 1; SMOVE {t}s {t}u 2; SRANDMEMBER {t}s -2; SPOP {t}s 1',
+  'SADD s 1; SCARD s; SISMEMBER s 1; SMISMEMBER s 1 2; SMEMBERS s; SSCAN s 0; SINTER s s; SUNION s s; SDIFF s s; SINTERCARD 1 s',
+  'SADD {t}s 1; SINTERSTORE {t}u {t}s; SUNIONSTORE {t}u {t}s {t}u; SDIFFSTORE {t}u {t}s {t}u',
+  'ZADD z GT CH 1 a 2 b; ZINCRBY z 1.5 a; ZCARD z; ZSCORE z a; ZMSCORE z a c; ZRANK z a; ZREVRANK z a; ZRANDMEMBER z 2; ZSCAN z 0; ZREM z a',
+  'ZADD z 1 a 2 b 3 c 4 d 5 e 6 f; BZPOPMIN z 1; BZPOPMAX z 1; BZMPOP 1 1 z MIN; ZPOPMIN z; ZPOPMAX z 1; ZMPOP 1 z MAX COUNT 1',
+  'ZADD z 1 a; ZRANGE z (0 +inf BYSCORE LIMIT 0 1 WITHSCORES; ZREVRANGE z 0 -1; ZRANGEBYSCORE z 0 1; ZREVRANGEBYSCORE z 1 0; ZCOUNT z 0 1',
+  'ZADD z 0 a; ZRANGEBYLEX z - +; ZREVRANGEBYLEX z [b (a; ZLEXCOUNT z - +; ZREMRANGEBYLEX z - (a; ZREMRANGEBYSCORE z 1 2; ZREMRANGEBYRANK z 0 0',
+  'ZADD z 1 a; ZUNION 2 z z WEIGHTS 1 2 AGGREGATE MAX; ZINTER 1 z WITHSCORES; ZDIFF 2 z z; ZINTERCARD 1 z LIMIT 1',
+  'ZADD {t}z 1 a; ZRANGESTORE {t}y {t}z 0 -1; ZUNIONSTORE {t}y 1 {t}z; ZINTERSTORE {t}y 1 {t}z; ZDIFFSTORE {t}y 1 {t}z',
+  'XADD x MAXLEN ~ 9 * f v; XLEN x; XRANGE x - + COUNT 1; XREVRANGE x + -; XINFO STREAM x; XREAD BLOCK 900 STREAMS x 0',
+  'XADD x 1-1 f v; XSETID x 2-0; XDEL x 1-1; XTRIM x MINID 2',
+  `EVAL ${SCRIPT} 1 k; EVAL_RO ${SCRIPT} 1 k; MULTI; EVAL ${SCRIPT} 1 k; KEYS k; EXEC`,
+  `SCRIPT LOAD ${SCRIPT}; EVALSHA ${SUM} 1 k a; EVALSHA_RO ${SUM} 1 k; SCRIPT EXISTS ${SUM}; SCRIPT FLUSH SYNC`,
   'FUNCTION FLUSH; FUNCTION LIST',
   'HELLO 3 AUTH limited $limited SETNAME me; GET k',
   'AUTH default $proof; GET k',
@@ -304,7 +322,7 @@ export const REDIS_SAMPLES: readonly string[] = [
   'RESET',
   'SELECT 1; GET k',
   'ROLE; SENTINEL GET-MASTER-ADDR-BY-NAME m; SENTINEL MASTER m; SENTINEL MASTERS; SENTINEL SENTINELS m; SENTINEL REPLICAS m',
-  'CLIENT SETNAME me; CLIENT SETINFO LIB-NAME js; CLIENT GETNAME; CLIENT ID; CLIENT INFO; CLIENT LIST',
+  'CLIENT SETNAME me; CLIENT SETINFO LIB-NAME js; CLIENT GETNAME; CLIENT ID; CLIENT UNBLOCK 1 ERROR; CLIENT INFO; CLIENT LIST',
   'INFO; INFO keyspace server',
   'CONFIG GET max* save',
   'CONFIG SET notify-keyspace-events KEA',
@@ -314,6 +332,3 @@ export const REDIS_SAMPLES: readonly string[] = [
   'MODULE LIST',
   'COMMAND COUNT; COMMAND LIST; COMMAND INFO get; COMMAND DOCS set'
 ]
-
-/** Only the sums of the known scripts are in this repository, not their texts. */
-export const REFUSED = /^-ERR unknown script/

@@ -21,7 +21,7 @@ import { GatedNode } from '../redis/gated-node.js'
 import { RandomCommands } from '../redis/random-commands.js'
 import { withGuarded } from './fixture.js'
 import { HTTP_FORMS, Mutator, commandsOf, httpBytes, redisBytes } from './fuzz-mutants.js'
-import { HTTP_SAMPLES, ISSUED, ORIGIN, PREPARATION, REDIS_SAMPLES, REFUSED, http } from './fuzz-samples.js'
+import { HTTP_SAMPLES, ISSUED, ORIGIN, PREPARATION, REDIS_SAMPLES, http } from './fuzz-samples.js'
 import type { HttpSample } from './fuzz-samples.js'
 
 const FIRST_SEED = Number(process.env['FUZZ_SEED'] ?? 1)
@@ -226,7 +226,7 @@ async function fuzzRedis(target: Target, prng: Prng): Promise<void> {
       await target.prepare(template)
       const replies = await target.ask(redisBytes(sample, form, TOKENS.admin))
       expect.ok(
-        replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-') || REFUSED.test(line)),
+        replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-')),
         `${template} is not valid: ${replies}`
       )
     }

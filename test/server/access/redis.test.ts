@@ -106,18 +106,19 @@ suite('tokens over the Redis protocol', ({ test }) => {
       )
     }))
 
-  test('rights hold only in their databases, also for runs of GETs and for a script that names its own', () =>
+  test('rights hold only in their databases, also for runs of GETs and for scripts', () =>
     withGuarded({}, async ({ grant, connect }) => {
-      const release = (database: number): string =>
-        `EVALSHA df51f6837dcfe303d334e6abea9aeae192bab216 1 a ${database} holder`
+      const script = ['EVAL', "return redis.call('del', 'a')", 0]
       await converse(connect(), [
-        [`AUTH ${grant('web', { write: ['*'], databases: [0] })}`, '+OK'],
-        [release(0), '0'],
-        [release(1), /^-NOPERM/],
+        [`AUTH ${grant('web', { write: ['*'], databases: [0], mayRunScripts: true })}`, '+OK'],
+        [script, '0'],
         ['FLUSHALL', /^-NOPERM/],
         ['FLUSHDB', '+OK'],
         ['SELECT 1', '+OK'],
-        ...['GET a', 'WATCH a', 'KEYS *', 'DBSIZE', 'FLUSHDB'].map((command) => [command, /^-NOPERM/] as const)
+        [script, /^-.*NOPERM/],
+        ...['GET a', 'WATCH a', 'BLPOP a 0', 'KEYS *', 'DBSIZE', 'FLUSHDB'].map(
+          (command) => [command, /^-NOPERM/] as const
+        )
       ])
     }))
 

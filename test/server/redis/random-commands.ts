@@ -1,7 +1,6 @@
 /** Random commands on a few keys, for `pipelines.test.ts` and the suite `against-redis`. The seed determines them. */
 import { Prng } from '../../../src/base/index.js'
 import type { Word } from './resp-client.js'
-import { SUMS } from './script-sums.js'
 
 export type Command = readonly Word[]
 
@@ -230,7 +229,9 @@ export class RandomCommands {
           : ['COPY', key, this.#key(), ...this.#some(0, 1, () => 'REPLACE')],
       () => this.#expire(key),
       () => this.#expire(key),
-      ...(this.#mix.isForRedis ? [] : [() => this.#newerCommand(key, keys()), () => this.#script(keys())])
+      ...(this.#mix.isForRedis
+        ? []
+        : [() => this.#newerCommand(key, keys()), () => this.#script(keys()), () => this.#onList(key)])
     ]
     return this.#spoiled(this.#pick(makers)())
   }
@@ -275,14 +276,20 @@ export class RandomCommands {
   }
 
   #script(keys: readonly string[]): Command {
-    const [key = '', token] = [keys[0], this.#pick(['token', 'a'])]
+    const [name, text] = this.#pick([
+      ['EVAL', "for _, key in ipairs(KEYS) do redis.call('append', key, ARGV[1]) end"],
+      ['EVAL', "return {redis.call('incr', KEYS[1]), redis.call('echo', ARGV[1])}"],
+      ['EVAL_RO', "return redis.call('mget', unpack(KEYS))"]
+    ] as const)
+    return [name, text, keys.length, ...keys, this.#value()]
+  }
+
+  /** The suite `against-redis` has commands of its own for collections. */
+  #onList(key: string): Command {
     return this.#pick<Command>([
-      ['EVALSHA', SUMS.countHit, 1, key, this.#time('PX')],
-      ['EVALSHA', SUMS.readHits, 1, key],
-      ['EVALSHA', SUMS.consumePoints, 1, key, 2, this.#time('EX')],
-      ['EVALSHA', SUMS.lock, keys.length, ...keys, token, this.#time('PX')],
-      ['EVALSHA', SUMS.extend, keys.length, ...keys, token, this.#time('PX')],
-      ['EVALSHA', SUMS.release, keys.length, ...keys, token]
+      ['RPUSH', key, this.#value()],
+      ['LPOP', key],
+      ['LRANGE', key, 0, -1]
     ])
   }
 

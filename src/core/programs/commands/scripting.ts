@@ -2,8 +2,8 @@
 import { SENTINEL_EVENTS } from '../../../base/index.js'
 import { wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
-import { CommandError, Interruption } from '../errors.js'
-import { decodeReply, errorReply } from '../reply.js'
+import { CommandError, Interruption, LimitError } from '../errors.js'
+import { decodeReply, errorReply, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { COST } from '../work.js'
 import { integer, shown, word } from './arguments.js'
@@ -58,6 +58,7 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   const command = context.commands.get(name)
   if (command !== undefined && SCRIPT_COMMANDS.includes(command))
     return errorReply('ERR This Redis command is not allowed from script')
+  if (name === 'select') return select(words, context)
   if (command === undefined && !isPublish(name)) return name === 'time' ? time(words, context) : ask(words, context)
   if (!fitsArity(command?.arity ?? 3, words.length)) return WRONG_ARITY
   if (isReadOnly && (command?.isWrite ?? true))
@@ -79,6 +80,16 @@ function time(words: Words, { keys: { moment } }: Context): Reply {
   if (words.length > 1) return WRONG_ARITY
   const ms = Math.floor(moment.timeMs() - moment.aheadMs)
   return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
+}
+
+/** Redlock selects with `pcall`. If it could catch the error, it would take its locks in the wrong database. */
+function select(words: Words, { program: { database } }: Context): Reply {
+  if (words.length !== 2) return WRONG_ARITY
+  if (words[1] === String(database)) return OK
+  throw new LimitError(
+    `a script in database ${database} cannot select database ${shown(words[1] as string)}`,
+    'connect to the database that it needs'
+  )
 }
 
 /** Any other command is the origin's business. It answers, and the script runs again. */

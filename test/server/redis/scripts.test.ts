@@ -1,0 +1,84 @@
+/** The port's part in scripts. `test/lua/` has the language. */
+import { createHash } from 'node:crypto'
+import { ScriptCache } from '../../../src/server/redis/script-cache.js'
+import { expect, suite } from '../../harness.js'
+import { converse, startRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import type { RespClient, Words } from './resp-client.js'
+
+const COUNT = "return redis.call('incr', KEYS[1])"
+const SUM = createHash('sha1').update(COUNT).digest('hex')
+const withoutKeys = (text: string): Words => ['EVAL', text, 0]
+
+suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
+  let fixture: RedisFixture
+  let client: RespClient
+  before(async () => {
+    fixture = await startRedis()
+    client = fixture.connect()
+  })
+  after(() => fixture.stop())
+  beforeEach(() => converse(client, [['FLUSHDB', '+OK']]))
+
+  test('are known by their sums from EVAL or SCRIPT LOAD until SCRIPT FLUSH', () =>
+    converse(client, [
+      [`EVALSHA ${SUM} 1 a`, /^-NOSCRIPT/],
+      [['EVAL', COUNT, 1, 'a'], '1'],
+      [`EVALSHA ${SUM.toUpperCase()} 1 a`, '2'],
+      [`EVALSHA_RO ${SUM} 1 a`, /Write commands are not allowed/],
+      [`EVALSHA ${SUM} 2 a b`, /^-CROSSSLOT/],
+      ['INFO memory', /number_of_cached_scripts:1\r/],
+      ['SCRIPT KILL', /^-NOTBUSY/],
+      ['SCRIPT FLUSH', '+OK'],
+      [`SCRIPT EXISTS ${SUM}`, '[0]'],
+      [['SCRIPT', 'LOAD', COUNT], `"${SUM}"`],
+      ['MULTI', '+OK'],
+      [`EVALSHA ${SUM} 1 a`, '+QUEUED'],
+      [`EVALSHA ${'f'.repeat(40)} 0`, '+QUEUED'],
+      ['EXEC', /^\[3, -NOSCRIPT /]
+    ]))
+
+  test('that name no keys run where their first key lies, in the order of their pipeline', async () => {
+    const replies = await client.pipeline([
+      'SET a 1',
+      withoutKeys("return redis.call('incr', 'a')"),
+      'INCR a',
+      withoutKeys("redis.call('incr', 'a') redis.call('incr', 'b')"),
+      'GET a'
+    ])
+    expect.match(replies.join(), /^\+OK,2,3,-CROSSSLOT .*"a" and "b".*redis:\/\/.*,"3"$/)
+  })
+
+  test('cannot ignore that they stay in their database', () =>
+    converse(client, [
+      [withoutKeys("return redis.call('select', 0)"), '+OK'],
+      [withoutKeys("redis.pcall('select', 1) redis.call('set', 'lock', 1)"), /cannot select database 1/],
+      ['EXISTS lock', '0']
+    ]))
+
+  test('may list keys a few times, and then write and publish only once', async () => {
+    const subscriber = fixture.connect()
+    await subscriber.ask('SUBSCRIBE news')
+    const listing = `redis.call('publish', 'news', redis.call('incr', '{t}n'))
+      return {redis.call('scan', 0, 'match', '{t}a*'), redis.call('keys', 'b*')}`
+    await converse(client, [
+      ['MSET {t}a 1 b 2', '+OK'],
+      [withoutKeys(listing), '[["0", ["{t}a"]], ["b"]]'],
+      [withoutKeys("for at = 1, 65 do redis.call('publish', 'news', 'x') redis.call('echo', at) end"), /at most 64/],
+      [withoutKeys("return redis.call('flushall')"), /not allowed from script/],
+      [withoutKeys("return redis.call('xgroup', 'help')"), /no consumer groups/],
+      ['PUBLISH news end', '1']
+    ])
+    expect.equal(await subscriber.replies(2), ['["message", "news", "1"]', '["message", "news", "end"]'])
+  })
+
+  test('that were not used for longest are forgotten first, but never the newest', () => {
+    const cache = new ScriptCache(3000)
+    const add = (letter: string, bytes = 1000): string => cache.add(Buffer.alloc(bytes, letter))
+    const [a, b] = [add('a'), add('b')]
+    cache.get(a)
+    add('c')
+    expect.equal([cache.get(a)?.length, cache.get(b)], [1000, undefined])
+    expect.equal([cache.get(add('d', 5000))?.length, cache.count], [5000, 1])
+  })
+})
