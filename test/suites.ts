@@ -161,9 +161,9 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   ),
   'against-redis': row(
     'rest',
-    15,
+    30,
     acceptance('redis/against-redis/main'),
-    'random commands here and in a real Redis (needs redis-server)'
+    'a million random commands here and in a real Redis (needs redis-server)'
   ),
   messages: row(
     'tool',

@@ -20,9 +20,11 @@ import type { Elements } from './random-collections.js'
 
 /** Rounds take these in turn. Their number is a prime, so each meets every protocol, database and node. */
 const KINDS: ReadonlyArray<Elements | 'strings'> = [
-  ...Array.from({ length: 7 }, () => ['strings', 'short', 'any', 'integers'] as const).flat(),
+  ...Array.from({ length: 22 }, () => ['strings', 'short', 'any', 'integers'] as const).flat(),
   'many'
 ]
+/** So many rounds run at once, each in a database of its own, so that they share the waits for the disks. */
+const DATABASE_COUNT = 8
 /** After each batch, the whole state is compared. */
 const BATCH = { count: 3, commandCount: 400 } as const
 /** In database 0, only keys with a common tag can be in one transaction. */
@@ -40,7 +42,7 @@ interface Round {
 function roundOf(number: number): Round {
   const [kind = 'strings', seed] = [KINDS[number % KINDS.length], `round ${number}`]
   if (kind === 'strings') {
-    const keys = STRING_KEYS[number % 2] ?? []
+    const keys = STRING_KEYS[number % DATABASE_COUNT === 0 ? 0 : 1]
     const random = new RandomCommands(seed, { keys, timeMs: Date.now(), isForRedis: true })
     return {
       batches: [[...random.take(BATCH.commandCount), ...random.inspection].map((words) => words.map(String))],
@@ -54,11 +56,11 @@ function roundOf(number: number): Round {
   }
 }
 
-/** The replies as bytes. One round in 31 is sent command by command, and the others as pipelines. */
+/** The replies as bytes. One round in 101 is sent command by command, and the others as pipelines. */
 async function repliesOf(port: number, number: number, { batches }: Round): Promise<string[]> {
-  const client = new RespClient(port)
-  await client.pipeline([['HELLO', 2 + ((number >> 1) % 2)], ['SELECT', number % 2], ['FLUSHDB']])
-  const isPipelined = number % 31 !== 30
+  const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / DATABASE_COUNT) % 2)]
+  await client.pipeline([['HELLO', protocol], ['SELECT', number % DATABASE_COUNT], ['FLUSHDB']])
+  const isPipelined = number % 101 !== 30
   const replies: string[] = []
   for (const batch of batches) {
     if (isPipelined) client.send(...batch)
@@ -95,9 +97,9 @@ requireProgram('redis-server')
 const [redis, cluster] = await Promise.all([startRedis('redis-server', () => '--hz 500'), Cluster.start(3, 4, 1)])
 const ports = cluster.urls.map((url) => Number(new URL(url).port))
 const startMs = Date.now()
-let [number, commandCount, failedCount] = [firstRound, 0, 0]
-for (; commandCount < wantedCount; number++) {
-  showProgress(commandCount / wantedCount, `${commandCount} commands; ${failedCount} rounds differ`)
+let [nextRound, commandCount, failedCount] = [firstRound, 0, 0]
+
+async function runRound(number: number): Promise<void> {
   const round = roundOf(number)
   const [theirs, ours] = await Promise.all([
     repliesOf(redis.port, number, round),
@@ -108,13 +110,20 @@ for (; commandCount < wantedCount; number++) {
     round.batches.flat().map((words, at) => ({ words, ours: ours[at] as string, theirs: theirs[at] as string }))
   )
   const at = exchanges.findIndex((exchange, index) => !round.agrees(exchange, exchanges[index - 1]))
-  if (at < 0) continue
+  if (at < 0) return
   failedCount++
   report(number, exchanges, at)
 }
+
+for (let done = 0; done < wantedCount; done = commandCount) {
+  showProgress(done / wantedCount, `${done} commands; ${failedCount} rounds differ`)
+  await Promise.all(Array.from({ length: DATABASE_COUNT }, () => runRound(nextRound++)))
+}
 showProgress()
 const seconds = Math.round((Date.now() - startMs) / 1000)
-console.log(`${commandCount} commands in rounds ${firstRound} to ${number - 1}, ${seconds} s; ${failedCount} rounds differ`)
+console.log(
+  `${commandCount} commands in rounds ${firstRound} to ${nextRound - 1}, ${seconds} s; ${failedCount} rounds differ`
+)
 redis.client.socket.destroy()
 await Promise.all([redis.stop(), cluster.stop()])
 process.exitCode = failedCount === 0 ? 0 : 1
