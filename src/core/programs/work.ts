@@ -24,6 +24,8 @@ export class Work {
   }
 
   endStep(): void {
+    // Refused work is not done. If it counted, the node's programs would rest for as long as it might have taken.
+    this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }
 
