@@ -34,6 +34,6 @@ export class Budget {
     work.spent += Math.max(0, Math.min(1000 * (nowMs - this.#timedMs), SLOWNESS_MAX * counted) - counted)
     this.#timedWork = work.spent
     this.#timedMs = nowMs
-    if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call')
+    if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call', 'time')
   }
 }

@@ -94,7 +94,11 @@ export class LuaEngine implements ScriptEngine {
     } catch (error) {
       // The stack of the process is full, or Lua has left its memory.
       if (error instanceof RangeError || error instanceof WebAssembly.RuntimeError)
-        throw new LimitError(`the script has stopped the interpreter (${error.message})`, 'nest it less deeply')
+        throw new LimitError(
+          `the script has stopped the interpreter (${error.message})`,
+          'nest it less deeply',
+          'memory'
+        )
       throw error
     }
   }
@@ -105,6 +109,10 @@ function start(): Interpreter {
   try {
     return new Interpreter()
   } catch (error) {
-    throw new LimitError(`this node cannot start Lua (${String(error)})`, 'check its installation and its memory')
+    throw new LimitError(
+      `this node cannot start Lua (${String(error)})`,
+      'check its installation and its memory',
+      'memory'
+    )
   }
 }

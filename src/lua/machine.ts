@@ -108,7 +108,8 @@ export class Machine {
     if (bytes > MEMORY_BYTES_MAX)
       throw new LimitError(
         `the script needs more than ${MEMORY_BYTES_MAX / 2 ** 20} MiB of memory`,
-        'let it work on less data at once'
+        'let it work on less data at once',
+        'memory'
       )
     this.c.memory.grow((Math.ceil(bytes / GROWTH_BYTES) * GROWTH_BYTES - this.#heap.length) / PAGE_BYTES)
     this.#heap = Buffer.from(this.c.memory.buffer)

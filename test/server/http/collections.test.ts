@@ -166,6 +166,7 @@ suite('a collection', ({ test, before, after }) => {
     await popped
     worker.socket.destroy()
     await redis.ask('HLEN queue')
+    expect.match(await redis.ask(['EVAL', 'return #string.rep("x", 2^30)', 0]), /runs too long/)
     await commands(['SADD', 'few', 'x'], ['SRANDMEMBER', 'few', -1e9])
     await eventually(async () => (await growth('blocked_commands')) === 0)
     const expected = {
@@ -174,6 +175,8 @@ suite('a collection', ({ test, before, after }) => {
       'requests_total{kind="blocking",outcome="ok"}': 1,
       'requests_total{kind="blocking",outcome="unavailable"}': 0,
       'program_limits_exceeded_total{limit="work"}': 1,
+      'program_limits_exceeded_total{limit="time"}': 1,
+      program_scripts_total: 1,
       program_commands_total: 5
     }
     for (const [series, count] of Object.entries(expected)) expect.is(await growth(series), count, series)
