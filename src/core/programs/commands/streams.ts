@@ -5,14 +5,17 @@ import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import type { Tree } from '../storage/tree.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
-import type { StreamId } from '../types/stream.js'
+import type { Stream, StreamId } from '../types/stream.js'
 import { integer, required, word } from './arguments.js'
 import { writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { firstIdAt, haveSameTime, idOf, idText, nextId } from './stream-ids.js'
 import { existingStream, STREAM_READ_COMMANDS, streamAt } from './stream-reads.js'
 
-/** With `~`, entries are removed in multiples of this, so that most calls write nothing at the stream's beginning. */
+/**
+ * With `~`, entries are removed in batches of this many, so that most calls write nothing at the stream's beginning.
+ * Batches count from the first entry ever added, as the nodes of Redis' streams do.
+ */
 const TRIM_BATCH_COUNT = 100
 /** With `~` and no `LIMIT`, at most so many are removed, as in Redis. */
 const TRIM_COUNT_MAX = 100 * TRIM_BATCH_COUNT
@@ -62,11 +65,13 @@ function optionsOf(args: Args, isAdding: boolean): Options {
 }
 
 /** @returns how many entries it has removed */
-function trim(entries: Tree, { dueCount, isApproximate, limit = TRIM_COUNT_MAX }: Options): number {
+function trim(stream: Stream, { dueCount, isApproximate, limit = TRIM_COUNT_MAX }: Options): number {
+  const { entries } = stream
   let count = dueCount?.(entries) ?? 0
   if (isApproximate) {
     count = Math.min(count, limit || Infinity)
-    if (count < entries.size) count -= count % TRIM_BATCH_COUNT
+    const goneCount = stream.history.addedCount - entries.size
+    if (count < entries.size) count = Math.max(0, count - ((goneCount + count) % TRIM_BATCH_COUNT))
   }
   entries.splice(0, count)
   return count
@@ -92,7 +97,7 @@ function add(key: ByteString, args: Args, context: Context): Reply {
       throw new CommandError('ERR The ID specified in XADD is equal or smaller than the target stream top item')
   }
   stream.append(id, fields)
-  trim(stream.entries, options)
+  trim(stream, options)
   return idText(id)
 }
 
@@ -147,7 +152,7 @@ export const STREAM_COMMANDS: readonly Command[] = [
   ),
   writing(`XTRIM key ${TRIM_SYNTAX}`, -4, 'Removes the oldest entries', (key, args, context) => {
     const options = optionsOf(args, false)
-    return trim(streamAt(key, context).entries, options)
+    return trim(streamAt(key, context), options)
   }),
   writing('XDEL key id [id ...]', -3, 'Removes entries', remove),
   writing(
