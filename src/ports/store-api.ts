@@ -87,7 +87,7 @@ export type BlockAnswer =
 export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights'> {
   /** All scripts that the steps name, each with its text. */
   readonly scripts?: Program['scripts']
-  /** Runs it at the master even if it only reads, so that it comes after the blocked commands that were just woken. */
+  /** Even if it only reads, it comes after the blocked commands that were just woken. That takes a commit. */
   readonly isOrdered?: boolean
 }
 

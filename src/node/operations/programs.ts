@@ -61,7 +61,13 @@ export class Programs {
     }
     const excess = sizeProblem(whole)
     if (excess !== undefined) return answer(failure(excess))
-    const isWrite = request.isOrdered === true || hasWrites(steps)
+    const isWrite = hasWrites(steps)
+    // An empty program takes the place in the order. The reply of a read may be too large for the log.
+    if (request.isOrdered === true && !isWrite)
+      return this.#send(ownProgram(whole.bucket, database), true, options, (first) => {
+        if (first.kind === 'failed') answer(first)
+        else this.run({ ...request, isOrdered: false }, options, answer)
+      })
     // Scripts are long, and the master usually has them.
     const short =
       scripts.length === 0 ? whole : { ...whole, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }

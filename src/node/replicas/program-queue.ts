@@ -19,6 +19,8 @@ const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
  * the last master at different times, and would lose their order.
  */
 const GATHER_MS = 300
+/** A program lets at most so many blocked commands go first that wake each other, because they may do so for ever. */
+const CHAIN_LENGTH_MAX = 8
 
 const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
 const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
@@ -45,6 +47,8 @@ export class ProgramQueue {
   readonly #proposer: ProgramProposer
   readonly #waiters = new Waiters()
   #programs: PendingWrite[] = []
+  /** How often each program has waited for such a chain. */
+  readonly #chainLengths = new WeakMap<PendingWrite, number>()
   /** The term and the buckets for which the waiters were taken, and until when more are expected. */
   #reign = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
 
@@ -162,13 +166,20 @@ export class ProgramQueue {
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<Bucket>()
+    // Where a claim has moved its element to a key for which others wait.
+    const chained = new Set<Bucket>()
     this.#programs = []
     for (const work of waiting) {
+      const hasTicket = programOf(work).ticket !== undefined
       const mustWait =
-        wave.isFull || wave.work.spent >= programPace.left || held.has(work.bucket) || wave.collidesWith(work)
+        (!hasTicket && chained.has(work.bucket) && this.#waitsForChain(work)) ||
+        wave.isFull ||
+        wave.work.spent >= programPace.left ||
+        held.has(work.bucket) ||
+        wave.collidesWith(work)
       if (mustWait) this.#programs.push(work)
-      else this.#runOne(wave, work, nowMs)
-      if (mustWait && programOf(work).ticket !== undefined) claimed.add(work.bucket)
+      else if (this.#runOne(wave, work, nowMs) && hasTicket) chained.add(work.bucket)
+      if (mustWait && hasTicket) claimed.add(work.bucket)
     }
     if (nowMs >= this.#reign.gathersUntilMs)
       waiters.offer(
@@ -192,13 +203,21 @@ export class ProgramQueue {
     if (stamp !== undefined) this.#proposer.timeLogged()
   }
 
-  #runOne(wave: Wave, work: PendingWrite, nowMs: number): void {
+  #waitsForChain(work: PendingWrite): boolean {
+    const length = this.#chainLengths.get(work) ?? 0
+    this.#chainLengths.set(work, length + 1)
+    return length < CHAIN_LENGTH_MAX
+  }
+
+  /** @returns whether it may have woken a blocked command */
+  #runOne(wave: Wave, work: PendingWrite, nowMs: number): boolean {
     const program = programOf(work)
+    let wakes = false
     let admission = this.#proposer.admission.priorProblem(work) ?? this.#judge(work, program, nowMs)
     try {
       if (admission.kind === 'admit') {
         const changes = wave.run(work, program)
-        for (const { key } of changes?.keys ?? []) this.#waiters.changed(program.database, key)
+        for (const { key } of changes?.keys ?? []) if (this.#waiters.changed(program.database, key)) wakes = true
         if (changes === undefined) admission = NO_FREE_SPACE
       }
     } catch (error) {
@@ -207,6 +226,7 @@ export class ProgramQueue {
       else throw error
     }
     if (admission.kind !== 'admit' && admission.kind !== 'wait') this.#proposer.keepOut(work, admission)
+    return wakes
   }
 
   #judge({ peer, generation, floor }: PendingWrite, program: Program, nowMs: number): Admission {

@@ -122,10 +122,12 @@ export class Waiters {
     return claims
   }
 
-  /** A program has changed a key. */
-  changed(database: number, key: Uint8Array): void {
+  /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */
+  changed(database: number, key: Uint8Array): boolean {
     const line = this.#lines.size === 0 ? undefined : this.#lines.get(nameOf(database, keyText(key)))
-    if (line !== undefined) this.#due.add(line)
+    if (line === undefined || this.#due.has(line)) return false
+    this.#due.add(line)
+    return true
   }
 
   /**

@@ -84,10 +84,12 @@ export class Lane {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (!this.#host.intercepts(this, jobs))
-      runBatch(this.database, jobs, this.#host.takesOrder(this), (attempt) => {
-        this.#ended(jobs, attempt)
-      })
+    if (this.#host.intercepts(this, jobs)) return
+    // A watched key may be about to change by a blocked command that another connection has woken.
+    const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
+    runBatch(this.database, jobs, isOrdered, (attempt) => {
+      this.#ended(jobs, attempt)
+    })
   }
 
   /**
