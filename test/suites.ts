@@ -159,6 +159,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/failover'),
     "100,000 of BullMQ's jobs while masters are killed, here and in Redis (needs redis-server)"
   ),
+  'redis-types': row(
+    'rest',
+    40,
+    `${acceptance('redis/main')} all-redis-tests`,
+    "Redis' own tests of the types, also the slow ones (needs tcl)"
+  ),
   'against-redis': row(
     'rest',
     30,

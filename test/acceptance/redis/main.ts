@@ -10,12 +10,13 @@ import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
 import { GUIDE_CHECKS } from './guide.js'
 import { LIMITER_CHECKS } from './limiters.js'
 import { LOCK_CHECKS } from './locks.js'
-import { PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
+import { ALL_REDIS_TESTS, PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
 const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
-  Without a name: all. It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
+  Without a name: all of these. The part all-redis-tests also has the slow ones of Redis' tests.
+  It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
   --kills 3             of masters, in the part "failover"
   --address HOST:PORT   uses this server, such as a Redis, and EMPTIES it; not for "scaling" and "failover"`
@@ -26,7 +27,8 @@ const CHECK_LIMIT_MS = 600_000
 function readChecks(options: Options, hasCluster: boolean): Check[] {
   const parts = new Map<string, readonly Check[]>([
     ['redis-tests', REDIS_TESTS],
-    ['pubsub-tests', [PUBSUB_TESTS]],
+    ['all-redis-tests', ALL_REDIS_TESTS],
+    ['pubsub-tests', PUBSUB_TESTS],
     ['keyv', [KEYV_CHECK]],
     ['sessions', [SESSION_CHECK]],
     ['clients', CLIENT_CHECKS],
@@ -39,7 +41,9 @@ function readChecks(options: Options, hasCluster: boolean): Check[] {
     ['failover', [failoverCheck(options.number('--kills', 3))]]
   ])
   const names = options.words()
-  const all = [...parts.keys()].filter((name) => hasCluster || !['scaling', 'failover'].includes(name))
+  const all = [...parts.keys()].filter(
+    (name) => name !== 'all-redis-tests' && (hasCluster || !['scaling', 'failover'].includes(name))
+  )
   return (names.length > 0 ? names : all).flatMap((name) => {
     const checks = parts.get(name)
     if (checks === undefined) throw new UsageError(`there is no part "${name}"`)

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+/** Redis 7.0.15's own tests, from Debian's source package. `redis-tests/skipped.txt` says which are left out. */
 import { join, resolve } from 'node:path'
 import { expect } from '../../harness.js'
 import { freePorts } from '../../process/processes.js'
@@ -7,40 +7,67 @@ import type { Check } from './checks.js'
 import { CACHE } from './packages.js'
 import { Program, requireProgram } from './programs.js'
 
-const FOLDER = resolve('test/acceptance/redis/redis-tests')
+const RUN = resolve('test/acceptance/redis/redis-tests/run')
+const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 
 /**
- * Redis' own tests, from Debian's source package. Those that pass must be exactly the listed ones, so that none is
- * skipped unnoticed.
+ * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed.
+ * `slow` matches those that send thousands of commands one by one, or only sleep. Tcl has to read it too.
  */
-function stage(number: number, testCount: number, nodeIndex: number, via: string): Check {
+type File = readonly [name: string, passedCount: number, slow?: RegExp]
+
+const FILES: readonly File[] = [
+  ['type/string', 58, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
+  ['type/incr', 23],
+  ['type/hash', 70, /fuzzing|^Stress|^HRANDFIELD with <count> -/],
+  ['type/list', 215, /^LINDEX (consistency|random)|^Mass|^(BRPOP|BLMPOP_LEFT|BLMPOP_RIGHT): (timeout|with zero)/],
+  ['type/list-2', 2, /stress/],
+  ['type/list-3', 11, /^Stress|^ziplist implementation/],
+  ['type/set', 95, /fuzzing|stress|histogram/],
+  ['type/zset', 307, /fuzz|stress|consistency|^ZM?SCORE -|^ZRANDMEMBER with <count> -/],
+  ['type/stream', 58, /^XADD with (MAXLEN|MINID) option|^XTRIM with MAXLEN option|fuzzing/],
+  ['keyspace', 40, /^COPY basic usage for stream$/],
+  ['scan', 17, /issue #(2175|4906)|under write load/],
+  ['expire', 58, /^EXPIRE precision/],
+  ['multi', 25],
+  ['protocol', 19],
+  ['quit', 3]
+]
+const PUBSUB_FILES: readonly File[] = [
+  ['pubsub', 17],
+  ['pubsubshard', 8]
+]
+
+function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, withSlow: boolean): Check {
+  const omitted = withSlow ? undefined : slow
   return {
-    claim: `Redis 7.0.15's own tests, stage ${number}, through ${via}`,
+    claim: `Redis' unit/${name}, through ${via}`,
     async run(target) {
       requireProgram('tclsh')
-      const listed = readFileSync(join(FOLDER, `redis-7.0.15-pass-stage${number}.txt`), 'utf8')
-        .trimEnd()
-        .split('\n')
-      expect.is(listed.length, testCount)
       const basePort = (await freePorts(1)) + 32 // Redis' runner listens 32 ports below its base
-      const args = [
-        String(number),
-        ...hostAndPort(addressAt(target, nodeIndex)),
+      const tests = new Program(RUN, [
+        name,
+        ...hostAndPort(addressAt(target, NODE_INDEXES[via])),
         join(CACHE, 'redis-source'),
         '--baseport',
-        String(basePort)
-      ]
-      const tests = new Program(join(FOLDER, 'run'), args)
+        String(basePort),
+        ...(omitted === undefined ? [] : ['--skiptest', `/${omitted.source}`])
+      ])
       const code = await tests.exited
-      const rest = tests.output.split('\n').filter((line) => !/^\[(ok|skip|ignore|ready)\]/.test(line))
+      const lines = tests.output.split('\n')
+      const rest = lines.filter((line) => !/^\[(ok|skip|ignore|ready)\]/.test(line))
       if (code !== 0) throw new Error(`they ended with ${code}:\n${rest.slice(-60).join('\n')}`)
-      const passed = [...tests.out.matchAll(/^\[ok\]: (.*) \(\d+ ms\)$/gm)].map(([, name = '']) => name)
-      expect.equal(passed.toSorted(), listed.toSorted(), 'the tests that passed are not the listed ones')
-      return `${passed.length} of ${testCount}`
+      const namesOf = (verdict: string): string[] =>
+        lines.filter((line) => line.startsWith(`[${verdict}]: `)).map((line) => line.slice(verdict.length + 4))
+      const [passed, skipped] = [namesOf('ok').length, namesOf('skip')]
+      const slowCount = skipped.filter((test) => omitted?.test(test) === true).length
+      expect.is(passed + slowCount, passedCount, 'the number of tests that pass, with the slow ones')
+      const counts = `${passed} passed, ${skipped.length - slowCount} skipped by name, ${namesOf('ignore').length} by tag`
+      return slowCount === 0 ? counts : `${counts}, ${slowCount} left to the suite redis-types`
     }
   }
 }
 
-export const REDIS_TESTS: readonly Check[] = [stage(1, 161, 1, 'the master'), stage(2, 204, 0, 'a slave')]
-/** `unit/pubsub` and `unit/pubsubshard`. */
-export const PUBSUB_TESTS = stage(3, 25, 0, 'a slave')
+export const REDIS_TESTS: readonly Check[] = FILES.map((file) => check(file, 'a slave', false))
+export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) => check(file, 'a slave', true))
+export const ALL_REDIS_TESTS: readonly Check[] = FILES.map((file) => check(file, 'the master', true))

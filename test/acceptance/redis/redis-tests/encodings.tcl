@@ -1,0 +1,11 @@
+# Runs one file of Redis' tests. Many of them first tell Redis from which size on it should use another encoding, or not to save.
+# GoKeyDB has no such settings, so those commands are left out, and the tests check the behaviour all the same.
+rename r r_as_it_is
+proc r {args} {
+    set setting {^config set (\w+-max-(ziplist|listpack|intset)-\w+|list-compress-depth|stream-node-max-entries|save) }
+    if {[regexp -nocase $setting [lrange $args 0 3]]} {return OK}
+    r_as_it_is {*}$args
+}
+
+set ::curfile tests/unit/$::env(REDIS_TEST_FILE).tcl
+source $::curfile
