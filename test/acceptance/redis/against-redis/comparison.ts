@@ -28,7 +28,7 @@ const sorted = (reply: string, width: number): string =>
 
 /** A cursor means something else to each server, so only whole scans are compared. */
 function scanned(reply: string, [name = '', , cursor]: Words): string {
-  const [next, found = []] = decodeReply(reply) as [string, string[]]
+  const [next, found] = decodeReply(reply) as [string, string[]]
   if (cursor !== '0' || next !== '0') return ''
   // Here Redis prints a large score in two ways, depending on the size of the set.
   const isScore = (at: number): boolean => /^z/i.test(name) && at % 2 === 1
@@ -49,7 +49,9 @@ function drawn(reply: string, words: Words, listing: string): string {
 /** @param listing the same server's reply to the command before */
 function canonical(given: string, words: Words, listing: string, keepsOrder: boolean): string {
   const name = words[0]?.toLowerCase() ?? ''
-  if (given.startsWith('-')) return given
+  // A timeout of more than 2^63 ms overflows in Redis, with a result that depends on the processor.
+  if (given.startsWith('-'))
+    return words.includes('9223372036854775807') ? given.replace('is negative', 'is out of range') : given
   // Only large sorted sets of Redis tell -0 from 0.
   const reply = /^b?z/.test(name) ? given.replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r', ',0\r') : given
   if (/^s(?:members|inter|union|diff)$/.test(name)) return sorted(reply, 1)
