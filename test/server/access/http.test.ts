@@ -282,7 +282,7 @@ suite('tokens over HTTP', ({ test }) => {
       )
       expect.match(
         answer,
-        /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"db":\[1\]\}\s*$/
+        /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"scripts":false,"db":\[1\]\}\s*$/
       )
     }))
 

@@ -28,7 +28,11 @@ suite('the fields of a route', ({ test, before, after }) => {
       ['POST /v1/tokens', 'read: must be a list, found "*"', { name: 'web', read: '*' }],
       ['POST /v1/tokens', 'write: must be a list of strings, found "7"', { name: 'web', write: [7] }],
       ['POST /v1/tokens', 'admin: must be true or false, found "1"', { name: 'web', admin: '1' }],
-      ['POST /v1/tokens', 'x: is not a field of this request; known here: name, read, write, admin, db, ttl', { x: 1 }]
+      [
+        'POST /v1/tokens',
+        'x: is not a field of this request; known here: name, read, write, admin, scripts, db, ttl',
+        { x: 1 }
+      ]
     ]
     for (const [request, message, json] of cases) expect.is(await refusalOf(request, json), message)
   })
