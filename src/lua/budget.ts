@@ -1,4 +1,4 @@
-import { LimitError } from '../core/programs/index.js'
+import { LimitError, STEP_WORK_MAX } from '../core/programs/index.js'
 import type { Work } from '../core/programs/index.js'
 
 /** What is counted, in µs: a value that passes between Lua and JavaScript, a byte of it or of a copy, an error. */
@@ -7,13 +7,16 @@ export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2
 export const SLICE = { steps: 16_384, work: 20 } as const
 /** The stopwatch is read after this much counted work. */
 const TIMED_WORK = 100
-/** Such a stretch costs at most this many times its count, so a pause of the whole process ends no script. */
+/** Such a stretch costs at most this many times its count, so a pause of the whole process ends no short script. */
 const SLOWNESS_MAX = 40
+/** After this much work, all time counts. On a busy machine, the script would otherwise run for seconds. */
+const SHORT_WORK_MAX = 50_000
 
 /** Charges a script's time to the work of its step. */
 export class Budget {
   readonly #work: Work
   readonly #stopwatch: (() => number) | undefined
+  readonly #shortUntil: number
   #timedWork: number
   #timedMs: number
 
@@ -21,6 +24,7 @@ export class Budget {
   constructor(work: Work, stopwatch: (() => number) | undefined) {
     this.#work = work
     this.#stopwatch = stopwatch
+    this.#shortUntil = work.spent + SHORT_WORK_MAX
     this.#timedWork = work.spent
     this.#timedMs = stopwatch?.() ?? 0
   }
@@ -31,7 +35,8 @@ export class Budget {
     const counted = (work.spent += amount) - this.#timedWork
     if (counted < TIMED_WORK) return
     const nowMs = this.#stopwatch?.() ?? 0
-    work.spent += Math.max(0, Math.min(1000 * (nowMs - this.#timedMs), SLOWNESS_MAX * counted) - counted)
+    const chargedMax = work.spent < this.#shortUntil ? SLOWNESS_MAX * counted : STEP_WORK_MAX
+    work.spent += Math.max(0, Math.min(1000 * (nowMs - this.#timedMs), chargedMax) - counted)
     this.#timedWork = work.spent
     this.#timedMs = nowMs
     if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call', 'time')

@@ -30,13 +30,15 @@ suite('the limits of a Lua script', ({ test }) => {
     }
   })
 
-  test('count a slow machine, but not a pause of the process', () => {
+  test('count a slow machine, and a pause of the process only in a long script', () => {
     let [nowMs, stepMs] = [0, 0]
     const timed = new Scripts(() => (nowMs += stepMs))
     const run = (): unknown => timed.run('for _ = 1, 2e6 do end return redis.call(1)')
     expect.equal(run(), ['1'])
     const paused = "redis.call('a') for _ = 1, 2e6 do end return 1"
     expect.is(timed.run(paused, { call: () => (nowMs += 10_000) }), 1)
+    const pausedLate = "for _ = 1, 5e7 do end redis.call('a') for _ = 1, 1e6 do end return 1"
+    expect.match(String(timed.run(pausedLate, { call: () => (nowMs += 10_000) })), /runs too long/)
     stepMs = 1000
     expect.match(String(timed.run(LOOP)), /runs too long/)
   })

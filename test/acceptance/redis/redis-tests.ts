@@ -30,6 +30,7 @@ const FILES: readonly File[] = [
   ['scan', 17, /issue #(2175|4906)|under write load/],
   ['expire', 58, /^EXPIRE precision/],
   ['multi', 25],
+  ['scripting', 80, /^EVAL does not leak/],
   ['protocol', 19],
   ['quit', 3]
 ]
