@@ -1,12 +1,21 @@
 /** Copies are made, moved and deleted while values are damaged (`src/node/snapshots/DESIGN.md`). */
 import { silentLogger, toBucket, toPartitionId } from '../../src/base/index.js'
-import { dataKey, decodeRecordHead, encodeHole, hardStateKey, isHole } from '../../src/core/disk-format/index.js'
+import {
+  ALL_BUCKETS,
+  dataKey,
+  dataRange,
+  decodeRecordHead,
+  encodeHole,
+  hardStateKey,
+  isHole
+} from '../../src/core/disk-format/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { ExportAnswer, ExportRequest } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { OPTIONS, run, stepOf } from './program-world.js'
 import { leave, recover, takesWrites } from './recovery-life.js'
 import { complete, filled, isReady, mapOn } from './scaling-world.js'
 import { called, transact, valueAt } from './store-world.js'
@@ -257,5 +266,35 @@ suite('damage in a state that is copied', ({ test }) => {
     )
     await transact(world, survivor, [{ op: 'set', key: keyOf(0), value: Buffer.from('new') }])
     expect.is(await valueAt(world, survivor, 'key 0'), 'new')
+  })
+
+  test('a recovery applies the logged programs, but for their patches of lost records', async () => {
+    const nodes = await new Nodes('patches').found()
+    const { world } = nodes
+    const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
+    await run(world, master, 'rpush', 'long', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
+    expect.is(await run(world, master, 'rpush', 'short', 'doomed'.repeat(20)), 1)
+    await world.run(3000)
+    const { disk } = world.node(survivor)
+    const doomed = [false, true]
+      .flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side)))
+      .filter(({ value }) => Buffer.from(value).includes('doomed'))
+    expect.equal(
+      doomed.map(({ key, value }) => disk.corrupt(key, 8 * (value.length - 1))),
+      [true, true]
+    )
+    await nodes.restart(survivor)
+    await world.run(3000)
+    world.crash(slave, 'nothing')
+    // They are logged at once, because the survivor stops at the first.
+    const steps = ['long', 'short', 'other'].map((key) => stepOf(['rpush', key, 'new']))
+    await called(world, master, (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
+    for (const name of [master, slave]) world.lose(name)
+    expect.is(await recover(world, survivor, [master, slave]), undefined)
+    await takesWrites(world, [survivor])
+    for (const key of ['long', 'short']) expect.is(await run(world, survivor, 'lindex', key, '-1'), 'value_lost')
+    expect.is(await run(world, survivor, 'llen', 'long'), 52)
+    expect.is(await run(world, survivor, 'lindex', 'other', '0'), 'new')
+    expect.is(await run(world, survivor, 'del', 'long', 'short'), 2)
   })
 })

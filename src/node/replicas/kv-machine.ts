@@ -21,6 +21,7 @@ import {
   recordKeyOf,
   recordText,
   repeatedResult,
+  treeRecordKey,
   UnloadedValue,
   valueBytesOf,
   writeBucket
@@ -64,7 +65,9 @@ import type {
   CommandEntry,
   CommandResult,
   Comparing,
+  Effects,
   LoggedWrite,
+  Patch,
   SliceCommand,
   Transaction
 } from '../../../protocols/kv/index.js'
@@ -185,7 +188,7 @@ export class KvMachine implements Machine {
    * Set while a recovery waits for this copy. Decides whether a write that needs an unreadable record is left
    * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
    */
-  leavesOut: ((needed: UnreadableRecord, write: Repeatable) => boolean) | undefined
+  leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
   #state: KvState
   /**
    * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
@@ -420,9 +423,39 @@ export class KvMachine implements Machine {
     this.#applyCommands({ ...entry, origins: [] })
     for (const origin of entry.origins)
       for (const command of origin.commands) {
-        const commands = this.#isLeftOut(command.write) ? [] : [command]
+        const write =
+          command.write.op === 'effects'
+            ? { ...command.write, effects: this.#applicable(command.write.effects) }
+            : command.write
+        const commands = this.#isLeftOut(write) ? [] : [{ ...command, write }]
         this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
       }
+  }
+
+  /**
+   * A program cannot be left out, because later ones build on it. So only its patches of lost records are: those stay
+   * lost, as if they had been damaged after it.
+   */
+  #applicable(effects: Effects): Effects {
+    const { bucket, database } = effects
+    const fits = (record: Uint8Array, patch: Patch | undefined): boolean => {
+      try {
+        if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void this.peekRecord(bucket, record)?.value
+        return true
+      } catch (error) {
+        if (error instanceof UnreadableRecord && this.leavesOut?.(error, effects) === true) return false
+        throw error
+      }
+    }
+    if (!this.owns(bucket)) return effects
+    const keys = effects.keys.filter(({ key, patch }) =>
+      fits(placeOf(this.counts, bucket, database, key).record, patch)
+    )
+    return {
+      ...effects,
+      keys,
+      trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
+    }
   }
 
   #isLeftOut(write: LoggedWrite): boolean {

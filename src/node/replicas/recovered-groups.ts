@@ -92,16 +92,18 @@ export class RecoveredGroups {
     machine.leavesOut = ({ bucket, key }, write) => {
       const lost = replica.repairs.lostIn({ first: bucket, last: bucket })
       if (!lost.some((each) => Buffer.compare(each.key, key) === 0)) return false
-      this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
-        partition: replica.partition,
-        lost: describeKey(dataKey(bucket, key)),
-        ...('keys' in write
-          ? { blockBytes: write.keys.length }
-          : {
-              database: write.database,
-              keys: write.operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
-            })
-      })
+      const fields = { partition: replica.partition, lost: describeKey(dataKey(bucket, key)) }
+      if ('trees' in write) this.#parts.log.error('a recovery leaves out a change of a lost value', fields)
+      else
+        this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
+          ...fields,
+          ...('keys' in write
+            ? { blockBytes: write.keys.length }
+            : {
+                database: write.database,
+                keys: write.operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
+              })
+        })
       return true
     }
   }

@@ -106,8 +106,10 @@ export class Keyspace {
   /** `find`. @throws {CommandError} for another type */
   findAs(key: ByteString, type: ValueType): Entry | undefined {
     const entry = this.find(key)
-    if (entry !== undefined && entry.type !== type) throw new CommandError(WRONG_TYPE)
-    return entry
+    if (entry === undefined || entry.type === type) return entry
+    // The type of a lost value may be lost too. Reading it says so.
+    if (this.#lost.has(entry.content)) entry.content.text(this.work)
+    throw new CommandError(WRONG_TYPE)
   }
 
   /** `find`, for a key that is known to lie here, and outside a step too. */

@@ -94,7 +94,8 @@ export class TreeRecords {
   #replace(id: ByteString, after: Content | undefined): void {
     const before = this.versions.get(id)
     this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
-    this.totals.treeBytes += bytesOf(after) - bytesOf(before)
+    // A lost record may have another size than was counted.
+    this.totals.treeBytes = Math.max(0, this.totals.treeBytes + bytesOf(after) - bytesOf(before))
     this.versions.set(id, after)
   }
 
