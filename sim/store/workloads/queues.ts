@@ -39,13 +39,14 @@ const SILENCE_MS = 1500
 const NOTICE_MS = 1500
 
 export class QueueClients extends Actor {
-  /** The blocking commands, oldest first. */
+  /** The blocking commands, oldest first. Members without copies are left out, because they pause and are cut off. */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
   readonly #blocked = new Map<ProgramCall, () => void>()
   readonly #report: Report
   readonly #space = this.pick(SPACES)
   #openCount = 0
+  #arrivedUs = 0
 
   constructor(stage: Stage, orderly: boolean, report: Report) {
     super(stage, 'queues')
@@ -144,7 +145,7 @@ export class QueueClients extends Actor {
 
   #consume(node: VirtualNode): void {
     const { world, clients, isClosing } = this.stage
-    const isEarly = world.events.nowUs < (this.pops.at(-1)?.calledUs ?? 0) + GAP_US
+    const isEarly = world.events.nowUs < this.#arrivedUs + GAP_US
     if (isClosing || isEarly || this.#blocked.size >= BLOCKED_COUNT_MAX) return
     const key = keyOf(this.#space, 'line')
     const step = stepOf(this.#space, [['blpop', key, '0']])
@@ -159,7 +160,8 @@ export class QueueClients extends Actor {
       this.#blocked.delete(over)
       this.#checkKept(node, over)
     })
-    this.pops.push(call)
+    this.#arrivedUs = call.calledUs
+    if (!world.withoutCopies.has(node)) this.pops.push(call)
     this.#blocked.set(call, cancel)
   }
 

@@ -3,6 +3,7 @@ import type { Bucket, PeerId } from '../../base/index.js'
 import type { Keyspace } from '../../core/programs/index.js'
 import { typeOfTag } from '../../../protocols/kv/index.js'
 import type { ByteString, WaitQuery } from '../../../protocols/kv/index.js'
+import { failed } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
 /** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
@@ -12,6 +13,9 @@ const END_STEP_MS = 10
 
 /** It is always safe to say this: the command is then tried, and waits again if it finds nothing. */
 export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
+
+/** The origin sends the query again, and the command gets its place in the line back. */
+const ASK_AGAIN = failed('misrouted', 'this node has not followed an offer in time')
 
 /** The blocked commands of one key, in the order of their arrival. */
 interface Line {
@@ -172,24 +176,25 @@ export class Waiters {
   }
 
   /**
-   * Ends the waits and offers whose time is over. A node that lets an offer pass may be frozen or gone, so all its
-   * commands have to ask again: it must not hold up the bucket once for each of them.
+   * Ends the waits and offers whose time is over. A node that lets an offer pass may be frozen or gone, so its
+   * commands have to ask again: it must not hold up the bucket once for each of them. Those that have arrived since the
+   * offer stay, because they may be from its next process.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
     if (nowMs < this.nextDeadlineMs) return
     let nextMs = Infinity
-    const silent = new Set<PeerId>()
+    const silentSinceMs = new Map<PeerId, number>()
     for (const [name, { peer, untilMs, claim }] of this.#offers) {
       if (claim !== undefined) continue
       if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs)
       else {
-        silent.add(peer)
+        silentSinceMs.set(peer, untilMs - OFFER_MS_MAX)
         this.#endOffer(name)
       }
     }
     for (const waiter of this.#waiters.values()) {
-      if (silent.has(waiter.query.peer)) this.#end(waiter, READY)
+      if (waiter.arrivedMs <= (silentSinceMs.get(waiter.query.peer) ?? -Infinity)) this.#end(waiter, ASK_AGAIN)
       else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
       else {
         this.#end(waiter, undefined)
