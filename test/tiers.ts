@@ -71,6 +71,7 @@ const SLOW: readonly string[] = [
 
 /** `npm run suite -- long`, which runs with the rest. */
 const LONG: readonly string[] = [
+  'client/backup/collections.',
   'core/cluster-map/founding-exploration.',
   'core/cluster-map/gathering-exploration.',
   'embedded/host.',

@@ -79,6 +79,12 @@ export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 /** The bucket of a block's first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
+/** The database of a block of collections. Undefined for a block of strings and deletions. */
+export function databaseOfParts({ keys }: Pick<Block, 'keys'>): number | undefined {
+  const at = new SavedKeyCursor(keys)
+  return at.next() && at.part !== undefined ? at.database : undefined
+}
+
 export function blockKeyCount({ keys }: Block): number {
   const at = new SavedKeyCursor(keys)
   while (at.next());
@@ -141,7 +147,10 @@ export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void):
   const at = new SavedKeyCursor(keys)
   if (!at.next()) throw new DecodeError('it has no keys')
   const { bucket } = at
+  const partsDatabase = at.part && at.database
   for (;;) {
+    if ((at.part && at.database) !== partsDatabase || (at.part !== undefined && at.isDeleted))
+      throw new DecodeError(`key ${at.count}: a block with collections has nothing else, and only one database`)
     if (at.isDeleted && mode === 'keep') throw new DecodeError(`key ${at.count} is a deletion, which needs "replace"`)
     if (isPlain && !at.isDeleted) throw new DecodeError(`key ${at.count} is not a deletion, which needs a slot`)
     visit?.(at)

@@ -75,8 +75,8 @@ export const SCAN_COUNT_MAX = 10_001
  * still fits into a frame.
  */
 export const SCAN_BYTES_MAX = 4 * MIB
-/** The cursor of a `HeldQuery` has a bucket, a count, and a key with its database and generation. */
-export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 32
+/** The cursor of a `HeldQuery` has a bucket, a count, a place in a collection, and a record's key. */
+export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
 /** The most request ids in an inquiry or its reply. */
 export const INQUIRY_ID_COUNT_MAX = 4096
 /**

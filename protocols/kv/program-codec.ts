@@ -1,8 +1,15 @@
 /** An unknown field is an error in all these messages: without it they would mean something else. */
 import { DecodeError, Reader, Writer } from '../types/index.js'
 import { bucketFrom, namesByNumber } from '../fields.js'
+import { blockSizeGuess, readBlock, writeBlock } from './blocks.js'
+import type { Block } from './blocks.js'
 import { readAnyKey, readDatabase, readTimeMs, writeKey } from './keys-and-values.js'
-import { PROGRAM_SIZE_BYTES_MAX, TREE_ID_SIZE_BYTES_MAX, TREE_RECORD_SIZE_BYTES_MAX } from './limits.js'
+import {
+  IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
+  PROGRAM_SIZE_BYTES_MAX,
+  TREE_ID_SIZE_BYTES_MAX,
+  TREE_RECORD_SIZE_BYTES_MAX
+} from './limits.js'
 import { wordsBytes } from './programs.js'
 import type {
   ByteString,
@@ -45,7 +52,7 @@ function readWords(outer: Reader): ByteString[] {
 
 /** Writes the fields of a `Program`. */
 export function writeProgram(writer: Writer, program: Program): void {
-  const { rights, ticket, collectCount } = program
+  const { rights, ticket, collectCount, block } = program
   writer.uint(1, program.bucket).uint(2, program.database).uint(3, program.protocol)
   for (const step of program.steps) writeStep(writer, step)
   for (const { sum, text } of program.scripts) writeWords(writer, 5, text === undefined ? [sum] : [sum, text])
@@ -57,6 +64,10 @@ export function writeProgram(writer: Writer, program: Program): void {
   if (ticket !== undefined) writer.uint(9, ticket)
   for (const sequence of program.received ?? []) writer.uint(10, sequence)
   if (collectCount !== undefined) writer.uint(11, collectCount)
+  if (block === undefined) return
+  const begun = writer.begin(12, blockSizeGuess(block))
+  writeBlock(writer, block)
+  writer.end(begun)
 }
 
 function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answers }: ProgramStep): void {
@@ -79,6 +90,7 @@ export function readProgram(reader: Reader): Program {
   let ticket: number | undefined
   let received: number[] | undefined
   let collectCount: number | undefined
+  let block: Block | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) bucket = reader.uint()
     else if (field === 2) database = readDatabase(reader)
@@ -93,10 +105,22 @@ export function readProgram(reader: Reader): Program {
     else if (field === 9) ticket = reader.uint()
     else if (field === 10) (received ??= []).push(reader.uint())
     else if (field === 11) collectCount = reader.uint()
+    else if (field === 12) block = readBlock(reader.message())
     else throw unknownField(field, 'a program')
   }
   if (protocol !== 2 && protocol !== 3) throw new DecodeError(`a program for version ${protocol} of RESP`)
-  return { bucket: bucketFrom(bucket), database, protocol, steps, scripts, rights, ticket, received, collectCount }
+  return {
+    bucket: bucketFrom(bucket),
+    database,
+    protocol,
+    steps,
+    scripts,
+    rights,
+    ticket,
+    received,
+    collectCount,
+    ...(block && { block })
+  }
 }
 
 function readStep(reader: Reader): ProgramStep {
@@ -178,6 +202,7 @@ export function writeEffects(writer: Writer, effects: Effects): void {
   const begun = writer.begin(8, effects.result.output?.length)
   writeStoreResult(writer, effects.result)
   writer.end(begun)
+  if (effects.slot !== undefined) writer.bytes(9, effects.slot.name).bytes(10, effects.slot.value)
 }
 
 function writePatch(writer: Writer, patch: Patch | undefined): void {
@@ -194,6 +219,8 @@ export function readEffects(reader: Reader): Effects {
   const trees: TreeEffect[] = []
   const received: number[] = []
   let result: ReturnType<typeof readStoreResult> | undefined
+  let name: Uint8Array | undefined
+  let slot: Effects['slot']
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) bucket = reader.uint()
     else if (field === 2) database = readDatabase(reader)
@@ -206,10 +233,22 @@ export function readEffects(reader: Reader): Effects {
     else if (field === 6) garbageCount = reader.uint()
     else if (field === 7) received.push(reader.uint())
     else if (field === 8) result = readStoreResult(reader.message())
+    else if (field === 9) name = reader.bytes(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
+    else if (field === 10 && name !== undefined) slot = { name, value: reader.bytes() }
     else throw unknownField(field, "a program's effects")
   }
   if (result?.kind !== 'program') throw new DecodeError("a program's effects without its result")
-  return { bucket: bucketFrom(bucket), database, keys, trees, treeBytes, garbageCount, received, result }
+  return {
+    bucket: bucketFrom(bucket),
+    database,
+    keys,
+    trees,
+    treeBytes,
+    garbageCount,
+    received,
+    result,
+    ...(slot && { slot })
+  }
 }
 
 function readEffect(reader: Reader): KeyEffect {

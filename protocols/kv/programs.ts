@@ -3,6 +3,8 @@
  * (`src/core/programs/DESIGN.md`).
  */
 import type { Bucket, Revision } from '../types/index.js'
+import { blockSizeGuess } from './blocks.js'
+import type { Block } from './blocks.js'
 import type { Check } from './transaction.js'
 
 /** Any bytes, as a string with one character for each (Latin-1). Such strings compare as their bytes do. */
@@ -54,6 +56,8 @@ export interface Program {
   readonly received?: readonly number[] | undefined
   /** Has the master read about this many records of deleted trees, and remove them. */
   readonly collectCount?: number | undefined
+  /** In place of steps: a block of collections. Its reply is `+` and an encoded result, or `-` and a message. */
+  readonly block?: Block | undefined
 }
 
 /** Why a program has not run the step after its last reply. That step has changed nothing. */
@@ -131,6 +135,8 @@ export interface Effects {
   /** See `Program.received`. */
   readonly received: readonly number[]
   readonly result: ProgramResult
+  /** If a block was written: its slot, and the slot's new record. */
+  readonly slot?: { readonly name: Uint8Array; readonly value: Uint8Array } | undefined
 }
 
 /** An upper bound on the bytes that a word, a step, or the effect on one record takes besides its own bytes. */
@@ -152,8 +158,8 @@ export function stepBytes({ commands, checks, tag, answers }: ProgramStep): numb
 }
 
 /** An upper bound on a program's encoded size. */
-export function programBytes({ steps, scripts, rights, received }: Program): number {
-  let bytes = 48 + 9 * (received?.length ?? 0)
+export function programBytes({ steps, scripts, rights, received, block }: Program): number {
+  let bytes = 48 + 9 * (received?.length ?? 0) + (block === undefined ? 0 : 8 + blockSizeGuess(block))
   for (const step of steps) bytes += stepBytes(step)
   for (const { sum, text = '' } of scripts) bytes += wordsBytes([sum, text])
   return rights === undefined ? bytes : bytes + wordsBytes([rights.who, ...rights.read, ...rights.write])
@@ -169,7 +175,11 @@ export function changesBytes({ keys, trees }: Pick<Effects, 'keys' | 'trees'>): 
 
 /** An upper bound on their encoded size. */
 export const effectsBytes = (effects: Effects): number =>
-  64 + changesBytes(effects) + 9 * effects.received.length + (effects.result.output?.length ?? 0)
+  64 +
+  changesBytes(effects) +
+  9 * effects.received.length +
+  (effects.result.output?.length ?? 0) +
+  (effects.slot === undefined ? 0 : 8 + effects.slot.name.length + effects.slot.value.length)
 
 /** The id of the record with the garbage at this place of its stack, from 0. No record of a tree has so short an id. */
 export function garbageId(place: number): Buffer {

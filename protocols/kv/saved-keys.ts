@@ -4,13 +4,31 @@
  * their bytes in parentheses.
  *
  *     kind(1) ‖ bucket(2) ‖ database(2) ‖ key size(2) ‖ value size(3) ‖ expiry(6, only for kind 1) ‖ key ‖ value
+ *
+ * A collection is one or more parts, whose values are elements (`saved-parts.ts`). A part's first byte also has 16
+ * times the tag of its type, and 8 if another part follows. Its number(4) comes before its key.
  */
 import { BUCKET_COUNT, DecodeError, viewOf } from '../types/index.js'
-import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
+import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX, TREE_RECORD_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
+import { collectionTypeOf, VALUE_TYPES } from './stored-value.js'
+import type { CollectionType } from './stored-value.js'
 
 const KIND = { lasting: 0, expiring: 1, deleted: 2 } as const
 const HEAD_BYTES = 10
 const EXPIRY_BYTES = 6
+const NUMBER_BYTES = 4
+const HAS_MORE = 8
+const TYPE_SHIFT = 4
+/** The largest element, with its id or score, and a stream's history. */
+const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
+
+/** Which part of a collection a saved key is. Each part has the key's expiry. */
+export interface Part {
+  readonly type: CollectionType
+  /** From 0. */
+  readonly number: number
+  readonly isLast: boolean
+}
 
 export interface SavedKey {
   readonly bucket: number
@@ -20,27 +38,41 @@ export interface SavedKey {
   readonly value: Uint8Array | undefined
   /** In ms since 1970. Undefined if the key does not end. */
   readonly expiresAtMs: number | undefined
+  readonly part?: Part
 }
 
-export const savedKeyBytes = ({ key, value, expiresAtMs }: SavedKey): number =>
-  HEAD_BYTES + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) + key.length + (value?.length ?? 0)
+/** Whether it counts as a key: it is a string, or the first part of a collection. */
+export const beginsKey = ({ part }: { readonly part?: Part | undefined }): boolean => (part?.number ?? 0) === 0
 
-/** The order of keys in a backup: by bucket, database and bytes. It does not depend on the number of partitions. */
+export const savedKeyBytes = ({ key, value, expiresAtMs, part }: SavedKey): number =>
+  HEAD_BYTES +
+  (part === undefined ? 0 : NUMBER_BYTES) +
+  (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) +
+  key.length +
+  (value?.length ?? 0)
+
+/** The order of keys in a backup: by bucket, database, bytes and part. It is the same for any number of partitions. */
 export const compareSavedKeys = (left: SavedKey, right: SavedKey): number =>
-  left.bucket - right.bucket || left.database - right.database || Buffer.compare(left.key, right.key)
+  left.bucket - right.bucket ||
+  left.database - right.database ||
+  Buffer.compare(left.key, right.key) ||
+  (left.part?.number ?? 0) - (right.part?.number ?? 0)
 
 /** Needs `savedKeyBytes` of room. @returns where the key ends */
 export function writeSavedKey(
   bytes: Buffer,
   at: number,
-  { bucket, database, key, value, expiresAtMs }: SavedKey
+  { bucket, database, key, value, expiresAtMs, part }: SavedKey
 ): number {
-  bytes[at] = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.lasting : KIND.expiring
+  const kind = value === undefined ? KIND.deleted : expiresAtMs === undefined ? KIND.lasting : KIND.expiring
+  bytes[at] =
+    part === undefined ? kind : kind | (VALUE_TYPES.indexOf(part.type) << TYPE_SHIFT) | (part.isLast ? 0 : HAS_MORE)
   bytes.writeUInt16BE(bucket, at + 1)
   bytes.writeUInt16BE(database, at + 3)
   bytes.writeUInt16BE(key.length, at + 5)
   at = bytes.writeUIntBE(value?.length ?? 0, at + 7, 3)
   if (expiresAtMs !== undefined) at = bytes.writeUIntBE(expiresAtMs, at, EXPIRY_BYTES)
+  if (part !== undefined) at = bytes.writeUInt32BE(part.number, at)
   bytes.set(key, at)
   if (value !== undefined) bytes.set(value, at + key.length)
   return at + key.length + (value?.length ?? 0)
@@ -62,6 +94,7 @@ export class SavedKeyCursor {
   database = 0
   isDeleted = false
   expiresAtMs: number | undefined
+  part: Part | undefined
   /** Where in `bytes` its head, its key and its value begin, and where it ends. */
   start = 0
   keyAt = 0
@@ -96,8 +129,11 @@ export class SavedKeyCursor {
     const { bytes, end: at } = this
     if (at === bytes.length) return false
     this.count++
-    const kind = bytes[at] as number
-    const keyAt = at + HEAD_BYTES + (kind === KIND.expiring ? EXPIRY_BYTES : 0)
+    const first = bytes[at] as number
+    const type = collectionTypeOf(first >> TYPE_SHIFT)
+    const kind = type === undefined ? first : first % HAS_MORE
+    const keyAt =
+      at + HEAD_BYTES + (kind === KIND.expiring ? EXPIRY_BYTES : 0) + (type === undefined ? 0 : NUMBER_BYTES)
     const valueAt = keyAt + pairAt(bytes, at + 5)
     const end = valueAt + (pairAt(bytes, at + 7) << 8) + (bytes[at + 9] ?? 0)
     if (end > bytes.length) throw new DecodeError(`key ${this.count} is cut off`)
@@ -105,6 +141,7 @@ export class SavedKeyCursor {
     this.database = pairAt(bytes, at + 3)
     this.isDeleted = kind === KIND.deleted
     this.expiresAtMs = kind === KIND.expiring ? bytes.readUIntBE(at + HEAD_BYTES, EXPIRY_BYTES) : undefined
+    this.part = type && { type, number: bytes.readUInt32BE(keyAt - NUMBER_BYTES), isLast: (first & HAS_MORE) === 0 }
     this.start = at
     this.keyAt = keyAt
     this.valueAt = valueAt
@@ -112,7 +149,7 @@ export class SavedKeyCursor {
     const isSized =
       valueAt > keyAt &&
       valueAt - keyAt <= KEY_SIZE_BYTES_MAX &&
-      end - valueAt <= (this.isDeleted ? 0 : VALUE_SIZE_BYTES_MAX)
+      end - valueAt <= (this.isDeleted ? 0 : type === undefined ? VALUE_SIZE_BYTES_MAX : PART_SIZE_BYTES_MAX)
     if (!isSized || kind > KIND.deleted || this.bucket >= BUCKET_COUNT || (this.expiresAtMs ?? 0) > TIME_MS_MAX)
       throw new DecodeError(`key ${this.count} is beyond the limits of the store`)
     return true
@@ -125,8 +162,9 @@ const pairAt = (bytes: Uint8Array, at: number): number => ((bytes[at] ?? 0) << 8
 export function decodeSavedKeys(input: Uint8Array): SavedKey[] {
   const keys: SavedKey[] = []
   for (const at = new SavedKeyCursor(input); at.next();) {
-    const { bucket, database, key, expiresAtMs } = at
-    keys.push({ bucket, database, key, value: at.isDeleted ? undefined : at.value, expiresAtMs })
+    const { bucket, database, key, expiresAtMs, part } = at
+    const saved = { bucket, database, key, value: at.isDeleted ? undefined : at.value, expiresAtMs }
+    keys.push(part === undefined ? saved : { ...saved, part })
   }
   return keys
 }

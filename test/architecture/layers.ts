@@ -261,7 +261,7 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/net/sockets/certified-names.ts',
   'src/client/backup/progress.ts',
   'src/client/transfer/sources/etcd.ts',
-  'src/client/transfer/sources/redis.ts'
+  'src/client/transfer/sources/redis-reading.ts'
 ])
 
 /**

@@ -14,6 +14,7 @@ const EXPIRY = { ...KIND, breaks: 'the keys of a block expire at their time, and
 export const blockMutants: readonly Mutant[] = [
   {
     ...ONCE,
+    file: 'src/core/kv/idempotency.ts',
     id: 'block-forgets-its-slot',
     about: 'A repeated block is applied again.',
     find: 'repeatedResult(block, slot.value)',
@@ -22,6 +23,7 @@ export const blockMutants: readonly Mutant[] = [
   },
   {
     ...ONCE,
+    file: 'src/core/kv/idempotency.ts',
     id: 'block-outlives-its-slot',
     about: 'A copy of a block is applied if it comes so late that the record of its slot has expired.',
     find: 'timeMs > block.deadlineMs',
@@ -30,6 +32,7 @@ export const blockMutants: readonly Mutant[] = [
   },
   {
     ...ONCE,
+    file: 'src/core/kv/idempotency.ts',
     id: 'block-deadline-unbounded',
     about: 'A block may have a deadline beyond the life of the record of its slot.',
     find: 'block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX',

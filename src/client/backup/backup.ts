@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { BUCKET_COUNT } from '../../base/index.js'
-import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import { GoKeyDbError } from '../database/index.js'
+import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import { checkFile, openChain, pagesOf } from './chain.js'
 import type { Chain } from './chain.js'
@@ -11,9 +12,11 @@ import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
 import type { Files } from './files.js'
+import { FORMAT_VERSION } from './format.js'
 import type { Header, SectionClose } from './format.js'
 import { changesBetween, Tally } from './key-streams.js'
-import { isLost, keyName, LostKeys } from './lost-keys.js'
+import { isLost, isSameKey, keyName, LostKeys } from './lost-keys.js'
+import type { KeyName } from './lost-keys.js'
 import { countKeys, decoded } from './pages.js'
 import type { Pages } from './pages.js'
 import { timeText } from './progress.js'
@@ -37,7 +40,7 @@ export interface BackupRequest {
 
 export interface BackupResult {
   readonly keyCount: number
-  /** The keys in the file: all, or in an incremental backup the changed and the deleted ones. */
+  /** The keys and parts in the file: all, or in an incremental backup the changed and the deleted ones. */
   readonly recordCount: number
   readonly partitionCount: number
   readonly sizeBytes: number
@@ -155,7 +158,7 @@ async function refuseForeign({ header }: Job, files: Files, path: string): Promi
   )
 }
 
-/** The whole sections of an interrupted backup. Undefined if it has none. */
+/** The whole sections of an interrupted backup. Undefined if it has none, or an older format. */
 async function findKept(
   { header, observer }: Job,
   file: FileHandle,
@@ -171,7 +174,7 @@ async function findKept(
   const { header: old, sections, lastSectionEnd, lost } = reader
   lost.truncate(reader.sectionsLostCount)
   const last = sections.at(-1)
-  if (old === undefined || last === undefined) return undefined
+  if (old === undefined || last === undefined || reader.format !== FORMAT_VERSION) return undefined
   if (old.clusterId !== header.clusterId || old.base?.checksum !== header.base?.checksum) {
     throw new BackupError(
       `${name} was begun ${old.clusterId === header.clusterId ? 'with another --base' : 'with another cluster'}; leave --resume out to begin again`
@@ -192,21 +195,37 @@ async function write(
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   const { lost = new LostKeys() } = before
   let committedLostCount = lost.count
+  /** Collections that turned out to be lost after their first parts were written. */
+  const broken: KeyName[] = []
+  const withoutBroken = (saved: SavedKey): SavedKey[] =>
+    !broken.some((name) => isSameKey(name, saved))
+      ? [saved]
+      : beginsKey(saved)
+        ? [{ ...saved, value: undefined, expiresAtMs: undefined }]
+        : []
   /** Writes the names of the lost keys. Only an incremental backup passes them on, to keep their older values. */
   async function* withLostNoted(live: Pages): Pages {
+    const brokenCount = broken.length
     for await (const page of live) {
-      if (countKeys(page, mayBeLostOrMark) === 0) {
+      if (broken.length === 0 && countKeys(page, mayBeLostOrMark) === 0) {
         yield page
         continue
       }
-      const batch = decodeSavedKeys(page)
+      const batch = decodeSavedKeys(page).flatMap(withoutBroken)
       if (batch.some(isMark)) throw halfRestored()
       const found = batch.filter(isLost)
       if (found[0] !== undefined && !skipLost) throw valueLost(found[0])
+      for (const saved of found)
+        if (!beginsKey(saved)) broken.push({ database: saved.database, key: Buffer.from(saved.key) })
       lost.add(found)
       await writer.keys(found, 'lost')
-      yield chain.length === 0 ? encodeSavedKeys(batch.filter((saved) => !isLost(saved))) : page
+      yield encodeSavedKeys(chain.length === 0 ? batch.filter((saved) => !isLost(saved)) : batch)
     }
+    if (broken.length > brokenCount)
+      throw new GoKeyDbError('a part of a collection is lost, so its other parts have to be left out', {
+        code: 'export_gone',
+        outcome: 'unchanged'
+      })
   }
   if (sections.length === 0) await writer.header(header)
   await walk(
@@ -233,8 +252,8 @@ async function write(
           for await (const page of found) {
             count(page)
             await writer.page(page)
+            records += countKeys(page, () => true)
           }
-          records = tally.count
         } else {
           const changes = changesBetween(decoded(saved), decoded(found), (batch) => count(encodeSavedKeys(batch)))
           for await (const batch of changes) {

@@ -5,6 +5,8 @@ import {
   BLOCK_KEY_COUNT_MAX,
   BLOCK_SIZE_BYTES_MAX,
   compareBytes,
+  decodeSavedKeys,
+  encodeSavedKeys,
   SavedKeyCursor,
   savedKeyBytes,
   writeSavedKey
@@ -15,6 +17,7 @@ import { BlockSender } from './block-sender.js'
 import type { Unsent } from './block-sender.js'
 import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
+import { countKeys } from './pages.js'
 
 const MIB = 1024 * 1024
 /**
@@ -35,7 +38,16 @@ const RUNNING_COUNT_MAX = 6
 const LOAD = { min: 1 / 8, first: 1.5 } as const
 /** A slower request halves the load, long before requests miss the 5 s that a node gets, and have to be repeated. */
 const SLOW_MS_MIN = 1500
+/** A master builds the collections of a block without a pause. */
+const BLOCK_MAX = {
+  strings: { keyCount: BLOCK_KEY_COUNT_MAX, sizeBytes: BLOCK_SIZE_BYTES_MAX },
+  collections: { keyCount: 256, sizeBytes: 64 * 1024 }
+} as const
 const NO_BYTES = Buffer.alloc(0)
+
+/** Whether it is a string, or a collection with a single part. */
+const isWhole = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
+const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 
 /** A key to write. `value: undefined` deletes it, which only a writer that replaces may do. */
 export type NewKey = Omit<SavedKey, 'bucket'>
@@ -101,15 +113,19 @@ export class BlockWriter {
   }
 
   /**
-   * Takes keys in any order, best some hundreds at a time, and copies them. Waits while its memory is full.
+   * Takes keys in any order, best some hundreds at a time, and copies them. Waits while its memory is full. The parts
+   * of a collection come in their order. Without its last one, the key stays as it was.
    * @param keys within the limits of the store (`protocols/kv/limits.ts`)
    * @throws {BackupError} if a block has failed, with the cluster's error as its cause. Nothing is sent after that
    */
   async add(keys: readonly NewKey[]): Promise<void> {
     await this.#begin()
     const hasRoom = (): boolean => this.#gatheredBytes < GATHERED_BYTES.max
-    for (const { database, key, value, expiresAtMs } of keys) {
-      this.#gather({ bucket: bucketOf(key, database), database, key, value, expiresAtMs: value && expiresAtMs })
+    for (const { database, key, value, expiresAtMs, part } of keys) {
+      const saved = { bucket: bucketOf(key, database), database, key, value, expiresAtMs: value && expiresAtMs }
+      if (part === undefined) this.#gather(saved)
+      else if (isWhole({ ...saved, part })) this.#gather({ ...saved, part })
+      else await this.#addPart({ ...saved, part })
       if (!hasRoom()) await this.#until(hasRoom)
     }
     this.#idleTimer ??= setTimeout(() => {
@@ -127,7 +143,22 @@ export class BlockWriter {
   async addSorted(keys: Buffer): Promise<void> {
     await this.#begin()
     await this.#until(() => this.#unsent.reduce((sum, block) => sum + block.keys.length, 0) < REQUEST.sizeBytes)
-    this.#cut(keys)
+    const decoded = hasCollections(keys) ? decodeSavedKeys(keys) : undefined
+    this.#cut(decoded === undefined ? keys : encodeSavedKeys(decoded.filter(isWhole)))
+    this.#pump()
+    for (const saved of decoded ?? []) if (!isWhole(saved)) await this.#addPart(saved)
+  }
+
+  /**
+   * Each is the only open block of its bucket. So the parts of a collection are applied in order, and have one slot.
+   */
+  async #addPart(saved: SavedKey): Promise<void> {
+    const gathered = this.#buckets[saved.bucket] as Gathered
+    while (gathered.openCount > 0 || gathered.sizeBytes > 0) {
+      if (gathered.openCount === 0) this.#release(gathered)
+      await this.#until(() => gathered.openCount === 0)
+    }
+    this.#cut(encodeSavedKeys([saved]))
     this.#pump()
   }
 
@@ -221,11 +252,15 @@ export class BlockWriter {
   /** A bucket waits until its earlier blocks are applied, since they may have the same keys. */
   #takeTurn(): void {
     const gathered = this.#buckets[this.#nextBucket] as Gathered
-    const { bytes, sizeBytes, openCount } = gathered
+    const { sizeBytes, openCount } = gathered
     const isWorthIt = this.#dueCount > 0 || sizeBytes * BUCKET_COUNT >= this.#gatheredBytes
     this.#nextBucket = (this.#nextBucket + 1) % BUCKET_COUNT
     this.#dueCount = Math.max(0, this.#dueCount - 1)
-    if (sizeBytes === 0 || openCount > 0 || !isWorthIt) return
+    if (sizeBytes > 0 && openCount === 0 && isWorthIt) this.#release(gathered)
+  }
+
+  #release(gathered: Gathered): void {
+    const { bytes, sizeBytes } = gathered
     gathered.bytes = NO_BYTES
     gathered.sizeBytes = 0
     this.#gatheredBytes -= sizeBytes
@@ -262,11 +297,20 @@ export class BlockWriter {
     return sorted.subarray(0, sizeBytes)
   }
 
-  /** Divides sorted keys into blocks. */
-  #cut(keys: Buffer): void {
+  /** Divides sorted keys into blocks: of strings, or of the collections of one database. */
+  #cut(sorted: Buffer): void {
+    const keys = hasCollections(sorted)
+      ? encodeSavedKeys(
+          decodeSavedKeys(sorted).sort(
+            (one, other) => Number(one.part !== undefined) - Number(other.part !== undefined)
+          )
+        )
+      : sorted
     const at = new SavedKeyCursor(keys)
     for (let start = 0, hasKey = at.next(); hasKey;) {
       const { bucket } = at
+      const partsDatabase = at.part && at.database
+      const max = BLOCK_MAX[at.part === undefined ? 'strings' : 'collections']
       let [end, keyCount] = [start, 0]
       do {
         end = at.end
@@ -275,8 +319,9 @@ export class BlockWriter {
       } while (
         hasKey &&
         at.bucket === bucket &&
-        keyCount < BLOCK_KEY_COUNT_MAX &&
-        at.end - start <= BLOCK_SIZE_BYTES_MAX
+        (at.part && at.database) === partsDatabase &&
+        keyCount < max.keyCount &&
+        at.end - start <= max.sizeBytes
       )
       this.#unsent.push({ bucket, keys: keys.subarray(start, end), keyCount })
       ;(this.#buckets[bucket] as Gathered).openCount++

@@ -8,7 +8,8 @@ import { BUCKET_COUNT } from '../../base/index.js'
 import { isObject, parseObject } from '../http/index.js'
 
 export const MAGIC = Buffer.from('GOKEYDB-BACKUP\n')
-export const FORMAT_VERSION = 1
+/** Format 1 is the same without collections, and is still read. */
+export const FORMAT_VERSION = 2
 /** The magic and the version. The chain of checksums begins with these bytes. */
 export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
 
@@ -42,7 +43,7 @@ export interface SectionBegin {
 }
 
 export interface SectionClose {
-  /** The keys in this section of the file. In an incremental backup, these are the changed and the deleted ones. */
+  /** The keys and parts in this section of the file. In an incremental backup: the changed and the deleted ones. */
   readonly records: number
   /**
    * The number and the SHA-256 of all keys that the buckets had. In an incremental backup, these are known only

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { compareSavedKeys, savedKeyBytes } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
-import { isLost } from './lost-keys.js'
+import { isLost, isSameKey } from './lost-keys.js'
 
 export type Keys = AsyncIterable<readonly SavedKey[]>
 
@@ -54,8 +54,12 @@ export async function* join(left: Keys, right: Keys, pick: Choice): Keys {
   }
 }
 
-export const hasSameValue = ({ value: one }: SavedKey, { value: other }: SavedKey): boolean =>
-  one !== undefined && other !== undefined && Buffer.compare(one, other) === 0
+export const hasSameValue = (one: SavedKey, other: SavedKey): boolean =>
+  one.value !== undefined &&
+  other.value !== undefined &&
+  one.part?.type === other.part?.type &&
+  one.part?.isLast === other.part?.isLast &&
+  Buffer.compare(one.value, other.value) === 0
 
 /**
  * What turns `before` into `now`. It compares contents, because revisions do not show a changed expiry, and are used
@@ -68,9 +72,11 @@ export async function* changesBetween(
   tap: (batch: readonly SavedKey[]) => void = () => {}
 ): Keys {
   const changes: SavedKey[] = []
+  let lost: SavedKey | undefined
   const all = join(before, now, (old, present) => {
+    if (present !== undefined && isLost(present)) lost = present
+    if (lost !== undefined && isSameKey(lost, (present ?? old) as SavedKey)) return old // all its parts
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }
-    if (isLost(present)) return old
     if (old === undefined || old.expiresAtMs !== present.expiresAtMs || !hasSameValue(old, present))
       changes.push(present)
     return present

@@ -10,7 +10,10 @@ export type KeyName = Pick<SavedKey, 'database' | 'key'>
 export const keyName = ({ key, database }: KeyName): string =>
   `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
-/** In a page of an export, a key has no value if no replica has a good copy of it. */
+export const isSameKey = (one: KeyName, other: KeyName): boolean =>
+  one.database === other.database && Buffer.compare(one.key, other.key) === 0
+
+/** In a page of an export, a key has no value if no replica has a good copy of it. Nothing follows a lost part. */
 export const isLost = ({ value }: SavedKey): boolean => value === undefined
 
 /** The keys whose values the cluster had lost when a backup was taken. */

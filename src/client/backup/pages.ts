@@ -2,7 +2,13 @@
  * Streams of encoded keys, in the order of `compareSavedKeys`. Most keys pass from a replica into a file and back
  * without being decoded.
  */
-import { decodeSavedKeys, encodeSavedKeys, SavedKeyCursor, savedKeyBytes } from '../../../protocols/kv/index.js'
+import {
+  beginsKey,
+  decodeSavedKeys,
+  encodeSavedKeys,
+  SavedKeyCursor,
+  savedKeyBytes
+} from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { merge } from './key-streams.js'
 import type { Choice, Keys } from './key-streams.js'
@@ -29,8 +35,8 @@ export async function* tapped(pages: Pages, tap: (page: Buffer) => void): Pages 
   }
 }
 
-/** @throws {DecodeError} */
-export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => boolean = () => true): number {
+/** By default a collection counts once, at its first part. @throws {DecodeError} */
+export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => boolean = beginsKey): number {
   let count = 0
   for (const cursor = new SavedKeyCursor(page); cursor.next();) if (isCounted(cursor)) count++
   return count

@@ -1,7 +1,7 @@
 /** Reads a cluster's keys, or some of them, for `gokeydb export`. */
 import { BUCKET_COUNT } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { compareSavedKeys } from '../../../protocols/kv/index.js'
+import { beginsKey, compareSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { parseObject } from '../http/index.js'
 import { halfRestored } from './backup.js'
@@ -11,10 +11,13 @@ import { decoded } from './pages.js'
 import type { Observer } from './progress.js'
 import { walk } from './walk.js'
 
+const ANY_PART = { type: 'list', isLast: true } as const
+
 /**
  * Gives `take` the selected keys in batches, in the order of `compareSavedKeys`, and waits for each call before the
- * next. A key that exists throughout comes exactly once, also if nodes fail. A lost key has no value. Keys and values
- * are views of pages of about 512 KiB. Reports its progress as the step `exporting`.
+ * next. A key that exists throughout comes exactly once, also if nodes fail. If one fails inside a collection, that
+ * begins again with its first part. A lost key or part has no value. Keys and values are views of pages of about 512
+ * KiB. Reports its progress as the step `exporting`.
  * @throws {BackupError | GoKeyDbError} and what `take` throws
  */
 export async function readKeys(
@@ -38,13 +41,17 @@ export async function readKeys(
       ...(only !== undefined && { first: only, last: only }),
       visit: async (_export, { live }) => {
         // If an export was lost, the next one begins with keys that were taken already.
-        const before = taken
+        // Parts of two moments do not make a collection, so one that was not finished comes again.
+        const before = taken && {
+          ...taken,
+          part: { ...ANY_PART, number: taken.part?.isLast === false ? -1 : Infinity }
+        }
         for await (const batch of decoded(live)) {
           const keys = before === undefined ? batch : batch.filter((saved) => compareSavedKeys(before, saved) < 0)
           if (keys.length === 0) continue
           taken = keys.at(-1) as SavedKey
           await take(keys)
-          doneCount += keys.length
+          doneCount += keys.filter(beginsKey).length
           // Nothing counts the keys of a prefix, but those of database 0 are spread evenly over the buckets.
           const guess =
             prefix.length > 0 && only === undefined ? (doneCount * BUCKET_COUNT) / (taken.bucket + 1) : Infinity

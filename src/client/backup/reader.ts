@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { compareBytes, decodeSavedKeys, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { beginsKey, compareBytes, decodeSavedKeys, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import type { Part } from '../../../protocols/kv/index.js'
 import { BackupError, messageOf } from './errors.js'
 import {
   BLOCK_CONTENT_BYTES_MAX,
@@ -41,12 +42,15 @@ export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
 /** Checks that the keys of a section are in order, and each in its bucket. */
 class KeyCheck {
+  /** With and without the later parts of collections. */
   count = 0
+  keyCount = 0
   readonly #section: SectionBegin
   readonly #isIncremental: boolean
   #bucket = -1
   #database = 0
   #key: Uint8Array = new Uint8Array(0)
+  #part: Part | undefined
 
   constructor(section: SectionBegin, isIncremental: boolean) {
     this.#section = section
@@ -57,19 +61,30 @@ class KeyCheck {
   add(page: Buffer): void {
     const { first, last } = this.#section
     for (const cursor = new SavedKeyCursor(page); cursor.next(); this.count++) {
-      const { bucket, database, key } = cursor
+      const { bucket, database, key, part } = cursor
       const order =
         bucket - this.#bucket ||
         database - this.#database ||
         compareBytes(key, 0, key.length, this.#key, 0, this.#key.length)
-      if (bucket < first || bucket > last || order <= 0 || (cursor.isDeleted && !this.#isIncremental))
+      const step = (part?.number ?? 0) - (this.#part?.number ?? 0)
+      if (bucket < first || bucket > last || (order || step) <= 0 || (cursor.isDeleted && !this.#isIncremental))
         throw new DecodeError('a key does not belong here')
+      const isDue = this.isInCollection
+        ? order === 0 && step === 1 && part?.type === this.#part?.type
+        : order > 0 && beginsKey(cursor)
+      if (!isDue && !this.#isIncremental) throw new DecodeError('a part of a collection is missing')
       const due = bucketOf(key, database) // where a restore would put it
       if (due !== bucket) throw new DecodeError(`a key of bucket ${due} is saved in bucket ${bucket}`)
       this.#bucket = bucket
       this.#database = database
       this.#key = key
+      this.#part = part
+      if (beginsKey(cursor)) this.keyCount++
     }
+  }
+
+  get isInCollection(): boolean {
+    return this.#part?.isLast === false
   }
 }
 
@@ -87,6 +102,8 @@ export class BackupReader {
   /** How many of them are in `sections`. */
   sectionsLostCount = 0
   lastSectionEnd = START
+  /** The version of the file's format, once its header is read. */
+  format = FORMAT_VERSION
   readonly #input: Input
   readonly #wasChecked: boolean
   #mark = START
@@ -148,7 +165,8 @@ export class BackupReader {
     if (!this.#wasChecked) {
       const { count } = check
       if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
-      if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex')))
+      if (!isIncremental && check.isInCollection) throw this.#damaged('a part of a collection is missing')
+      if (!isIncremental && (close.keys !== check.keyCount || close.sha256 !== hash.digest('hex')))
         throw this.#damaged('the checksum of the partition does not match its keys')
     }
     this.sections.push({ ...begin, ...close })
@@ -158,10 +176,12 @@ export class BackupReader {
   async #readPreamble(): Promise<void> {
     const { name } = this.#input
     const bytes = await this.#read(0, PREAMBLE.length)
-    const wrongAt = bytes.findIndex((byte, at) => byte !== PREAMBLE[at])
+    const wrongAt = bytes.findIndex((byte, at) =>
+      at === MAGIC.length ? byte < 1 || byte > FORMAT_VERSION : byte !== PREAMBLE[at]
+    )
     if (wrongAt === MAGIC.length) {
       throw new BackupError(
-        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads format ${FORMAT_VERSION}`
+        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads formats 1 to ${FORMAT_VERSION}`
       )
     }
     if (wrongAt !== -1)
@@ -169,6 +189,8 @@ export class BackupReader {
         `${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`
       )
     if (bytes.length < PREAMBLE.length) throw this.#cutOff(bytes.length)
+    this.format = bytes.readUInt8(MAGIC.length)
+    this.#mark = { ...START, checksum: bytes }
   }
 
   async #expect<Parsed>(type: number, what: string, parse: (content: Buffer) => Parsed | undefined): Promise<Parsed> {

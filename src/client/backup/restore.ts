@@ -1,5 +1,5 @@
 import { GoKeyDbError } from '../database/index.js'
-import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BlockWriter } from './block-writer.js'
 import type { BlockTotals } from './block-writer.js'
@@ -115,9 +115,18 @@ async function deleteOthers(
             observer.progress('deleting other keys', (seenCount += countKeys(page)), keyCount, 'keys')
           })
           const others = joinDiffering(saved, counted, (wanted, found) =>
-            found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs))
+            found === undefined ||
+            !beginsKey(found) ||
+            isMark(found) ||
+            (wanted !== undefined && !hasEnded(wanted, timeMs))
               ? undefined
-              : { ...found, value: undefined, expiresAtMs: undefined }
+              : {
+                  bucket: found.bucket,
+                  database: found.database,
+                  key: found.key,
+                  value: undefined,
+                  expiresAtMs: undefined
+                }
           )
           for await (const batch of others) await writer.add(batch)
         }
@@ -138,16 +147,21 @@ async function load(
   observer: Observer
 ): Promise<Omit<RestoreResult, 'chain'>> {
   const { keyCount } = chain.at(-1) as Backup
-  let endedCount = 0
+  const { sizeBytes, keyCount: fullCount, recordCount } = chain[0] as Backup
+  const hasParts = recordCount > fullCount
+  let [endedCount, doneBytes] = [0, 0]
   const { writtenCount, expiredCount } = await written(cluster, async (writer) => {
     for await (const page of pagesOf(chain)) {
       const count = countKeys(page, (at) => hasEnded(at, found.timeMs))
-      endedCount += count
+      if (count > 0) endedCount += countKeys(page, (at) => beginsKey(at) && hasEnded(at, found.timeMs))
       await writer.addSorted(
         count === 0 ? page : encodeSavedKeys(decodeSavedKeys(page).filter((saved) => !hasEnded(saved, found.timeMs)))
       )
       const { totals } = writer
-      observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
+      doneBytes += page.length
+      // One collection may be most of a backup.
+      if (hasParts) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
+      else observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
     }
   })
   return { keyCount: writtenCount, endedCount: endedCount + expiredCount }

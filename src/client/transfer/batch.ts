@@ -1,4 +1,13 @@
-import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import {
+  cutPart,
+  DATABASE_MAX,
+  encodeElement,
+  KEY_SIZE_BYTES_MAX,
+  TIME_MS_MAX,
+  TREE_RECORD_SIZE_BYTES_MAX,
+  VALUE_SIZE_BYTES_MAX
+} from '../../../protocols/kv/index.js'
+import type { CollectionType, Element, Part } from '../../../protocols/kv/index.js'
 
 /** Why something of a source cannot be taken: the code in `--json`, and the words of the summary. */
 export const REASONS = {
@@ -6,7 +15,9 @@ export const REASONS = {
   key_too_large: 'with a key above 1 KiB',
   key_empty: 'with an empty key',
   database_too_high: `in a database above ${DATABASE_MAX}`,
-  type_unsupported: 'of another type than string',
+  type_unsupported: 'of the type of a module',
+  changed: 'changed while being read',
+  incomplete: 'incomplete',
   malformed: 'malformed'
 } as const
 
@@ -21,7 +32,7 @@ export interface Place {
 
 export interface Refusal extends Place {
   readonly reason: Reason
-  /** A part of a sentence: `it is a hash`. */
+  /** A part of a sentence: `the key is empty`. */
   readonly problem: string
 }
 
@@ -31,6 +42,17 @@ export interface Entry {
   readonly value: Uint8Array
   /** In ms since 1970. */
   readonly expiresAtMs: number | undefined
+  readonly part?: Part
+}
+
+/** Some elements of a collection, or all. The expiry of the last ones counts. */
+export interface Elements extends Omit<Entry, 'value' | 'part'> {
+  readonly type: CollectionType
+  readonly elements: readonly Element[]
+  /** Only with the last entries of a stream (see `Element`). */
+  readonly history: Element | undefined
+  readonly isFirst: boolean
+  readonly isLast: boolean
 }
 
 /** Which keys of a source are wanted, and where they go. */
@@ -71,6 +93,28 @@ export class Batch {
     const { database = entry.database } = this.#selection
     // The store cuts a client's expiry to its last time too.
     this.entries.push({ database, key, value, expiresAtMs: expiresAtMs && Math.min(expiresAtMs, TIME_MS_MAX) })
+  }
+
+  /** Like `add`. @returns false if the collection is not taken. Its later elements must then be left out */
+  addElements(given: Elements, line?: number): boolean {
+    const { key, type, history, isFirst, isLast } = given
+    if (!this.admits(given, 0, line)) return false
+    const encoded = given.elements.map(encodeElement)
+    if (encoded.some(({ length }) => length > TREE_RECORD_SIZE_BYTES_MAX)) {
+      this.refuse({ line, database: given.database, key }, 'value_too_large', 'an element has more than 1 MiB')
+      return false
+    }
+    const { database = given.database } = this.#selection
+    const expiresAtMs = given.expiresAtMs && Math.min(given.expiresAtMs, TIME_MS_MAX)
+    for (let at = 0, hasPart = encoded.length > 0 || isLast; hasPart; hasPart = at < encoded.length) {
+      const { text, end } = cutPart((each) => encoded[each] as string, at, encoded.length)
+      // A cluster asks only whether a part is the first.
+      const part = { type, number: isFirst && at === 0 ? 0 : 1, isLast: isLast && end === encoded.length }
+      const value = Buffer.from(part.isLast && history !== undefined ? text + encodeElement(history) : text, 'latin1')
+      this.entries.push({ database, key, value, expiresAtMs, part })
+      at = end
+    }
+    return true
   }
 
   /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is refused. */

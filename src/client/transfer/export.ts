@@ -31,7 +31,9 @@ export interface ExportResult {
   readonly lost: LostKeys
 }
 
-/** Writes a line of JSON for each key. A file gets its name only when it is complete. */
+/**
+ * Writes a line of JSON for each key, or for each part of a collection. A file gets its name only when it is complete.
+ */
 export async function exportKeys(
   cluster: Cluster,
   files: Files,
@@ -67,7 +69,7 @@ async function write(cluster: Cluster, request: ExportRequest, sink: Sink, obser
         if (isMark(saved)) throw halfRestored()
         if (!isLost(saved)) {
           text += lineOf(saved as Entry)
-          result.keyCount++
+          if (saved.part?.isLast !== false) result.keyCount++
         } else if (request.skipLost) result.lost.add([saved])
         else throw valueLost(saved)
       }

@@ -43,9 +43,10 @@ export async function importKeys(
         refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
         onRefusal(refusal)
       }
-      readCount += entries.length
+      const keyCount = entries.filter(({ part }) => part?.isLast !== false).length
+      readCount += keyCount
       vanishedCount += count
-      seenCount += entries.length + refusals.length + count
+      seenCount += keyCount + refusals.length + count
       side = 'cluster'
       await writer?.add(entries)
       side = 'source'

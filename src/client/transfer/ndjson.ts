@@ -5,15 +5,45 @@
 import { isUtf8 } from 'node:buffer'
 import { harmlessJson } from '../../base/index.js'
 import type { Bytes, StoredEntry } from '../database/index.js'
-import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import {
+  decodeElements,
+  KEY_SIZE_BYTES_MAX,
+  TREE_RECORD_SIZE_BYTES_MAX,
+  VALUE_TYPES
+} from '../../../protocols/kv/index.js'
+import type { CollectionType, Element, Part } from '../../../protocols/kv/index.js'
 import { isObject } from '../http/index.js'
-import type { Entry } from './batch.js'
+import type { JsonObject } from '../http/index.js'
+import type { Elements, Entry } from './batch.js'
 
 /** JSON needs at most six bytes for one (`\u0000`). The rest is for the names and the numbers. */
-export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + VALUE_SIZE_BYTES_MAX) + 1024
+export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + TREE_RECORD_SIZE_BYTES_MAX) + 1024
 
 /** `revision` is what a scan adds. The cluster gives each key a new one. */
 const FIELDS: ReadonlySet<string> = new Set(['key', 'keyEncoding', 'value', 'encoding', 'db', 'expiresAt', 'revision'])
+const HISTORY_FIELDS = ['lastId', 'maxDeletedId', 'addedCount'] as const
+const COLLECTION_FIELDS: ReadonlySet<string> = new Set([
+  'key',
+  'keyEncoding',
+  'type',
+  'elements',
+  'encoding',
+  'part',
+  'more',
+  'db',
+  'expiresAt',
+  ...HISTORY_FIELDS
+])
+/** What an element of each type looks like. */
+const SHAPES: Readonly<Record<CollectionType, string>> = {
+  hash: '["field", "value"]',
+  list: 'a string',
+  set: 'a string',
+  zset: '["member", score]',
+  stream: '["1-0", "field", "value", ...]'
+}
+const STREAM_ID = /^\d{1,20}-\d{1,20}$/
+const NOT_ASCII = /[\x80-\xff]/
 /** Of a character above this range, `Buffer.from` would take the low byte for base64. */
 const NOT_LATIN1 = /[\u0100-\uffff]/
 
@@ -32,10 +62,39 @@ export function entryLine({ key, revision, value, type, expiresAtMs }: StoredEnt
   return `{"key":${fieldText(key, 'keyEncoding')},"revision":${revision}${valueField}${expiryField}}\n`
 }
 
-export const lineOf = ({ database, key, value, expiresAtMs }: Entry): string =>
-  `{"key":${fieldText(key, 'keyEncoding')},"value":${fieldText(value, 'encoding')},"db":${database}${
+export const lineOf = ({ database, key, value, expiresAtMs, part }: Entry): string =>
+  `{"key":${fieldText(key, 'keyEncoding')},${part === undefined ? `"value":${fieldText(value, 'encoding')}` : partFields(value, part)},"db":${database}${
     expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
   }}\n`
+
+/** Scores and ids are never in base64. */
+const isPlain = (type: CollectionType, at: number): boolean =>
+  type === 'zset' ? at === 1 : type === 'stream' && at === 0
+
+function partFields(value: Uint8Array, { type, number, isLast }: Part): string {
+  const elements = decodeElements(value)
+  const history = type === 'stream' && isLast ? elements.pop() : undefined
+  const isText = elements.every((words) =>
+    words.every((word) => !NOT_ASCII.test(word) || isUtf8(Buffer.from(word, 'latin1')))
+  )
+  const wordText = (word: string, at: number): string => {
+    if (isPlain(type, at)) return type === 'zset' && !word.endsWith('inf') ? word : `"${word}"`
+    return harmlessJson(Buffer.from(word, 'latin1').toString(isText ? 'utf8' : 'base64'))
+  }
+  const texts = elements.map((words) =>
+    words.length === 1 ? wordText(words[0] as string, 0) : `[${words.map(wordText).join(',')}]`
+  )
+  return [
+    `"type":"${type}"`,
+    (number > 0 || !isLast) && `"part":${number}`,
+    !isLast && '"more":true',
+    `"elements":[${texts.join(',')}]`,
+    !isText && '"encoding":"base64"',
+    history !== undefined && `"lastId":"${history[0]}","maxDeletedId":"${history[1]}","addedCount":${history[2]}`
+  ]
+    .filter((field) => field !== false)
+    .join(',')
+}
 
 /** @returns the bytes, or what is wrong */
 function bytesIn(text: unknown, encoding: unknown, field: string, encodingField: string): Buffer | string {
@@ -51,10 +110,63 @@ function bytesIn(text: unknown, encoding: unknown, field: string, encodingField:
 
 const isWhole = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= 0
 
+function elementIn(json: unknown, type: CollectionType, encoding: unknown): Element | string {
+  const given = type === 'list' || type === 'set' ? [json] : Array.isArray(json) ? (json as unknown[]) : []
+  const wrong = `an element of a ${type} must be ${SHAPES[type]}`
+  const { length } = given
+  if (type === 'stream' ? length < 3 || length % 2 === 0 : length !== 2 && (type === 'hash' || type === 'zset'))
+    return wrong
+  const words: string[] = []
+  for (const [at, word] of given.entries()) {
+    if (isPlain(type, at)) {
+      if (!(type === 'stream' ? isStreamId(word) : Number.isFinite(word) || word === 'inf' || word === '-inf'))
+        return wrong
+      words.push(String(word))
+      continue
+    }
+    const bytes = typeof word === 'string' ? bytesIn(word, encoding, 'elements', 'encoding') : wrong
+    if (typeof bytes === 'string') return bytes
+    words.push(bytes.toString('latin1'))
+  }
+  return words
+}
+
+const isStreamId = (value: unknown): value is string => typeof value === 'string' && STREAM_ID.test(value)
+
+/** A line with elements of a collection. */
+export interface CollectionLine extends Elements {
+  /** Its place among the lines of its key, from 0. */
+  readonly number: number
+}
+
+function collectionIn(json: JsonObject, place: Omit<Entry, 'value'>): CollectionLine | string {
+  const type = VALUE_TYPES.find((each) => each === json['type'])
+  if (type === undefined || type === 'string') return `"type" must be one of ${VALUE_TYPES.slice(1).join(', ')}`
+  const { elements: given, part: number = 0, more = false, lastId, maxDeletedId = '0-0', addedCount } = json
+  if (!Array.isArray(given)) return '"elements" must be a list'
+  if (!isWhole(number) || typeof more !== 'boolean') return '"part" must be a whole number, and "more" true or false'
+  const hasHistory = type === 'stream' && !more
+  if (given.length === 0 && !hasHistory) return '"elements" must not be empty'
+  if (
+    hasHistory
+      ? !(isStreamId(lastId) && isStreamId(maxDeletedId) && isWhole(addedCount))
+      : HISTORY_FIELDS.some((field) => field in json)
+  )
+    return 'the last line of a stream, and no other, has "lastId" and "addedCount", and may have "maxDeletedId"'
+  const elements: Element[] = []
+  for (const each of given) {
+    const element = elementIn(each, type, json['encoding'])
+    if (typeof element === 'string') return element
+    elements.push(element)
+  }
+  const history = hasHistory ? [lastId, maxDeletedId, addedCount].map(String) : undefined
+  return { ...place, type, elements, history, number, isFirst: number === 0, isLast: !more }
+}
+
 export const NOT_JSON = 'it is not JSON'
 
 /** @returns the entry, or what is wrong with the line. That quotes no value */
-export function entryIn(line: string): Entry | string {
+export function entryIn(line: string): Entry | CollectionLine | string {
   let json: unknown
   try {
     json = JSON.parse(line)
@@ -62,17 +174,21 @@ export function entryIn(line: string): Entry | string {
     return NOT_JSON
   }
   if (!isObject(json) || Array.isArray(json)) return 'it is not an object with "key" and "value"'
+  const isCollection = json['type'] !== undefined
+  if (isCollection && !('elements' in json))
+    return 'it has a "type" but no "elements"; "gokeydb export" writes them, and a scan does not'
+  const fields = isCollection ? COLLECTION_FIELDS : FIELDS
   // A misspelt "expiresAt" would make a key last for ever.
   for (const field in json)
-    if (!FIELDS.has(field))
-      return `the field ${JSON.stringify(field.slice(0, 40))} is unknown; a line has ${[...FIELDS].join(', ')}`
+    if (!fields.has(field))
+      return `the field ${JSON.stringify(field.slice(0, 40))} is unknown; a line has ${[...fields].join(', ')}`
   const key = bytesIn(json['key'], json['keyEncoding'], 'key', 'keyEncoding')
   if (typeof key === 'string') return key
-  const value = bytesIn(json['value'], json['encoding'], 'value', 'encoding')
-  if (typeof value === 'string') return value
   const database = json['db'] ?? 0
   if (!isWhole(database)) return '"db" must be a whole number'
   const expiresAtMs = json['expiresAt'] ?? undefined
   if (expiresAtMs !== undefined && !isWhole(expiresAtMs)) return '"expiresAt" must be a whole number of ms since 1970'
-  return { database, key, value, expiresAtMs }
+  if (isCollection) return collectionIn(json, { database, key, expiresAtMs })
+  const value = bytesIn(json['value'], json['encoding'], 'value', 'encoding')
+  return typeof value === 'string' ? value : { database, key, value, expiresAtMs }
 }

@@ -1,6 +1,6 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { BLOCK_DEADLINE_MS_MAX, SavedKeyCursor, storedValue, withExpiry } from '../../../protocols/kv/index.js'
+import { SavedKeyCursor, storedValue, withExpiry } from '../../../protocols/kv/index.js'
 import type {
   Block,
   CommandResult,
@@ -13,8 +13,8 @@ import type {
 import { AppliedBlock } from './applied-block.js'
 import type { Counts } from './counts.js'
 import { Evaluation } from './evaluation.js'
-import { encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
-import { isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
+import { blockObstacle, encodeFirstResult, recordExpiryMs, recordKeyOf, repeatedResult } from './idempotency.js'
+import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
 import { hasEnded, patched, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
 import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
@@ -30,8 +30,6 @@ const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
  * limit, which keeps it out of the master's reserve for small clients.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
-/** Blocks get a new slot only while all records take less than this share. The rest is for clients. */
-const BLOCK_SLOT_SHARE = 1 / 2
 
 export interface EntryOptions {
   readonly revision: Revision
@@ -115,7 +113,7 @@ export class EntryChanges {
   }
 
   /** The master has made these for exactly this state, and has dealt with the trees of the keys that they replace. */
-  #takeEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result }: Effects): StoreResult {
+  #takeEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result, slot }: Effects): StoreResult {
     const { revision } = result
     if (revision < this.revision + Number(keys.some(({ keepsRevision }) => !keepsRevision)))
       throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
@@ -130,6 +128,7 @@ export class EntryChanges {
     }
     for (const { id, patch } of trees) this.#records.patchTree(bucket, database, id, patch, revision)
     this.#counts.countTrees({ bucket, database, treeBytes, garbageCount })
+    if (slot !== undefined) this.#fillSlot(bucket, idempotencyRecordKey(0, slot.name, true), slot.value)
     return result
   }
 
@@ -162,29 +161,25 @@ export class EntryChanges {
     return result
   }
 
-  /**
-   * Applies a block, unless its slot has a result already. The slot's record outlives every deadline that is accepted
-   * here, so a copy of an applied block finds either that record or its deadline passed.
-   */
   #runBlockOnce(block: Block, bucket: Bucket): StoreResult {
-    const { timeMs, idempotencyBytes } = this.#counts
     const record = recordKeyOf(block)
     if (record === undefined) return this.#writeBlock(block, bucket)
+    const slot = this.#records.read(bucket, record, recordText(bucket, record))
+    const obstacle = blockObstacle(block, slot, this.#counts, this.#options.idempotencyBytesMax)
+    if (obstacle !== undefined) return obstacle
+    const result = this.#writeBlock(block, bucket)
+    this.#fillSlot(bucket, record, encodeFirstResult(block, result, Infinity))
+    return result
+  }
+
+  #fillSlot(bucket: Bucket, record: Uint8Array, value: Uint8Array): void {
     const text = recordText(bucket, record)
     const slot = this.#records.read(bucket, record, text)
-    const first = slot === undefined || hasEnded(slot, timeMs) ? undefined : repeatedResult(block, slot.value)
-    if (first !== undefined) return first
-    if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
-    if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }
-    if (slot === undefined && idempotencyBytes >= BLOCK_SLOT_SHARE * this.#options.idempotencyBytesMax)
-      return { kind: 'refused', reason: 'idempotency_full' }
-    const result = this.#writeBlock(block, bucket)
     this.#records.replaceIdempotency(bucket, record, text, slot, {
-      value: encodeFirstResult(block, result, Infinity),
+      value,
       revision: toRevision(0),
-      expiresAtMs: recordExpiryMs(timeMs, true, slot?.expiresAtMs)
+      expiresAtMs: recordExpiryMs(this.#counts.timeMs, true, slot?.expiresAtMs)
     })
-    return result
   }
 
   #writeBlock({ keys, mode }: Block, bucket: Bucket): StoreResult {

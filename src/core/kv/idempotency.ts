@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib'
 import { DecodeError, viewOf } from '../../base/index.js'
 import {
+  BLOCK_DEADLINE_MS_MAX,
   decodeStoreResult,
   encodeStoreResult,
   encodeTransaction,
@@ -12,8 +13,9 @@ import {
   resultValueBytes,
   TIME_MS_MAX
 } from '../../../protocols/kv/index.js'
-import type { Block, StoreResult, Transaction } from '../../../protocols/kv/index.js'
+import type { Block, StoredValue, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { idempotencyRecordKey } from './record-keys.js'
+import { hasEnded } from './records.js'
 
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000
@@ -25,6 +27,8 @@ const SLOT_EXTRA_MS = 60_000
  * A result of up to this size is always kept whole. That of any one operation fits, unless it returns a stored value.
  */
 const SMALL_RESULT_BYTES = 40
+/** Blocks get a new slot only while all records take less than this share. The rest is for clients. */
+const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
 const HEAD_BYTES = SEQUENCE_BYTES + 4
 
@@ -88,4 +92,24 @@ export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResul
   if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(write))
     return { kind: 'refused', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(HEAD_BYTES))
+}
+
+/**
+ * The answer to a block that must not be applied. The slot's record outlives every deadline that is accepted here, so a
+ * copy of an applied block finds either that record or its deadline passed.
+ * @throws {DecodeError}
+ */
+export function blockObstacle(
+  block: Block,
+  slot: StoredValue | undefined,
+  { timeMs, idempotencyBytes }: { readonly timeMs: number; readonly idempotencyBytes: number },
+  idempotencyBytesMax: number
+): StoreResult | undefined {
+  const first = slot === undefined || hasEnded(slot, timeMs) ? undefined : repeatedResult(block, slot.value)
+  if (first !== undefined) return first
+  if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
+  if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }
+  if (slot === undefined && idempotencyBytes >= BLOCK_SLOT_SHARE * idempotencyBytesMax)
+    return { kind: 'refused', reason: 'idempotency_full' }
+  return undefined
 }

@@ -6,7 +6,15 @@ export type { AppliedBlock } from './applied-block.js'
 export { Counts } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export type { OrderPart } from './expired-keys.js'
-export { IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, recordKeyOf, repeatedResult, type Repeatable } from './idempotency.js'
+export {
+  blockObstacle,
+  encodeFirstResult,
+  IDEMPOTENCY_MS,
+  KEPT_VALUE_BYTES_MAX,
+  recordKeyOf,
+  repeatedResult,
+  type Repeatable
+} from './idempotency.js'
 export { ValueOverlay, type OverlayObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {

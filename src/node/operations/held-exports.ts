@@ -2,14 +2,15 @@
  * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
  * (`src/client/backup/DESIGN.md`).
  */
-import { toBucket } from '../../base/index.js'
+import { DecodeError, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
 import { crc32, decodeRecordHead, decodeValueRecord } from '../../core/disk-format/index.js'
 import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END, valueRecordRange } from '../../core/kv/index.js'
 import { tagBucket } from '../../core/placement/index.js'
-import { encodeSavedKeys } from '../../../protocols/kv/index.js'
+import { collectionTypeOf, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../protocols/kv/index.js'
 import type { Damage, KeyRange } from '../../ports/index.js'
+import { DiskError } from '../../ports/index.js'
 import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
 import type { Fetched } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -18,6 +19,8 @@ import type { BucketRead, BucketResult, FrozenState } from '../persistence/range
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import { HeldTrees, UnreadTree } from './held-trees.js'
+import type { MendedRecords } from './held-trees.js'
 import { spanOf } from './key-spans.js'
 
 /** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs three at a time. */
@@ -37,12 +40,15 @@ const PAGE_BYTES_MAX = 512 * 1024
 /** Each start of a node has numbers of its own, so that no old number names a new export. */
 const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
-const CURSOR_HEAD_BYTES = 8
+/** The bytes of a collection count this many times in a page, because its trees are read without a pause. */
+const PART_WEIGHT = 2
+const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
 const FOREIGN_CURSOR = 'the cursor is not one of this export'
 
 interface Held {
   readonly state: FrozenState
+  readonly trees: HeldTrees
   readonly buckets: BucketRange
   /** A copy: the logged time, the generations and the numbers of keys at the export's moment. */
   readonly counts: Counts
@@ -65,6 +71,8 @@ interface Place {
   readonly bucket: Bucket
   readonly passedCount: number
   readonly from: Uint8Array
+  /** Inside that record's collection: the number of the next part, and the rank of its first element. */
+  readonly inside?: { readonly number: number; readonly rank: number }
 }
 
 const gone = (reason: string): RequestResult => failed('misrouted', reason)
@@ -116,8 +124,10 @@ export class HeldExports {
       if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion)
         replica.readFailed(reason)
     }
+    const state = ranges.freeze(buckets)
     this.#held.set(exportNumber, {
-      state: ranges.freeze(buckets),
+      state,
+      trees: new HeldTrees(state),
       buckets,
       counts,
       isDiskFilling: watchFilling(commit),
@@ -174,8 +184,25 @@ export class HeldExports {
         const damages = outcome.results
           .flatMap(({ records }) => records.flatMap(({ damage }) => damage ?? []))
           .slice(0, FETCHED_TOGETHER_MAX)
-        const answer = (fetched: Fetched[]): void =>
-          settle(collect(held, { ...query, buckets }, place, reads, outcome.results, fetched))
+        const mended: MendedRecords = new Map()
+        const answer = (fetched: Fetched[]): void => {
+          if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
+          let page: RequestResult
+          try {
+            page = collect(held, { ...query, buckets }, place, reads, outcome.results, [...fetched], mended)
+          } catch (error) {
+            if (error instanceof UnreadTree)
+              return repairs.fetch(error.damage, 'backup', (found) => {
+                mended.set(error.text, found)
+                if (found.kind === 'record' || found.kind === 'lost') answer(fetched)
+                else settle(gone(unfetchedReason(found)))
+              })
+            if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
+            if (error instanceof DecodeError || error.code !== 'closed') held.onDamage(error.message)
+            return end(gone(error.message))
+          }
+          settle(page)
+        }
         if (damages.length === 0) answer([])
         else fetchAll(repairs, damages, 'backup', answer)
       },
@@ -209,9 +236,10 @@ function contentsOf(counts: Counts, buckets: BucketRange): Pick<HoldResult, 'key
   }
 }
 
-function cursorOf({ bucket, passedCount, from }: Place): Uint8Array {
+function cursorOf({ bucket, passedCount, from, inside }: Place): Uint8Array {
   const cursor = Buffer.allocUnsafe(CURSOR_HEAD_BYTES + from.length)
   cursor.writeUIntBE(passedCount, cursor.writeUInt16BE(bucket), 6)
+  cursor.writeUIntBE(inside?.rank ?? 0, cursor.writeUInt32BE(inside?.number ?? 0, 8), 6)
   cursor.set(from, CURSOR_HEAD_BYTES)
   return cursor
 }
@@ -220,9 +248,14 @@ function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | unde
   if (cursor.length === 0) return { bucket: first, passedCount: 0, from: NOTHING }
   const bytes = Buffer.from(cursor)
   const bucket = bytes.length < CURSOR_HEAD_BYTES ? -1 : bytes.readUInt16BE()
-  return bucket < first || bucket > last
-    ? undefined
-    : { bucket: toBucket(bucket), passedCount: bytes.readUIntBE(2, 6), from: bytes.subarray(CURSOR_HEAD_BYTES) }
+  if (bucket < first || bucket > last) return undefined
+  const place = {
+    bucket: toBucket(bucket),
+    passedCount: bytes.readUIntBE(2, 6),
+    from: bytes.subarray(CURSOR_HEAD_BYTES)
+  }
+  const inside = { number: bytes.readUInt32BE(8), rank: bytes.readUIntBE(12, 6) }
+  return inside.number === 0 ? place : { ...place, inside }
 }
 
 const isWhole = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
@@ -264,21 +297,24 @@ function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[]
       })
     if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
-  return reads
+  // A large collection fills many pages, and each would read the keys after it in vain.
+  return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
 }
 
 /**
  * Makes a page of the keys that were visible at the export's moment. A bucket that is read whole must have as many
  * records as were counted, or some are lost.
  * @param fetched for the first damaged records, in their order. The page ends before the next one
+ * @throws as `HeldTrees.part` does
  */
 function collect(
-  { counts, onDamage, ownCursors }: Held,
+  { counts, trees, onDamage, ownCursors }: Held,
   query: HeldQuery,
   place: Place,
   reads: readonly BucketRead[],
   results: readonly BucketResult[],
-  fetched: Fetched[]
+  fetched: Fetched[],
+  mended: MendedRecords
 ): RequestResult {
   const keys: SavedKey[] = []
   let sizeBytes = 0
@@ -307,14 +343,25 @@ function collect(
         hasEnded(stored, counts.timeMs)
       )
         continue
-      keys.push({
-        bucket,
-        database: parsed.database,
-        key: parsed.key,
-        value: stored.value,
-        expiresAtMs: stored.value === undefined ? undefined : stored.expiresAtMs
-      })
-      sizeBytes += record.length + (stored.value?.length ?? 0)
+      const { database, key } = parsed
+      const { value, expiresAtMs } = stored
+      const type = collectionTypeOf(stored.typeTag)
+      if (type === undefined || value === undefined) {
+        keys.push({ bucket, database, key, value, expiresAtMs: value && expiresAtMs })
+        sizeBytes += record.length + (value?.length ?? 0)
+        continue
+      }
+      const isResumed = bucket === place.bucket && Buffer.compare(record, place.from) === 0
+      for (let { number, rank } = (isResumed ? place.inside : undefined) ?? { number: 0, rank: 0 }; ; number++) {
+        if (sizeBytes >= PAGE_BYTES_MAX)
+          return endInside({ bucket, passedCount: passedCount - 1, from: record, inside: { number, rank } })
+        const found = trees.part({ bucket, database, type, root: value }, rank, mended)
+        const part = { type, number, isLast: found?.nextRank === undefined }
+        keys.push({ bucket, database, key, value: found?.value, expiresAtMs: found && expiresAtMs, part })
+        sizeBytes += record.length + PART_WEIGHT * (found?.value.length ?? 0)
+        if (found?.nextRank === undefined) break
+        rank = found.nextRank
+      }
     }
     if (rest !== undefined) return endInside({ bucket, passedCount, from: rest.from })
     if (isWhole(query) && passedCount !== counts.keyCountIn(bucket)) {

@@ -1,12 +1,22 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { BLOCK_DEADLINE_MS_MAX, blockBucket, checkBlock, hasSlot } from '../../../protocols/kv/index.js'
+import { bytesOf } from '../../core/programs/index.js'
+import {
+  BLOCK_DEADLINE_MS_MAX,
+  blockBucket,
+  checkBlock,
+  databaseOfParts,
+  decodeProgramOutput,
+  decodeStoreResult,
+  hasSlot
+} from '../../../protocols/kv/index.js'
 import type { Block, StoreResult } from '../../../protocols/kv/index.js'
 import { readableKey } from '../../ports/index.js'
 import type { BlockAnswer, StoreOptions } from '../../ports/index.js'
 import { failure, mapProblem } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
+import { ownProgram } from './programs.js'
 import { failureOf } from './transact.js'
 
 /** Carries out `StoreApi.writeBlock`. Only here are the keys hashed: replicas take a block's word for its bucket. */
@@ -18,9 +28,13 @@ export function writeBlock(
 ): void {
   const problem = blockProblem(block) ?? mapProblem(cluster)
   if (problem !== undefined) return answer(failure(problem))
+  const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
-    blockBucket(block),
-    { op: 'block', block },
+    bucket,
+    // Only a master builds trees.
+    database === undefined
+      ? { op: 'block', block }
+      : { op: 'program', program: { ...ownProgram(bucket, database), block } },
     options,
     (done) => {
       answer(done.kind === 'failed' ? done : answerOf(block, done.result))
@@ -44,7 +58,17 @@ function blockProblem(block: Block): KvErrorDetail | undefined {
   }
 }
 
-function answerOf({ deadlineMs }: Block, result: StoreResult): BlockAnswer {
+function programAnswer(block: Block, output: Uint8Array | undefined): BlockAnswer {
+  if (output === undefined) return failure({ code: 'write_unknown', reason: 'its result is no longer kept' })
+  const [reply = ''] = decodeProgramOutput(output).replies
+  const rest = bytesOf(reply.slice(1))
+  if (reply.startsWith('+')) return answerOf(block, decodeStoreResult(rest))
+  return failure({ code: 'bad_request', field: 'block', reason: rest.toString() })
+}
+
+function answerOf(block: Block, result: StoreResult): BlockAnswer {
+  const { deadlineMs } = block
+  if (result.kind === 'program') return programAnswer(block, result.output)
   if (result.kind === 'block') return result
   if (result.kind !== 'untimely') return failureOf(result)
   const { timeMs } = result

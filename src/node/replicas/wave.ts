@@ -1,10 +1,11 @@
-import { BUCKET_COUNT, toRevision } from '../../base/index.js'
+import { BUCKET_COUNT, keyText, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
 import type { Changes, Host, Moment } from '../../core/programs/index.js'
 import { changesBytes, commandOf, encodeProgramOutput } from '../../../protocols/kv/index.js'
-import type { Command, OriginCommands, Program } from '../../../protocols/kv/index.js'
+import type { Command, Effects, OriginCommands, Program } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../ports/index.js'
+import { runBlock } from './collection-blocks.js'
 import type { KvMachine } from './kv-machine.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite } from './pending-request.js'
@@ -25,7 +26,10 @@ interface Ran {
   readonly program: Program
   readonly changes: Changes
   readonly output: Uint8Array
+  readonly slot: Effects['slot']
 }
+
+const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
 
 /**
  * Programs that run one after the other on a state that has applied its whole log, and become the next entry of that
@@ -41,6 +45,8 @@ export class Wave {
   readonly #ran: Ran[] = []
   /** The sequence numbers of the programs that have run, by origin. */
   readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
+  /** The slots of the blocks that were written. The state does not have their records yet. */
+  readonly #slots = new Set<string>()
   #revision: number
   #bytes = 0
 
@@ -68,7 +74,9 @@ export class Wave {
   }
 
   /** Whether the request has to wait until this wave is applied: it is a repetition, or from another process. */
-  collidesWith({ peer, generation, sequence }: PendingWrite): boolean {
+  collidesWith({ peer, generation, sequence, bucket, operation }: PendingWrite): boolean {
+    const block = operation.op === 'program' ? operation.program.block : undefined
+    if (block !== undefined && this.#slots.has(slotText(bucket, block.slot))) return true
     const origin = this.#origins.get(peer)
     return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
   }
@@ -92,8 +100,11 @@ export class Wave {
     const keys = this.keyspaceOf(program.bucket, program.database)
     keys.beginProgram(this.#revision)
     let outcome: ReturnType<typeof runProgram>
+    let slot: Effects['slot']
     try {
-      outcome = runProgram(program, keys, this.#host, { isLogged: true, freeSpace: this.#freeSpace })
+      const [machine, revision, freeSpace] = [this.#machine, this.#revision, this.#freeSpace]
+      if (program.block === undefined) outcome = runProgram(program, keys, this.#host, { isLogged: true, freeSpace })
+      else ({ output: outcome, slot } = runBlock(program, program.block, { machine, keys, revision, freeSpace }))
     } catch (error) {
       keys.undoProgram()
       throw error
@@ -106,7 +117,8 @@ export class Wave {
     const output = encodeProgramOutput(outcome)
     this.#revision = changes.revision
     this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
-    this.#ran.push({ work, program, changes, output })
+    this.#ran.push({ work, program, changes, output, slot })
+    if (slot !== undefined) this.#slots.add(slotText(program.bucket, slot.name))
     const origin = this.#origins.get(work.peer) ?? { generation: work.generation, sequences: new Set() }
     this.#origins.set(work.peer, origin)
     origin.sequences.add(work.sequence)
@@ -119,13 +131,13 @@ export class Wave {
    */
   origins(offered: ReadonlySet<Bucket>): OriginCommands[] {
     const origins: Array<{ peer: PeerId; generation: Generation; floor: number; commands: Command[] }> = []
-    for (const { work, program, changes, output } of this.#ran) {
+    for (const { work, program, changes, output, slot } of this.#ran) {
       const { peer, generation, floor } = work
       const { bucket, database, received = [] } = program
       const { keys, trees, treeBytes, garbageCount } = changes
       const revision = toRevision(changes.revision)
       const result = { kind: 'program', revision, output, hasOffers: offered.has(bucket) } as const
-      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, received, result }
+      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, received, result, slot }
       const command = commandOf(work.sequence, { op: 'effects', effects }, work.beganMs)
       const last = origins.at(-1)
       if (last?.peer !== peer) origins.push({ peer, generation, floor, commands: [command] })

@@ -3,14 +3,17 @@
  * last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
+import { restoreCollections } from './collections.js'
 import { followThePage } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'
 import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 
-const USAGE = 'npm run suite -- backup [page] [moment] [restore] [many] [--keys 1000000]    without a name: all'
+const USAGE =
+  'npm run suite -- backup [page] [moment] [restore] [collections] [many] [--keys 1000000] [--elements 20000]    without a name: all'
 
 function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
   const keyCount = options.number('--keys', 1_000_000)
+  const elementCount = options.number('--elements', 20_000)
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
     ['page', ['the commands of docs/how-to/backup.md work, with TLS and a token', followThePage]],
     [
@@ -20,6 +23,10 @@ function readChecks(options: Options): Array<readonly [claim: string, run: () =>
     [
       'restore',
       ['a restore survives the death of its master, and one that is killed can be repeated', restoreThroughFaults]
+    ],
+    [
+      'collections',
+      ['collections are saved at one moment, and restored while a master dies', () => restoreCollections(elementCount)]
     ],
     [
       'many',

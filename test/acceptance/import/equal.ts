@@ -3,8 +3,10 @@ import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { fillCollections, readCollections } from '../../client/backup/collections.js'
 import { expect } from '../../harness.js'
 import { each, NodeProcess } from '../../process/processes.js'
+import { RespClient } from '../../server/redis/resp-client.js'
 import { withCluster } from '../store/cluster.js'
 import type { Cluster } from '../store/cluster.js'
 import { base64, putAll, startEtcd, startRedis } from './servers.js'
@@ -129,6 +131,24 @@ export async function redisArrivesEqual(program: string, keyCount: number): Prom
     }
     expect.is(wanted.size, keyCount)
     return await arrivesEqual(`redis://127.0.0.1:${port}`, wanted, 0)
+  } finally {
+    await stop()
+  }
+}
+
+export async function collectionsArriveEqual(program: string, count: number): Promise<string> {
+  const { client, port, stop } = await startRedis(program)
+  try {
+    await fillCollections(client, count)
+    return await withCluster(4, async (cluster) => {
+      const survivor = new URL(cluster.urlsFrom(await cluster.masterOf(0))[1] as string)
+      const { writtenCount, took } = await importWhileKilling(cluster, `redis://127.0.0.1:${port}`)
+      expect.equal(
+        await readCollections(new RespClient(Number(survivor.port)), count),
+        await readCollections(client, count)
+      )
+      return `${writtenCount} keys, five of them with ${count} elements, in ${took}`
+    })
   } finally {
     await stop()
   }

@@ -1,19 +1,25 @@
 /** `npm run suite -- import`: `gokeydb import` from real servers. The last line is `N passed, N failed`. */
 import { Options } from '../../bench/options.js'
 import { runChecks } from '../checks.js'
-import { etcdArrivesEqual, redisArrivesEqual } from './equal.js'
+import { collectionsArriveEqual, etcdArrivesEqual, redisArrivesEqual } from './equal.js'
 import { readEtcd, readRedis, readRedisCluster } from './sources.js'
 
-const USAGE = `npm run suite -- import [redis] [etcd] [redis-source] [redis-cluster] [etcd-source] [--keys 200000]
+const USAGE = `npm run suite -- import [redis] [collections] [etcd] [redis-source] [redis-cluster] [etcd-source]
+  [--keys 200000] [--elements 20000]
 Without a name: all. REDIS_SERVER and ETCD_SERVER name other programs, such as valkey-server.`
 
 await runChecks(USAGE, () => {
   const options = new Options(process.argv.slice(2))
   const keyCount = options.number('--keys', 200_000)
+  const elementCount = options.number('--elements', 20_000)
   const { REDIS_SERVER: redis = 'redis-server', ETCD_SERVER: etcd = 'etcd' } = process.env
   return {
     checks: {
       redis: ['a Redis arrives equal, while a master is killed', () => redisArrivesEqual(redis, keyCount)],
+      collections: [
+        'its collections arrive equal, while a master is killed',
+        () => collectionsArriveEqual(redis, elementCount)
+      ],
       etcd: ['an etcd arrives equal, while a master is killed', () => etcdArrivesEqual(etcd, keyCount)],
       'redis-source': ['nothing of a Redis is dropped silently', () => readRedis(redis)],
       'redis-cluster': ['a Redis Cluster is read whole, or refused', () => readRedisCluster(redis)],

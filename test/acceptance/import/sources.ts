@@ -58,8 +58,8 @@ export async function readRedis(program: string): Promise<string> {
     await client.pipeline([
       'SET a*1 1',
       'SET ab 2',
-      'HSET h f v',
-      'RPUSH l 1',
+      'XGROUP CREATE jobs workers $ MKSTREAM',
+      ['RPUSH', 'l', 'x'.repeat(MIB + 1)],
       `SETRANGE large ${MIB} x`,
       ['SET', '', 'v']
     ])
@@ -70,9 +70,10 @@ export async function readRedis(program: string): Promise<string> {
       'SELECT 0',
       'CONFIG RESETSTAT'
     ])
-    await dryRun(`redis://${host} --json`, 6, /"readCount":2,.*"refusedCount":6/)
+    await dryRun(`redis://${host} --json`, 6, /"readCount":3,.*"refusedCount":5/)
     expect.match(await client.ask('INFO commandstats'), 'cmdstat_get:calls=2,', 'the large value was not loaded')
-    await dryRun(`redis://${host}/0`, 6, /not taken: "h" of database 0: it is a hash[^]*2 of another type/)
+    await dryRun(`redis://${host}/0`, 6, /not taken: "l" of database 0: an element has more than/)
+    await dryRun(`redis://${host} --prefix jobs`, 0, /consumer groups of the stream "jobs" of database 0 are left out/)
     await dryRun(`redis://${host}/69999 --db 5`, 0, /read 1 key/)
     await dryRun(`redis://${host} --prefix a*`, 0, /read 1 key/)
     await dryRun(`redis://${host}/70000`, 1, /SELECT 70000 was refused/)
@@ -86,8 +87,16 @@ export async function readRedis(program: string): Promise<string> {
     const { entries, vanishedCount } = await read(`redis://${host}`, () => client.ask('FLUSHALL'))
     expect.equal([entries.length, vanishedCount], [4, 6])
 
+    await client.ask(['RPUSH', 'queue', ...Array.from({ length: 3000 }, (_, index) => index)])
+    const moved = await read(`redis://${host}`, () => client.ask('LMOVE queue queue LEFT RIGHT'))
+    expect.ok(moved.entries.length > 0 && !moved.entries.some(({ part }) => part?.isLast), 'a moving list is not ended')
+    await client.ask('FLUSHALL')
+
     const rights = '~* +@read +select +info'.split(' ')
-    await client.pipeline(['SET a 1', ['ACL', 'SETUSER', 'reader', 'on', Buffer.from(`>${PASSWORD}`), ...rights]])
+    await client.pipeline([
+      ['RPUSH', 'a', ...Array.from({ length: 3000 }, (_, index) => index)],
+      ['ACL', 'SETUSER', 'reader', 'on', Buffer.from(`>${PASSWORD}`), ...rights]
+    ])
     await client.pipeline([['ACL', 'SETUSER', 'partial', 'on', '>x', '~b*', ...rights.slice(1)]])
     await client.ask(['CONFIG', 'SET', 'requirepass', Buffer.from(PASSWORD)])
     await dryRun(`redis://${host}`, 1, /NOAUTH.*GOKEYDB_SOURCE_PASSWORD/)

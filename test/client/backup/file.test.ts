@@ -111,7 +111,7 @@ function blocksOf(bytes: Buffer): Array<{ readonly at: number; readonly bytes: B
 }
 
 suite('a backup file', ({ test }) => {
-  test('gives back its keys, and has the bytes of format 1', async () => {
+  test('gives back its keys, and has the bytes of format 2', async () => {
     const bytes = await written()
     expect.equal(await keysIn(bytes), [...LOW.blocks, ...HIGH.blocks].flat())
     expect.is(
@@ -120,7 +120,7 @@ suite('a backup file', ({ test }) => {
     )
     expect.is(
       bytes.subarray(-CHECKSUM_BYTES).toString('hex'),
-      '062cb036bcbce16f774183448293f0e61ec1634a63dbff05796950fa37cbf46b',
+      '8bedbbdc825838222c3fcc11134d9e354d233bc9d199244141346bd6a2b8ccda',
       'a change of the format needs a new version'
     )
   })

@@ -1,8 +1,10 @@
 /** NDJSON from a file or from stdin. */
 import { isUtf8 } from 'node:buffer'
 import { open, stat } from 'node:fs/promises'
+import { isSameKey } from '../../backup/index.js'
 import { Batch } from '../batch.js'
 import { entryIn, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
+import type { CollectionLine } from '../ndjson.js'
 import type { Batches, SourceOptions } from './source.js'
 
 const CHUNK_BYTES = 256 * 1024
@@ -53,6 +55,8 @@ class Lines {
   #number = 0
   #begun: Buffer[] = []
   #begunBytes = 0
+  /** The last line of a collection that has more. If that is not `isTaken`, its other lines are passed over. */
+  #open: { readonly last: CollectionLine; readonly line: number; readonly isTaken: boolean } | undefined
 
   add(chunk: Buffer, batch: Batch): void {
     const [first, last] = [chunk.indexOf(LF), chunk.lastIndexOf(LF)]
@@ -75,6 +79,7 @@ class Lines {
   /** A last line without a line break counts if it is complete. */
   end(batch: Batch): void {
     this.#finish(batch, 'it is cut off, so the rest of the input is probably missing')
+    this.#close(batch)
   }
 
   #keep(part: Buffer): void {
@@ -97,7 +102,29 @@ class Lines {
     const line = ++this.#number
     if (text.trim() === '') return
     const entry = entryIn(text)
-    if (typeof entry !== 'string') batch.add(entry, line)
-    else batch.refuse({ line }, 'malformed', entry === NOT_JSON ? ifNotJson : entry)
+    if (typeof entry === 'string') return batch.refuse({ line }, 'malformed', entry === NOT_JSON ? ifNotJson : entry)
+    if ('elements' in entry) return this.#takeElements(entry, line, batch)
+    this.#close(batch)
+    batch.add(entry, line)
+  }
+
+  /** A collection may begin again, as it does in an export during which a node has failed. */
+  #takeElements(given: CollectionLine, line: number, batch: Batch): void {
+    const open = this.#open !== undefined && isSameKey(this.#open.last, given) ? this.#open : undefined
+    if (open === undefined) this.#close(batch)
+    const { database, key, number, type, isFirst } = given
+    const isDue = isFirst || (open?.isTaken === true && open.last.number === number - 1 && open.last.type === type)
+    if (!isDue && open?.isTaken !== false && batch.admits(given, 0, line))
+      batch.refuse({ line, database, key }, 'incomplete', `part ${number - 1} of the collection is not the line before`)
+    const isTaken = isDue && batch.addElements(given, line)
+    this.#open = given.isLast ? undefined : { last: given, line, isTaken }
+  }
+
+  #close(batch: Batch): void {
+    const open = this.#open
+    this.#open = undefined
+    if (open?.isTaken !== true) return
+    const { database, key } = open.last
+    batch.refuse({ line: open.line, database, key }, 'incomplete', 'the rest of the collection does not follow')
   }
 }

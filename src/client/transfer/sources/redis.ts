@@ -1,28 +1,14 @@
 /** A running Redis or Valkey, or a whole cluster of them. */
 import { Batch } from '../batch.js'
+import { collectionsOf } from './redis-collections.js'
 import { Refused } from './redis-connection.js'
-import type { RedisConnection, Reply } from './redis-connection.js'
+import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'
+import type { Reading } from './redis-reading.js'
 import { accepted, checkSlots, holdersOf, logIn, textOf } from './redis-servers.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
 /** The keys of one `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms. */
 const SCAN_COUNT = 1000
-/** One pipeline asks for values until they have this many bytes. */
-const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
-/** What `PTTL` and `PEXPIRETIME` answer. */
-const [LASTING, MISSING] = [-1, -2]
-
-interface Reading {
-  readonly connection: RedisConnection
-  readonly database: number
-  /** `PEXPIRETIME` came with Redis 7.0. */
-  readonly expiryCommand: 'PEXPIRETIME' | 'PTTL'
-  readonly options: SourceOptions
-}
-
-const wordOf = (key: Buffer): string => key.toString('latin1')
-const isWrongType = (reply: Reply | undefined): boolean =>
-  reply instanceof Refused && reply.text.startsWith('WRONGTYPE')
 
 export async function* read(first: Server, options: SourceOptions): Batches {
   const holders = await holdersOf(first, options)
@@ -70,11 +56,7 @@ async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
   const { connection, database, options } = reading
   const sizes = await connection.send(keys.map((key) => ['STRLEN', wordOf(key)]))
   let batch = new Batch(options)
-  await refuseTypes(
-    keys.filter((_, index) => isWrongType(sizes[index])),
-    batch,
-    reading
-  )
+  const others = keys.filter((_, index) => isWrongType(sizes[index]))
   let [wanted, wantedBytes]: [Buffer[], number] = [[], 0]
   for (const [index, key] of keys.entries()) {
     if (isWrongType(sizes[index])) continue
@@ -82,15 +64,17 @@ async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
     if (!batch.admits({ database, key }, sizeBytes)) continue
     wanted.push(key)
     if ((wantedBytes += sizeBytes) < PIPELINE_BYTES_TARGET) continue
-    await addStrings(wanted, batch, reading)
+    others.push(...(await addStrings(wanted, batch, reading)))
     yield batch
     ;[batch, wanted, wantedBytes] = [new Batch(options), [], 0]
   }
-  await addStrings(wanted, batch, reading)
+  others.push(...(await addStrings(wanted, batch, reading)))
   yield batch
+  yield* collectionsOf(others, reading)
 }
 
-async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Reading): Promise<void> {
+/** @returns the keys that are no strings any more */
+async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Reading): Promise<Buffer[]> {
   const { connection, database, expiryCommand } = reading
   const replies = await connection.send(
     keys.map(wordOf).flatMap((word) => [
@@ -98,7 +82,6 @@ async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Readin
       [expiryCommand, word]
     ])
   )
-  const baseMs = expiryCommand === 'PTTL' ? Date.now() : 0
   const changed: Buffer[] = []
   for (const [index, key] of keys.entries()) {
     if (isWrongType(replies[2 * index])) {
@@ -106,23 +89,9 @@ async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Readin
       continue
     }
     const value = accepted(replies[2 * index], 'GET')
-    const expiry = Number(accepted(replies[2 * index + 1], expiryCommand))
-    if (!Buffer.isBuffer(value) || expiry === MISSING) batch.vanishedCount++
-    else batch.add({ database, key, value, expiresAtMs: expiry === LASTING ? undefined : baseMs + expiry })
+    const expiresAtMs = expiryOf(replies[2 * index + 1], reading)
+    if (!Buffer.isBuffer(value) || expiresAtMs === MISSING) batch.vanishedCount++
+    else batch.add({ database, key, value, expiresAtMs })
   }
-  await refuseTypes(changed, batch, reading)
-}
-
-async function refuseTypes(keys: readonly Buffer[], batch: Batch, { connection, database }: Reading): Promise<void> {
-  const types = await connection.send(keys.map((key) => ['TYPE', wordOf(key)]))
-  for (const [index, key] of keys.entries()) {
-    const type = textOf(accepted(types[index], 'TYPE'))
-    if (type === 'none') batch.vanishedCount++
-    else
-      batch.refuse(
-        { database, key },
-        'type_unsupported',
-        type === 'string' ? 'its type has changed meanwhile' : `it is a ${type}`
-      )
-  }
+  return changed
 }

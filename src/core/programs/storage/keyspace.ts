@@ -30,6 +30,9 @@ import { TreeRecords } from './tree-records.js'
 import type { TreeTotals } from './tree-records.js'
 import { Versions } from './versions.js'
 
+/** In place of a step's tag: its keys are known to lie in this bucket. */
+export const ANY_TAG = Symbol('any tag')
+
 /** A key that exists. It never changes. */
 export interface Entry {
   readonly type: ValueType
@@ -71,7 +74,7 @@ export class Keyspace {
   readonly #changed = new Set<Collection>()
   /** The contents of keys whose bytes no replica has. */
   readonly #lost = new Set<Content>()
-  #tag: ByteString | undefined
+  #tag: ByteString | typeof ANY_TAG | undefined
   #hasRemoved = false
   #hasAdded = false
   #totalsBeforeStep: TreeTotals
@@ -98,7 +101,11 @@ export class Keyspace {
   find(key: ByteString): Entry | undefined {
     if (key.length === 0 || key.length > KEY_SIZE_BYTES_MAX)
       throw new CommandError(`ERR a key must have 1 to ${KEY_SIZE_BYTES_MAX} bytes; this one has ${key.length}`)
-    if (this.#source.database === 0 && (this.#tag === undefined || !this.#source.hasTag(key, this.#tag)))
+    if (
+      this.#source.database === 0 &&
+      this.#tag !== ANY_TAG &&
+      (this.#tag === undefined || !this.#source.hasTag(key, this.#tag))
+    )
       throw new Interruption({ kind: 'key', words: [key] })
     return this.peek(key)
   }
@@ -257,7 +264,7 @@ export class Keyspace {
   }
 
   /** @param tag see `ProgramStep.tag` */
-  beginStep(tag: ByteString | undefined): void {
+  beginStep(tag: ByteString | typeof ANY_TAG | undefined): void {
     this.#tag = tag
     this.#hasRemoved = this.#hasAdded = false
     this.#totalsBeforeStep = { ...this.#trees.totals }

@@ -27,6 +27,11 @@ export interface Source {
   hasTag(key: ByteString, tag: ByteString): boolean
 }
 
+/** As much of a `Source` as trees need. */
+export interface TreeSource extends Pick<Source, 'treeBytes' | 'garbageCount'> {
+  treeRecord(id: ByteString): Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'> | undefined
+}
+
 /** The time at which programs run, in ms since 1970. A master that does not know it throws. */
 export interface Moment {
   /** Whether a key with this expiry is gone. */

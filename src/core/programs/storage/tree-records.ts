@@ -6,7 +6,7 @@ import type { Work } from '../work.js'
 import { fixed } from './byte-strings.js'
 import { Content } from './content.js'
 import { decodeRoot, encodeRoot } from './root.js'
-import type { Source } from './source.js'
+import type { TreeSource } from './source.js'
 import { TreeNode } from './tree-node.js'
 import { Versions } from './versions.js'
 
@@ -38,12 +38,12 @@ export class TreeRecords {
   totals: TreeTotals
   /** The present program's, if it changes anything. No other program has it, so new ids begin with it. */
   revision = 0
-  readonly #source: Source
+  readonly #source: TreeSource
   readonly #nodes = new Map<ByteString, { readonly content: Content; readonly node: TreeNode }>()
   /** How many more nodes `release` may read. */
   #readCount = 0
 
-  constructor(source: Source, work: Work) {
+  constructor(source: TreeSource, work: Work) {
     this.#source = source
     this.work = work
     this.totals = { treeBytes: source.treeBytes, garbageCount: source.garbageCount, pushedBytes: 0, idCount: 0 }

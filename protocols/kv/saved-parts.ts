@@ -1,0 +1,67 @@
+/**
+ * The elements in a part of a collection (`saved-keys.ts`). This layout is also that of `docs/how-to/backup.md`.
+ *
+ *     element = size ‖ string …, where the size is their number;  string = size ‖ bytes;  size = (1) or 0xFF ‖ (3)
+ */
+import { DecodeError } from '../types/index.js'
+import type { ByteString, Words } from './programs.js'
+
+/**
+ * An element as Redis commands have it: a value of a list, a member of a set, a field and its value, a member and its
+ * score, or an id with fields and values. The last element of a stream is no entry, but its history: the last id, the
+ * highest deleted id, and the number of entries that were ever added.
+ */
+export type Element = Words
+
+/** A master adds a part without a pause. A single element may be larger. */
+const PART_MAX = { count: 512, bytes: 128 * 1024 } as const
+const LONG = 0xff
+
+const sizeText = (size: number): ByteString =>
+  size < LONG ? String.fromCharCode(size) : String.fromCharCode(LONG, size >> 16, (size >> 8) & 0xff, size & 0xff)
+
+export function encodeElement(element: Element): ByteString {
+  let text = sizeText(element.length)
+  for (const word of element) text += sizeText(word.length) + word
+  return text
+}
+
+/**
+ * Takes as many elements as fit into one part. Only they decide where it ends, so equal collections have equal parts.
+ * @param encodedAt gives the elements from `from` (included) to `to` (excluded), as `encodeElement` makes them
+ */
+export function cutPart(
+  encodedAt: (at: number) => ByteString,
+  from: number,
+  to: number
+): { readonly text: ByteString; readonly end: number } {
+  let [text, end] = ['', from]
+  for (; end < to && end - from < PART_MAX.count; end++) {
+    const encoded = encodedAt(end)
+    if (end > from && text.length + encoded.length > PART_MAX.bytes) break
+    text += encoded
+  }
+  return { text, end }
+}
+
+/** @throws {DecodeError} */
+export function decodeElements(value: Uint8Array): Element[] {
+  const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
+  let at = 0
+  const take = (length: number): ByteString => {
+    if (at + length > text.length) throw new DecodeError('an element of a collection is cut off')
+    return text.slice(at, (at += length))
+  }
+  const byte = (): number => take(1).charCodeAt(0)
+  const size = (): number => {
+    const first = byte()
+    return first < LONG ? first : (byte() << 16) | (byte() << 8) | byte()
+  }
+  const elements: Element[] = []
+  while (at < text.length) {
+    const words: ByteString[] = []
+    for (let count = size(); count > 0; count--) words.push(take(size()))
+    elements.push(words)
+  }
+  return elements
+}

@@ -1,0 +1,228 @@
+/** Reads the hashes, lists, sets, sorted sets and streams of a Redis. */
+import { VALUE_SIZE_BYTES_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
+import type { CollectionType, Element } from '../../../../protocols/kv/index.js'
+import { keyName } from '../../backup/index.js'
+import { Batch } from '../batch.js'
+import { Refused } from './redis-connection.js'
+import type { Command, Reply } from './redis-connection.js'
+import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'
+import type { Reading } from './redis-reading.js'
+import { accepted, textOf } from './redis-servers.js'
+import type { Batches } from './source.js'
+
+/** One command asks for at most this many elements, and for about this many bytes. */
+const PAGE_MAX = { count: 1024, bytes: 1024 * 1024 } as const
+/** What an element is taken to need if the server does not tell the size of a key. */
+const ELEMENT_BYTES_GUESS = 4096
+
+type Replies = readonly Reply[]
+
+/** How a type is read. */
+interface Way {
+  readonly length: string
+  whole(key: string): Command
+  /** @param cursor from the page before */
+  page(key: string, count: number, cursor: string | undefined): Command
+  /** The page's items, and the next cursor, unless it was the last. */
+  turn(reply: Replies, count: number, cursor: string | undefined): readonly [Replies, string | undefined]
+  elements(items: Replies): Element[]
+}
+
+const wordsOf = (items: Replies): string[] => items.map((item) => wordOf(item as Buffer))
+const singles = (items: Replies): Element[] => wordsOf(items).map((word) => [word])
+const pairs = (items: Replies): Element[] =>
+  Array.from({ length: items.length / 2 }, (_, at) => wordsOf(items.slice(2 * at, 2 * at + 2)))
+
+/** A scan has each element that exists throughout. One that it has twice is added once. */
+const scanned = (name: string): Pick<Way, 'page' | 'turn'> => ({
+  page: (key, count, cursor = '0') => [name, key, cursor, 'COUNT', String(count)],
+  turn: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
+})
+
+/** Redis before 6.2 has no open ranges. Undefined after the highest id. */
+function idAfter(id: string): string | undefined {
+  const [ms = 0n, sequence = 0n] = id.split('-').map(BigInt)
+  const next = (ms << 64n) + sequence + 1n
+  return next >> 128n === 0n ? `${next >> 64n}-${BigInt.asUintN(64, next)}` : undefined
+}
+
+const WAYS: Readonly<Record<CollectionType, Way>> = {
+  hash: { length: 'HLEN', whole: (key) => ['HGETALL', key], ...scanned('HSCAN'), elements: pairs },
+  set: { length: 'SCARD', whole: (key) => ['SMEMBERS', key], ...scanned('SSCAN'), elements: singles },
+  zset: {
+    length: 'ZCARD',
+    whole: (key) => ['ZRANGE', key, '0', '-1', 'WITHSCORES'],
+    ...scanned('ZSCAN'),
+    elements: pairs
+  },
+  list: {
+    length: 'LLEN',
+    whole: (key) => ['LRANGE', key, '0', '-1'],
+    page: (key, count, cursor = '0') => ['LRANGE', key, cursor, String(Number(cursor) + count - 1)],
+    turn: (items, count, cursor = '0') => [items, items.length < count ? undefined : String(Number(cursor) + count)],
+    elements: singles
+  },
+  stream: {
+    length: 'XLEN',
+    whole: (key) => ['XRANGE', key, '-', '+'],
+    page: (key, count, cursor = '-') => ['XRANGE', key, cursor, '+', 'COUNT', String(count)],
+    turn: (items, count) => [items, items.length < count ? undefined : idAfter(textOf((items.at(-1) as Replies)[0]))],
+    elements: (items) =>
+      (items as readonly Replies[]).map(([id, fields]) => wordsOf([id as Reply, ...(fields as Replies)]))
+  }
+}
+
+interface Found {
+  readonly key: Buffer
+  readonly type: CollectionType
+}
+
+const isCollection = (type: string): type is CollectionType =>
+  type !== 'string' && (VALUE_TYPES as readonly string[]).includes(type)
+
+/** Reads keys that were no strings a moment ago. A small collection is read by one command, and so at one moment. */
+export async function* collectionsOf(keys: readonly Buffer[], reading: Reading): Batches {
+  if (keys.length === 0) return
+  const { connection, database, options } = reading
+  const types = await connection.send(keys.map((key) => ['TYPE', wordOf(key)]))
+  const others = new Batch(options)
+  const found: Found[] = []
+  for (const [index, key] of keys.entries()) {
+    const type = textOf(accepted(types[index], 'TYPE'))
+    if (type === 'none') others.vanishedCount++
+    else if (type === 'string') refuseChanged(key, others, reading)
+    else if (!isCollection(type))
+      others.refuse({ database, key }, 'type_unsupported', `it has the type ${type} of a module`)
+    else if (others.admits({ database, key }, 0)) found.push({ key, type })
+  }
+  yield others
+  const sizes = await connection.send(
+    found.flatMap(({ key, type }) => [
+      [WAYS[type].length, wordOf(key)],
+      ['MEMORY', 'USAGE', wordOf(key)]
+    ])
+  )
+  let [small, smallBytes]: [Found[], number] = [[], 0]
+  for (const [index, each] of found.entries()) {
+    const [counted, usage] = [sizes[2 * index], sizes[2 * index + 1]]
+    const length = isWrongType(counted) ? 0 : Number(accepted(counted, WAYS[each.type].length))
+    const sizeBytes = typeof usage === 'number' ? usage : length * ELEMENT_BYTES_GUESS
+    const count = Math.min(PAGE_MAX.count, Math.ceil((length * PAGE_MAX.bytes) / Math.max(1, sizeBytes)))
+    if (length > count) yield* readLarge(each, length, count, reading)
+    else if (small.push(each) > 0 && (smallBytes += sizeBytes) >= PIPELINE_BYTES_TARGET) {
+      yield await readSmall(small, reading)
+      ;[small, smallBytes] = [[], 0]
+    }
+  }
+  yield await readSmall(small, reading)
+}
+
+const refuseChanged = (
+  key: Buffer,
+  batch: Batch,
+  { database }: Reading,
+  problem = 'its type has changed meanwhile'
+): void => batch.refuse({ database, key }, 'changed', problem)
+
+/** What is asked after a collection's last elements. */
+const closingOf = ({ key, type }: Found, { expiryCommand }: Reading): Command[] => [
+  [expiryCommand, wordOf(key)],
+  ...(type === 'stream' ? [['XINFO', 'STREAM', wordOf(key)]] : [])
+]
+
+async function readSmall(found: readonly Found[], reading: Reading): Promise<Batch> {
+  const batch = new Batch(reading.options)
+  const asked = found.map((each) => [WAYS[each.type].whole(wordOf(each.key)), ...closingOf(each, reading)])
+  const replies = await reading.connection.send(asked.flat())
+  for (const [index, each] of found.entries()) {
+    const commands = asked[index] as Command[]
+    const [items, ...closing] = replies.splice(0, commands.length)
+    if (isWrongType(items)) refuseChanged(each.key, batch, reading)
+    else addPage(each, accepted(items, commands[0]?.[0] ?? '') as Replies, { takenCount: 0, closing }, batch, reading)
+  }
+  return batch
+}
+
+/** Positions in a list shift with each pop, so one that changes between two pages is refused. */
+async function* readLarge(found: Found, length: number, count: number, reading: Reading): Batches {
+  const { connection, options } = reading
+  const [way, word] = [WAYS[found.type], wordOf(found.key)]
+  const isWatched = found.type === 'list' && !((await connection.ask('WATCH', word)) instanceof Refused)
+  let takenCount = 0
+  for (let cursor: string | undefined, isGoing = true; isGoing;) {
+    const batch = new Batch(options)
+    const command = way.page(word, count, cursor)
+    const reply = await connection.ask(...command)
+    const [items, next] = isWrongType(reply)
+      ? []
+      : way.turn(accepted(reply, command[0] ?? '') as Replies, count, cursor)
+    const closing = next === undefined ? await connection.send(closingOf(found, reading)) : undefined
+    isGoing = false
+    if (items === undefined) refuseChanged(found.key, batch, reading)
+    else if (
+      closing !== undefined &&
+      found.type === 'list' &&
+      (isWatched ? await hasChanged(reading) : takenCount + items.length !== length)
+    )
+      refuseChanged(
+        found.key,
+        batch,
+        reading,
+        'the list has changed while it was read; stop its writers, and repeat the import'
+      )
+    else isGoing = addPage(found, items, { takenCount, closing }, batch, reading) && next !== undefined
+    takenCount += items?.length ?? 0
+    cursor = next
+    yield batch
+  }
+  if (isWatched) await connection.ask('UNWATCH')
+}
+
+const hasChanged = async ({ connection }: Reading): Promise<boolean> =>
+  accepted((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
+
+/**
+ * @param page `closing` has the replies to `closingOf`, if this is the last page
+ * @returns false if the collection cannot be taken
+ */
+function addPage(
+  { key, type }: Found,
+  items: Replies,
+  { takenCount, closing }: { readonly takenCount: number; readonly closing: Replies | undefined },
+  batch: Batch,
+  reading: Reading
+): boolean {
+  const { database } = reading
+  const [isFirst, isLast] = [takenCount === 0, closing !== undefined]
+  const elements = WAYS[type].elements(items)
+  const expiresAtMs = closing && expiryOf(closing[0], reading)
+  const info = closing?.[1]
+  const isGone =
+    type === 'stream'
+      ? info instanceof Refused && /^(ERR no such key|WRONGTYPE)/.test(info.text)
+      : isFirst && elements.length === 0
+  if (expiresAtMs === MISSING || (isLast && isGone)) {
+    batch.vanishedCount++
+    return false
+  }
+  if (elements.some((element) => element.some(({ length }) => length > VALUE_SIZE_BYTES_MAX))) {
+    batch.refuse({ database, key }, 'value_too_large', `an element has more than ${VALUE_SIZE_BYTES_MAX} bytes`)
+    return false
+  }
+  const history =
+    info === undefined
+      ? undefined
+      : historyOf(key, accepted(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
+  return batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })
+}
+
+/** Redis before 7.0 knows only the last id. */
+function historyOf(key: Buffer, info: Replies, entryCount: number, { database, options }: Reading): Element {
+  const field = (name: string): Reply | undefined => info.find((_, at) => at % 2 === 1 && textOf(info[at - 1]) === name)
+  if (Number(field('groups')) > 0)
+    options.note(
+      `the consumer groups of the stream ${keyName({ database, key })} are left out, with their pending entries: GoKeyDB has none`
+    )
+  const addedCount = Math.max(entryCount, Number(field('entries-added') ?? 0))
+  return [textOf(field('last-generated-id')), textOf(field('max-deleted-entry-id') ?? '0-0'), String(addedCount)]
+}

@@ -1,0 +1,30 @@
+/** What reading strings and reading collections of a Redis have in common. */
+import { Refused } from './redis-connection.js'
+import type { RedisConnection, Reply } from './redis-connection.js'
+import { accepted } from './redis-servers.js'
+import type { SourceOptions } from './source.js'
+
+/** One pipeline asks for values until they have this many bytes. */
+export const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
+/** What `PTTL` and `PEXPIRETIME` answer. */
+const LASTING = -1
+export const MISSING = -2
+
+export interface Reading {
+  readonly connection: RedisConnection
+  readonly database: number
+  /** `PEXPIRETIME` came with Redis 7.0. */
+  readonly expiryCommand: 'PEXPIRETIME' | 'PTTL'
+  readonly options: SourceOptions
+}
+
+export const wordOf = (key: Buffer): string => key.toString('latin1')
+export const isWrongType = (reply: Reply | undefined): boolean =>
+  reply instanceof Refused && reply.text.startsWith('WRONGTYPE')
+
+/** When a key expires, in ms since 1970, or `MISSING`. Undefined if it does not. */
+export function expiryOf(reply: Reply | undefined, { expiryCommand }: Reading): number | undefined {
+  const expiry = Number(accepted(reply, expiryCommand))
+  if (expiry === LASTING) return undefined
+  return expiry === MISSING || expiryCommand === 'PEXPIRETIME' ? expiry : Date.now() + expiry
+}

@@ -1,0 +1,207 @@
+/** Collections as backups have them: in parts of elements (`src/core/kv/BLOCKS.md`, "Collections"). */
+import { DecodeError, keyText } from '../../base/index.js'
+import {
+  cutPart,
+  decodeElements,
+  decodeSavedKeys,
+  encodeElement,
+  STEP_SIZE_BYTES_MAX
+} from '../../../protocols/kv/index.js'
+import type { Block, BlockCounts, ByteString, CollectionType, Element, SavedKey } from '../../../protocols/kv/index.js'
+import { floatOf, integer } from './commands/arguments.js'
+import { idOf, idText } from './commands/stream-ids.js'
+import { CommandError, LimitError } from './errors.js'
+import { bytesOf } from './storage/byte-strings.js'
+import { Collection } from './storage/collection.js'
+import { ANY_TAG } from './storage/keyspace.js'
+import type { Keyspace } from './storage/keyspace.js'
+import { decodeRoot } from './storage/root.js'
+import { TreeRecords } from './storage/tree-records.js'
+import { HashTable } from './types/hash-table.js'
+import { SortedSet } from './types/sorted-set.js'
+import { Stream } from './types/stream.js'
+import { COST, Work } from './work.js'
+
+/** A collection that gets no further part for this many ms is given up. */
+const UNFINISHED_MS = 10 * 60_000
+
+/** How the elements of a type are read and added. */
+interface Form {
+  fits(wordCount: number): boolean
+  at(collection: Collection, rank: number): Element
+  add(collection: Collection, elements: readonly Element[]): void
+}
+
+const tableForm = (width: number): Form => ({
+  fits: (count) => count === width,
+  at: (collection, rank) => new HashTable(collection).at(rank).slice(0, width),
+  add: (collection, elements) =>
+    void new HashTable(collection).setAll(new Map(elements.map(([field = '', value = '']) => [field, value])))
+})
+
+const FORMS: Readonly<Record<CollectionType, Form>> = {
+  hash: tableForm(2),
+  set: tableForm(1),
+  list: {
+    fits: (count) => count === 1,
+    at: ({ elements }, rank) => [elements.valueAt(rank)],
+    add: ({ elements: list }, elements) =>
+      list.splice(
+        list.size,
+        0,
+        elements.map(([value = '']) => ({ key: '', value }))
+      )
+  },
+  zset: {
+    fits: (count) => count === 2,
+    at(collection, rank) {
+      const set = new SortedSet(collection)
+      return [set.memberAt(rank), String(set.scoreAt(rank)).replace('Infinity', 'inf')]
+    },
+    add: (collection, elements) =>
+      new SortedSet(collection).setAll(new Map(elements.map(([member = '', score = '']) => [member, scoreOf(score)])))
+  },
+  stream: {
+    fits: (count) => count >= 3 && count % 2 === 1,
+    at(collection, rank) {
+      const stream = new Stream(collection)
+      return [idText(stream.entries.keyAt(rank)), ...stream.fieldsAt(rank)]
+    },
+    add(collection, elements) {
+      const stream = new Stream(collection)
+      for (const [text, ...fields] of elements) {
+        const id = idOf(text)
+        if (id <= stream.history.lastId) throw new CommandError(`the id ${idText(id)} is not above the one before it`)
+        stream.append(id, fields)
+      }
+    }
+  }
+}
+
+function scoreOf(text: ByteString): number {
+  const score = floatOf(text)
+  if (score === undefined) throw new CommandError('a score is not a number')
+  return score
+}
+
+function historyOf(collection: Collection): Element {
+  const { lastId, maxDeletedId, addedCount } = new Stream(collection).history
+  return [idText(lastId), idText(maxDeletedId), String(addedCount)]
+}
+
+function setHistory(collection: Collection, [last, deleted, added]: Element): void {
+  const stream = new Stream(collection)
+  const history = { lastId: idOf(last), maxDeletedId: idOf(deleted), addedCount: integer(added) }
+  if (history.lastId < stream.history.lastId || history.addedCount < stream.entries.size)
+    throw new CommandError('its last id, or its number of added entries, is below that of its entries')
+  stream.history = history
+}
+
+/**
+ * The part of a stored collection that begins at a rank, and the rank of the next one, unless it is the last.
+ * @throws what `treeRecord` throws, and {DecodeError}
+ */
+export function readPart(
+  type: CollectionType,
+  root: Uint8Array,
+  treeRecord: (id: Uint8Array) => Uint8Array | undefined,
+  rank: number
+): { readonly value: Uint8Array; readonly nextRank: number | undefined } {
+  const records = new TreeRecords(
+    {
+      treeBytes: 0,
+      garbageCount: 0,
+      treeRecord(id) {
+        const bytes = treeRecord(bytesOf(id))
+        return bytes && { sizeBytes: bytes.length, isLost: false, read: () => bytes }
+      }
+    },
+    new Work()
+  )
+  const collection = new Collection('', type, decodeRoot(keyText(root)), records, () => {})
+  const { size } = collection.elements
+  const { text, end } = cutPart((at) => encodeElement(FORMS[type].at(collection, at)), rank, size)
+  if (end < size) return { value: bytesOf(text), nextRank: end }
+  return { value: bytesOf(type === 'stream' ? text + encodeElement(historyOf(collection)) : text), nextRank: undefined }
+}
+
+/**
+ * Writes a block of collections, as one step.
+ * @param unfinishedName the key under which a collection grows until its last part has come
+ * @returns the counts of the collections that it has ended, or why it has changed nothing
+ * @throws what the keyspace's source or moment throws
+ */
+export function writeParts(
+  { keys: encoded, mode }: Block,
+  keys: Keyspace,
+  unfinishedName: (key: Uint8Array) => ByteString
+): BlockCounts | { readonly key: Uint8Array; readonly problem: string } {
+  const counts = { written: 0, kept: 0, expired: 0, deleted: 0 }
+  let key: Uint8Array = encoded
+  keys.beginStep(ANY_TAG)
+  keys.work.beginStep()
+  try {
+    for (const saved of decodeSavedKeys(encoded)) {
+      key = saved.key
+      const outcome = writePart(saved as Required<SavedKey>, mode, keys, unfinishedName)
+      if (outcome !== undefined) counts[outcome]++
+    }
+    if (keys.stepCost.writtenBytes > STEP_SIZE_BYTES_MAX && keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
+      throw new LimitError('its block changes more than 4 MiB', 'divide it')
+    keys.keepStep()
+    return counts
+  } catch (error) {
+    keys.undoStep()
+    if (!(error instanceof CommandError || error instanceof LimitError)) throw error
+    return { key, problem: error.message.replace(/^ERR /, '') }
+  } finally {
+    keys.work.endStep()
+  }
+}
+
+function writePart(
+  saved: Required<SavedKey>,
+  mode: Block['mode'],
+  keys: Keyspace,
+  unfinishedName: (key: Uint8Array) => ByteString
+): 'written' | 'kept' | 'expired' | undefined {
+  const { type, number, isLast } = saved.part
+  const key = keyText(saved.key)
+  const name = number === 0 && isLast ? key : unfinishedName(saved.key)
+  const endMs = saved.expiresAtMs === undefined ? undefined : keys.endOf({ kind: 'at', ms: saved.expiresAtMs })
+  if (isLast) {
+    const hasExpired = endMs !== undefined && keys.moment.hasPassed(endMs)
+    if (mode === 'replace') keys.delete(key)
+    if (hasExpired || keys.find(key) !== undefined) {
+      if (name !== key) keys.delete(name)
+      return hasExpired ? 'expired' : 'kept'
+    }
+  }
+  if (number === 0) keys.delete(name)
+  else if (keys.find(name)?.type !== type)
+    throw new CommandError('its earlier parts are gone: they were deleted, or have waited for more than ten minutes')
+  const elements = elementsOf(saved)
+  keys.work.spend(COST.command + COST.item * elements.length)
+  const history = type === 'stream' && isLast ? elements.pop() : undefined
+  const collection = keys.openOrCreate(name, type)
+  FORMS[type].add(collection, elements)
+  if (history !== undefined) setHistory(collection, history)
+  keys.setExpiry(name, isLast ? endMs : keys.moment.timeMs() + UNFINISHED_MS)
+  if (!isLast) return undefined
+  if (name !== key) keys.rename(name, key)
+  return 'written'
+}
+
+/** Only a later part may be empty, and not that of a stream. */
+function elementsOf({ value, part: { type, number } }: Required<SavedKey>): Element[] {
+  let elements: Element[]
+  try {
+    elements = decodeElements(value as Uint8Array)
+  } catch (error) {
+    throw error instanceof DecodeError ? new CommandError(error.message) : error
+  }
+  if (elements.length === 0 && (number === 0 || type === 'stream')) throw new CommandError('it has no elements')
+  if (!elements.every(({ length }) => FORMS[type].fits(length)))
+    throw new CommandError(`an element is not one of a ${type}`)
+  return elements
+}

@@ -1,0 +1,51 @@
+/** The master's side of a block of collections (`src/core/kv/BLOCKS.md`, "Collections"). */
+import { keyText, textHash, toRevision } from '../../base/index.js'
+import { crc32 } from '../../core/disk-format/index.js'
+import { blockObstacle, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { bytesOf, writeParts } from '../../core/programs/index.js'
+import type { Keyspace } from '../../core/programs/index.js'
+import { encodeStoreResult } from '../../../protocols/kv/index.js'
+import type { Block, ByteString, Effects, Program, ProgramOutput, StoreResult } from '../../../protocols/kv/index.js'
+import { readableKey } from '../../ports/index.js'
+import type { FreeSpace } from '../../ports/index.js'
+import type { KvMachine } from './kv-machine.js'
+
+const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
+
+/** A key of this bucket. It depends on the slot, so that the parts of two imports never mix. */
+function unfinishedName({ bucket, database }: Program, { slot }: Block, key: Uint8Array): ByteString {
+  const both = Buffer.concat([slot, key])
+  const stem = `${UNFINISHED_PREFIX}${crc32(both).toString(36)}-${textHash(keyText(both)).toString(36)}-`
+  for (let count = 0; ; count++) if (bucketOf(bytesOf(stem + count), database) === bucket) return stem + count
+}
+
+const outputOf = (reply: ByteString): ProgramOutput => ({ replies: [reply], messages: [], stop: undefined })
+const resultOutput = (result: StoreResult): ProgramOutput => outputOf(`+${keyText(encodeStoreResult(result))}`)
+
+/**
+ * Writes a program's block, unless its slot or its deadline forbids that.
+ * @param revision the partition's newest
+ * @throws as `runProgram` does
+ */
+export function runBlock(
+  program: Program,
+  block: Block,
+  state: {
+    readonly machine: KvMachine
+    readonly keys: Keyspace
+    readonly revision: number
+    readonly freeSpace: FreeSpace
+  }
+): { readonly output: ProgramOutput | 'disk-full'; readonly slot?: Effects['slot'] } {
+  const { machine, keys, revision } = state
+  const now = { timeMs: keys.moment.timeMs(), idempotencyBytes: machine.counts.idempotencyBytes }
+  const obstacle = blockObstacle(block, machine.idempotencyRecord(program.bucket, block), now, IDEMPOTENCY_BYTES_MAX)
+  if (obstacle !== undefined) return { output: resultOutput(obstacle) }
+  if (state.freeSpace !== 'ample') return { output: 'disk-full' }
+  const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
+  if ('problem' in done)
+    return { output: outputOf(`-${keyText(Buffer.from(`the collection ${readableKey(done.key)}: ${done.problem}`))}`) }
+  const result = { kind: 'block', revision: toRevision(revision + Math.min(1, done.written)), ...done } as const
+  return { output: resultOutput(result), slot: { name: block.slot, value: encodeFirstResult(block, result, Infinity) } }
+}

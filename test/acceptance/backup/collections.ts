@@ -1,0 +1,54 @@
+/** Collections are saved while a queue moves, and restored into another number of partitions while a master dies. */
+import { join } from 'node:path'
+import { restore } from '../../../src/client/backup/index.js'
+import { fillCollections, readCollections } from '../../client/backup/collections.js'
+import { keysSent, meddled } from '../../client/backup/helpers.js'
+import { expect } from '../../harness.js'
+import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { RespClient } from '../../server/redis/resp-client.js'
+import { urlFlags, withCluster } from '../store/cluster.js'
+import { keepRunning } from './data.js'
+
+const JOB_COUNT = 5000
+const clientOf = (url = ''): RespClient => new RespClient(Number(new URL(url).port))
+
+export async function restoreCollections(count: number): Promise<string> {
+  const path = join(temporaryDirectory(), 'collections.backup')
+  const wanted = await withCluster(2, async (cluster) => {
+    const client = clientOf(cluster.urls[0])
+    await fillCollections(client, count)
+    const lines = await readCollections(client, count)
+    await client.pipeline([
+      'SELECT 7',
+      ['RPUSH', 'waiting', ...Array.from({ length: JOB_COUNT }, (_, job) => String(job).padEnd(200))]
+    ])
+    const worker = keepRunning([
+      (round) => client.ask(round % 3 === 0 ? 'LMOVE active waiting LEFT RIGHT' : 'LMOVE waiting active LEFT RIGHT')
+    ])
+    const command = new NodeProcess(['backup', path, ...urlFlags(cluster.urls)])
+    expect.is((await command.exited).code, 0, command.err)
+    await worker.stop()
+    return lines
+  })
+  return await withCluster(8, async (cluster) => {
+    const master = await cluster.masterOf(0)
+    const startMs = performance.now()
+    let killed: Promise<void> | undefined
+    const { keyCount } = await meddled(
+      cluster.urlsFrom(master),
+      async (request, send) => {
+        if (keysSent(request).some(({ part }) => part?.number === 2)) killed ??= cluster.kill(master)
+        return await send()
+      },
+      (nodes, files, observer) => restore(nodes, files, { paths: [path], replace: false }, observer)
+    )
+    const seconds = (performance.now() - startMs) / 1000
+    expect.ok(killed !== undefined, 'a master was killed inside a collection')
+    const client = clientOf(cluster.urlsFrom(master)[1])
+    expect.equal(await readCollections(client, count), wanted)
+    const lists = await client.pipeline(['SELECT 7', 'LRANGE waiting 0 -1', 'LRANGE active 0 -1'])
+    const jobs = lists.join().match(/\d+/g) ?? []
+    expect.equal([jobs.length, new Set(jobs).size], [JOB_COUNT, JOB_COUNT], 'each job is in one of the two lists')
+    return `${keyCount} keys, five of them with ${count} elements, restored in ${seconds.toFixed(1)} s`
+  })
+}

@@ -1,0 +1,183 @@
+/** Collections in backups and exports, between two whole nodes in this process. */
+import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
+import { backUp, BlockWriter, restore } from '../../../src/client/backup/index.js'
+import type { NewKey } from '../../../src/client/backup/index.js'
+import { exportKeys } from '../../../src/client/transfer/index.js'
+import { GoKeyDbError } from '../../../src/client/database/index.js'
+import type { RunningNode } from '../../../src/program/start-node.js'
+import { decodeSavedKeys, encodeElement, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import { runInProcess } from '../../cli/in-process.js'
+import { expect, suite } from '../../harness.js'
+import { temporaryDirectory } from '../../process/processes.js'
+import { startRealNode } from '../../server/http/real-node.js'
+import { RespClient } from '../../server/redis/resp-client.js'
+import { fillCollections, readCollections } from './collections.js'
+import { isLaterPage, isPage, keysSent, meddled } from './helpers.js'
+import type { Meddler } from './helpers.js'
+
+const COUNT = 1300
+const KEY_COUNT = 2 * 7 + 5 + 3
+
+interface Side {
+  readonly node: RunningNode
+  readonly redis: RespClient
+}
+
+async function start(name: string, partitionCount: number): Promise<Side> {
+  const node = await startRealNode(name, `--partitions=${partitionCount}`)
+  return { node, redis: new RespClient(Number(new URL(node.http).port)) }
+}
+
+async function run({ node }: Side, line: string, stdin = '', code = 0): Promise<string> {
+  const ran = await runInProcess([...line.split(' '), `--url=${node.http}`], { stdin })
+  expect.is(ran.code, code, ran.err)
+  return Buffer.from(ran.out, 'latin1').toString() + (code === 0 ? '' : ran.err)
+}
+
+const passed: Meddler = (_request, send) => send()
+
+suite('collections in backups and exports', ({ test, before, after }) => {
+  let [from, to] = [undefined as unknown as Side, undefined as unknown as Side]
+  let wanted: string[]
+  let directory: string
+  const path = (name: string): string => join(directory, name)
+  const restored = (name: string, meddler = passed): ReturnType<typeof restore> =>
+    meddled([to.node.http], meddler, (...[cluster, files, observer]) =>
+      restore(cluster, files, { paths: [path(name)], replace: true }, observer)
+    )
+  const saved = (name: string, meddler: Meddler, bases: string[] = [], skipLost = false): ReturnType<typeof backUp> =>
+    meddled([from.node.http], meddler, (...[cluster, files, observer]) =>
+      backUp(cluster, files, { to: path(name), bases: bases.map(path), resume: false, skipLost }, observer)
+    )
+  before(async () => {
+    ;[from, to, directory] = [await start('from', 2), await start('to', 8), temporaryDirectory()]
+    await fillCollections(from.redis, COUNT)
+    wanted = await readCollections(from.redis, COUNT)
+  })
+  after(async () => {
+    for (const { node } of [from, to]) await node.stop()
+  })
+
+  test('a restore into other partitions has all, although each block comes twice, and once more after its end', async () => {
+    expect.is((await saved('full', passed)).keyCount, KEY_COUNT)
+    await to.redis.pipeline(['SET large:list string', 'RPUSH string list', 'SADD other 1'])
+    const copies: Array<() => Promise<unknown>> = []
+    const { keyCount } = await restored('full', async (request, send) => {
+      if (keysSent(request).length === 0) return await send()
+      copies.push(send)
+      return (await Promise.all([send(), send()]))[1]
+    })
+    expect.is(keyCount, KEY_COUNT)
+    expect.equal(await readCollections(to.redis, COUNT), wanted)
+    await to.redis.ask('FLUSHALL')
+    for (const copy of copies) await copy().catch(() => {})
+    expect.equal(await to.redis.pipeline(['DBSIZE', 'SELECT 2', 'DBSIZE', 'SELECT 0']), ['0', '+OK', '0', '+OK'])
+  })
+
+  test('a restore that fails leaves no half of a collection under its key, and the next one cleans up', async () => {
+    const failing: Meddler = (request, send) =>
+      keysSent(request).some(({ part }) => part?.type === 'list' && part.number === 2)
+        ? Promise.reject(new Error('cut'))
+        : send()
+    expect.match(await restored('full', failing).then(() => '', String), 'The restore is not complete')
+    expect.is(await to.redis.ask('EXISTS large:list'), '0')
+    await restored('full')
+    expect.equal(await readCollections(to.redis, COUNT), wanted)
+  })
+
+  test('what is exported is imported again, and a second import keeps it', async () => {
+    const lines = await run(from, 'export')
+    expect.match(lines, '{"key":"hash","type":"hash","elements":[["z","1"],["a","2"],["m","3"]],"db":2,"expiresAt":')
+    await to.redis.ask('FLUSHALL')
+    expect.match(await run(to, 'import -', lines), `imported ${KEY_COUNT} keys`)
+    expect.match(await run(to, 'import -', lines), `kept ${KEY_COUNT} keys`)
+    expect.equal(await readCollections(to.redis, COUNT), wanted)
+  })
+
+  test('a backup, or an export, that loses its place inside a collection has it of one moment', async () => {
+    const values = Array.from({ length: 3000 }, (_, index) => String(index).padEnd(300))
+    await from.redis.pipeline(['SELECT 5', ['RPUSH', 'queue', ...values]])
+    const rotating = (): Meddler => {
+      let [isLost, moved] = [false, Promise.resolve('')]
+      return async (request, send) => {
+        if (isPage(request)) await (moved = moved.then(() => from.redis.ask('LMOVE queue queue LEFT RIGHT')))
+        const answer = await send()
+        if (isLost || !isLaterPage(request) || decodeSavedKeys(answer.body)[0]?.database !== 5) return answer
+        isLost = true
+        throw new GoKeyDbError('gone', { code: 'export_gone', outcome: 'unchanged' })
+      }
+    }
+    const check = async (): Promise<void> => {
+      const [, all = ''] = await to.redis.pipeline(['SELECT 5', 'LRANGE queue 0 -1', 'DEL queue', 'SELECT 0'])
+      const numbers = all.match(/\d+/g)?.map(Number) ?? []
+      expect.equal(
+        numbers,
+        values.map((_, at) => ((numbers[0] ?? 0) + at) % values.length)
+      )
+    }
+    await saved('moving', rotating())
+    await restored('moving')
+    await check()
+    await meddled([from.node.http], rotating(), (...[cluster, files, observer]) =>
+      exportKeys(cluster, files, { to: path('lines'), database: 5, skipLost: false }, observer)
+    )
+    await run(to, `import ${path('lines')}`)
+    await check()
+    await from.redis.pipeline(['DEL queue', 'SELECT 0'])
+  })
+
+  test('a lost part fails a backup; if it is skipped, an incremental one keeps the whole older collection', async () => {
+    await from.redis.ask('LSET large:list 0 changed')
+    const losing: Meddler = async (request, send) => {
+      const answer = await send()
+      if (!isPage(request)) return answer
+      const body = encodeSavedKeys(
+        decodeSavedKeys(answer.body).flatMap((each) => {
+          if (each.part?.type !== 'list' || String(each.key) !== 'large:list' || each.part.number === 0) return each
+          return each.part.number === 1 ? { ...each, value: undefined, expiresAtMs: undefined } : []
+        })
+      )
+      return { ...answer, body, header: (name) => (name === 'x-checksum' ? String(crc32(body)) : answer.header(name)) }
+    }
+    expect.match(await saved('lost', losing).then(() => '', String), /"large:list" of database 0.*--skip-lost/)
+    const { keyCount, lost } = await saved('lost', losing, [], true)
+    expect.equal([keyCount, lost.count], [KEY_COUNT - 1, 1])
+    expect.is((await saved('kept', losing, ['full'], true)).recordCount, 0)
+    await restored('kept')
+    expect.equal(await readCollections(to.redis, COUNT), wanted)
+  })
+
+  test('an incremental backup has collections that have shrunk, grown, or changed their type', async () => {
+    await from.redis.pipeline([
+      'LTRIM large:list 0 511',
+      'XADD large:stream 9999-1 a b',
+      'DEL large:set',
+      'ZREM large:zset 0',
+      'SET job:0 x'
+    ])
+    await from.redis.pipeline(['DEL job:0', 'HSET job:0 other 1', 'SET job:1 string', 'DEL job:1000'])
+    await saved('later', passed, ['full'])
+    await restored('later')
+    expect.equal(await readCollections(to.redis, COUNT), await readCollections(from.redis, COUNT))
+  })
+
+  test('the cluster refuses a part without its earlier ones, and elements that do not fit their type', async () => {
+    const refusal = (part: NonNullable<NewKey['part']>, ...elements: string[][]): Promise<string> =>
+      meddled([to.node.http], passed, async (cluster) => {
+        const writer = new BlockWriter(cluster, { replace: true })
+        const value = Buffer.from(elements.map(encodeElement).join(''))
+        await writer.add([{ database: 0, key: Buffer.from('hash'), value, expiresAtMs: undefined, part }])
+        return await writer.end().then(() => 'accepted', String)
+      })
+    const whole = { number: 0, isLast: true }
+    expect.match(await refusal({ type: 'list', number: 1, isLast: true }, ['a']), 'its earlier parts are gone')
+    expect.match(await refusal({ type: 'hash', ...whole }, ['a']), 'an element is not one of a hash')
+    expect.match(await refusal({ type: 'set', ...whole }), 'it has no elements')
+    expect.match(await refusal({ type: 'zset', ...whole }, ['a', 'nan']), 'a score is not a number')
+    const entry = ['2-0', 'f', 'v']
+    expect.match(await refusal({ type: 'stream', ...whole }, entry, entry, ['2-0', '0-0', '2']), 'is not above')
+    expect.match(await refusal({ type: 'stream', ...whole }, entry, ['1-0', '0-0', '1']), 'its last id')
+    expect.is(await to.redis.ask('HLEN hash'), '3')
+  })
+})

@@ -1,0 +1,95 @@
+/** Collections as parts and as lines of JSON. */
+import { Readable } from 'node:stream'
+import type { Entry } from '../../../src/client/transfer/batch.js'
+import { lineOf } from '../../../src/client/transfer/ndjson.js'
+import { read } from '../../../src/client/transfer/sources/lines.js'
+import { checkBlock, decodeElements, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import { expect, suite } from '../../harness.js'
+
+async function taken(...lines: string[]): Promise<{ entries: Entry[]; refused: string[] }> {
+  const found = { entries: [] as Entry[], refused: [] as string[] }
+  const stdin = Readable.from([Buffer.from(lines.join('\n'))])
+  for await (const batch of read('-', {
+    prefix: Buffer.alloc(0),
+    database: undefined,
+    stdin,
+    timeoutMs: 1,
+    note() {}
+  })) {
+    found.entries.push(...batch.entries)
+    found.refused.push(...batch.refusals.map(({ line, reason }) => `${line} ${reason}`))
+  }
+  return found
+}
+
+const listLine = (part: number, more: boolean): string =>
+  JSON.stringify({ key: 'l', type: 'list', part, more, elements: ['a'] })
+
+suite('collections in files', ({ test }) => {
+  test('a part has the bytes of format 2, and shares no block with a string', () => {
+    const string: SavedKey = {
+      bucket: 1,
+      database: 2,
+      key: Buffer.from('k'),
+      value: Buffer.of(1, 1, 97),
+      expiresAtMs: undefined
+    }
+    const part: SavedKey = { ...string, key: Buffer.from('l'), part: { type: 'list', number: 3, isLast: false } }
+    expect.is(encodeSavedKeys([part]).toString('hex'), '28000100020001000003000000036c010161')
+    const keys = encodeSavedKeys([string, part])
+    expect.equal(decodeSavedKeys(keys), [string, part])
+    expect.equal(decodeElements(Buffer.of(1, 1, 97)), [['a']])
+    expect.throws(() => decodeElements(Buffer.of(1, 2, 97)), /cut off/)
+    expect.throws(
+      () => checkBlock({ slot: Buffer.of(1), sequence: 1, deadlineMs: 0, mode: 'keep', keys }),
+      /nothing else/
+    )
+  })
+
+  test('each type is written as it was read', async () => {
+    const lines = [
+      '{"key":"h","type":"hash","elements":[["z","ä"],["a",""]],"db":1,"expiresAt":5}',
+      '{"key":"s","type":"set","elements":["/w==","YQ=="],"encoding":"base64","db":0}',
+      '{"key":"z","type":"zset","elements":[["a","-inf"],["b",0.1],["c",1e+300]],"db":0}',
+      '{"key":"x","type":"stream","part":0,"more":true,"elements":[["1-1","f","v"]],"db":0}',
+      '{"key":"x","type":"stream","part":1,"elements":[],"lastId":"7-0","maxDeletedId":"7-0","addedCount":2,"db":0}'
+    ]
+    const { entries, refused } = await taken(...lines)
+    expect.equal([entries.map((entry) => lineOf(entry).trim()), refused], [lines, []])
+  })
+
+  test('a long line becomes several parts', async () => {
+    const { entries } = await taken(
+      JSON.stringify({ key: 'l', type: 'list', elements: Array.from({ length: 1025 }, String) })
+    )
+    expect.equal(
+      entries.map(({ value, part }) => [decodeElements(value).length, part?.isLast]),
+      [
+        [512, false],
+        [512, false],
+        [1, true]
+      ]
+    )
+  })
+
+  test('a collection that lacks a line gets no last part, and is named once', async () => {
+    const cases: ReadonlyArray<readonly [string[], string[]]> = [
+      [[listLine(0, true)], ['1 incomplete']],
+      [[listLine(1, true), listLine(2, false)], ['1 incomplete']],
+      [
+        [listLine(0, true), 'nonsense', listLine(2, true), listLine(3, false)],
+        ['2 malformed', '3 incomplete']
+      ],
+      [[listLine(0, true), listLine(1, true), listLine(1, false)], ['3 incomplete']],
+      [
+        ['{"key":"l","type":"list","revision":1}', '{"key":"z","type":"zset","elements":[["a","b"]]}'],
+        ['1 malformed', '2 malformed']
+      ]
+    ]
+    for (const [lines, wanted] of cases) {
+      const { entries, refused } = await taken(...lines)
+      expect.equal([entries.some(({ part }) => part?.isLast), refused], [false, wanted])
+    }
+  })
+})
