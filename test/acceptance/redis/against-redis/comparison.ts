@@ -51,7 +51,7 @@ function canonical(given: string, words: Words, listing: string, keepsOrder: boo
   const name = words[0]?.toLowerCase() ?? ''
   // A timeout of more than 2^63 ms overflows in Redis, with a result that depends on the processor.
   if (given.startsWith('-'))
-    return words.includes('9223372036854775807') ? given.replace('is negative', 'is out of range') : given
+    return words.some((word) => /^\d{19}$/.test(word)) ? given.replace('is negative', 'is out of range') : given
   // Only large sorted sets of Redis tell -0 from 0.
   const reply = /^b?z/.test(name) ? given.replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r', ',0\r') : given
   if (/^s(?:members|inter|union|diff)$/.test(name)) return sorted(reply, 1)
