@@ -394,8 +394,7 @@ export class Dispatcher implements Context, JobHost {
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
-    if (command.kind === 'exclusive')
-      queued.listings.set(queued.entries.length, (context) => command.run(args, context))
+    if (command.kind === 'exclusive') queued.listings.set(queued.entries.length, { name: command.name, args })
     const entry =
       command.kind === 'keyed'
         ? attempt(() => command.action(args, this))
@@ -443,13 +442,14 @@ export class Dispatcher implements Context, JobHost {
     const all = entries.map((entry) => (typeof entry === 'function' ? entry() : (replies[next++] as Reply)))
     const unlisted = [...listings]
     const list = (): void => {
-      const [at, run] = unlisted.shift() ?? []
-      if (at === undefined || run === undefined) return pending.done(all)
+      const [at, listing] = unlisted.shift() ?? []
+      if (at === undefined || listing === undefined) return pending.done(all)
+      const command = COMMANDS.get(listing.name) as Command & { readonly kind: 'exclusive' }
       const context = this.#exclusiveOf(pending, (found) => {
         all[at] = found
         list()
       })
-      runExclusive(context, () => run(context))
+      runExclusive(context, () => command.run(listing.args, context))
     }
     if (publications.size > 0) this.#publisher.publishAll(pending, publications, all, list)
     else list()

@@ -4,7 +4,6 @@ import type { KvErrorDetail } from '../../base/index.js'
 import type { Protocol } from '../../core/programs/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
-import type { Exclusive } from './commands/command.js'
 import type { Action } from './execution/action.js'
 import { PatientStore } from './execution/patient-store.js'
 import { Presence } from './execution/presence.js'
@@ -20,7 +19,7 @@ export interface Queued {
   /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
   /** `KEYS` and `SCAN`, by their places in `entries`. They run once the transaction is committed. */
-  readonly listings: Map<number, (command: Exclusive) => void>
+  readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number

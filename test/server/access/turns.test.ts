@@ -97,6 +97,7 @@ const HTTP_FLOODS: readonly Flood[] = [
     body: JSON.stringify({ atomic: false, operations: KEYS.map((key) => ({ op: 'get', key })) }),
     callCount: KEYS.length
   },
+  { request: 'POST /v1/commands', body: JSON.stringify({ db: 1, commands: KEYS.map((key) => ['SADD', 'set', key]) }) },
   {
     request: 'POST /v1/batch',
     body: JSON.stringify({ db: 1, operations: KEYS.map((key) => ({ op: 'set', key, value: 'v' })) })

@@ -87,7 +87,7 @@ function select(words: Words, { program: { database } }: Context): Reply {
   if (words.length !== 2) return WRONG_ARITY
   if (words[1] === String(database)) return OK
   throw new LimitError(
-    `a script in database ${database} cannot select database ${shown(words[1] as string)}`,
+    `a script in database ${database} cannot select database ${shown(words[1])}`,
     'connect to the database that it needs'
   )
 }

@@ -1,6 +1,6 @@
 import { startCluster } from '../../../../src/testing.js'
 import { expect, suite } from '../../../harness.js'
-import { getKey } from '../../../process/processes.js'
+import { getKey, json } from '../../../process/processes.js'
 import { converse } from '../fixture.js'
 import { encoded, RespClient } from '../resp-client.js'
 
@@ -25,6 +25,32 @@ suite('Redis clients of three real nodes', ({ test }) => {
       await cluster.heal()
       expect.is(await waiter.reply(), '2')
       expect.equal(await other.pipeline(['GET key', 'SELECT 2', 'GET count']), ['"new"', '+OK', '"2"'])
+    } finally {
+      await cluster.close()
+    }
+  })
+
+  test('get no error and lose no element while the master of a queue is killed', async () => {
+    const cluster = await startCluster({ port: 0, partitions: 1 })
+    try {
+      const report = (await json(cluster.urls[0] as string, '/v1/partitions')) as { partitions: [{ master: string }] }
+      const master = Number(report.partitions[0].master.slice('node'.length))
+      const connect = (after: number): RespClient =>
+        new RespClient(Number(new URL(cluster.urls[(master + after) % 3] as string).port))
+      const [producer, worker] = [connect(1), connect(2)]
+      const add = "local id = redis.call('incr', '{q}id') redis.call('rpush', KEYS[1], id) return id"
+      const sum = (await producer.ask(['SCRIPT', 'LOAD', add])).slice(1, -1)
+      const ids = Array.from({ length: 20 }, (_each, at) => at + 1)
+      const taken = worker.pipeline(ids.map(() => 'BLPOP {q} 0'))
+      for (const id of ids) {
+        producer.send(['EVALSHA', sum, 1, '{q}'])
+        if (id === 10) await cluster.kill(master)
+        expect.is(await producer.reply(), String(id))
+      }
+      expect.equal(
+        await taken,
+        ids.map((id) => `["{q}", "${id}"]`)
+      )
     } finally {
       await cluster.close()
     }
