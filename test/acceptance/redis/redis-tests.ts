@@ -17,10 +17,10 @@ const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 type File = readonly [name: string, passedCount: number, slow?: RegExp]
 
 const FILES: readonly File[] = [
-  ['type/string', 58, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
+  ['type/string', 63, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
   ['type/incr', 23],
   ['type/hash', 70, /fuzzing|^Stress|^HRANDFIELD with <count> -/],
-  ['type/list', 215, /^LINDEX (consistency|random)|^Mass|^(BRPOP|BLMPOP_LEFT|BLMPOP_RIGHT): (timeout|with zero)/],
+  ['type/list', 217, /^LINDEX (consistency|random)|^Mass|^(BRPOP|BLMPOP_LEFT|BLMPOP_RIGHT): (timeout|with zero)/],
   ['type/list-2', 2, /stress/],
   ['type/list-3', 11, /^Stress|^ziplist implementation/],
   ['type/set', 95, /fuzzing|stress|histogram/],

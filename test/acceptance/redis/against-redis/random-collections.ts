@@ -174,6 +174,8 @@ export class RandomCollections {
   #spoiled(words: Words): Words {
     const [name = '', ...args] = words
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)
+    // Redis negates a negative RANK, which overflows for the lowest integer.
+    if (name === 'LPOS' && odd === '-9223372036854775808') return words
     if (this.#oneIn(4)) args.length = this.#chance.between(0, args.length)
     else args.splice(this.#chance.between(1, args.length), this.#chance.below(2), odd)
     const spoiled = [name.toLowerCase(), ...args]
