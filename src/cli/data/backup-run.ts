@@ -115,7 +115,7 @@ class Progress implements Observer {
     this.#shownAtMs = this.#terminal.redraw === undefined ? this.#terminal.nowMs() : -Infinity
   }
 
-  progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void {
+  progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void {
     const { redraw, say, nowMs } = this.#terminal
     if (step !== this.#first.step) this.#first = { step, done, atMs: nowMs() }
     if (nowMs() < this.#shownAtMs + (redraw === undefined ? LINE_EVERY_MS : REDRAW_EVERY_MS)) return
@@ -127,8 +127,8 @@ class Progress implements Observer {
     const parts = [
       isKnown && `${Math.floor(100 * share)} %`,
       step,
-      unit === 'keys' ? countText(done, 'key') : sizeText(done),
-      perSecond > 0 && `${unit === 'keys' ? perSecond : sizeText(perSecond)}/s`,
+      unit === 'bytes' ? sizeText(done) : countText(done, unit.slice(0, -1)),
+      perSecond > 0 && `${unit === 'bytes' ? sizeText(perSecond) : perSecond}/s`,
       perSecond > 0 && isKnown && `${durationText((1000 * Math.max(0, total - done)) / perSecond)} left`
     ]
     const text = harmlessText(parts.filter((part) => part !== false).join(', '))

@@ -1,7 +1,7 @@
 /** How a long piece of work tells what it does. */
 export interface Observer {
   /** @param done and `total` count the unit. `total` may be an estimate, and is Infinity if it is unknown */
-  progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void
+  progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void
   /** A sentence about something unusual. */
   note(sentence: string): void
 }

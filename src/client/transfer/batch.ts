@@ -80,6 +80,8 @@ export class Batch {
   vanishedCount = 0
   /** How much of the source has been read so far, from 0 to 1. Undefined if its size is unknown. */
   share: number | undefined
+  /** While a large collection is read: how many of its elements so far. */
+  inside: { readonly name: string; readonly doneCount: number; readonly count: number } | undefined
   readonly #selection: Selection
 
   constructor(selection: Selection) {

@@ -38,7 +38,7 @@ export async function importKeys(
     return { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts }
   }
   try {
-    for await (const { entries, refusals, share, vanishedCount: count } of batches) {
+    for await (const { entries, refusals, share, inside, vanishedCount: count } of batches) {
       for (const refusal of refusals) {
         refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
         onRefusal(refusal)
@@ -50,7 +50,9 @@ export async function importKeys(
       side = 'cluster'
       await writer?.add(entries)
       side = 'source'
-      observer.progress(writer ? 'importing' : 'reading', seenCount, share ? seenCount / share : Infinity, 'keys')
+      const step = writer ? 'importing' : 'reading'
+      if (inside !== undefined) observer.progress(`${step} ${inside.name}`, inside.doneCount, inside.count, 'elements')
+      else observer.progress(step, seenCount, share ? seenCount / share : Infinity, 'keys')
     }
     side = 'cluster'
     await writer?.end()

@@ -38,7 +38,8 @@ async function run({ node }: Side, line: string, stdin = '', code = 0): Promise<
 const passed: Meddler = (_request, send) => send()
 
 suite('collections in backups and exports', ({ test, before, after }) => {
-  let [from, to] = [undefined as unknown as Side, undefined as unknown as Side]
+  let from: Side
+  let to: Side
   let wanted: string[]
   let directory: string
   const path = (name: string): string => join(directory, name)

@@ -5,6 +5,9 @@ import { lineOf } from '../../../src/client/transfer/ndjson.js'
 import { read } from '../../../src/client/transfer/sources/lines.js'
 import { checkBlock, decodeElements, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
+import { readEffects, readProgram, writeEffects, writeProgram } from '../../../protocols/kv/program-codec.js'
+import { Reader, Writer } from '../../../protocols/types/index.js'
+import { toBucket, toRevision } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 
 async function taken(...lines: string[]): Promise<{ entries: Entry[]; refused: string[] }> {
@@ -45,6 +48,20 @@ suite('collections in files', ({ test }) => {
       () => checkBlock({ slot: Buffer.of(1), sequence: 1, deadlineMs: 0, mode: 'keep', keys }),
       /nothing else/
     )
+  })
+
+  test('a block passes to a master in a program, and its slot to the replicas in the effects', () => {
+    const [name, part] = [Buffer.of(1), { type: 'set', number: 0, isLast: true } as const]
+    const place = { bucket: toBucket(1), database: 2 }
+    const keys = encodeSavedKeys([{ ...place, key: name, value: name, expiresAtMs: 5, part }])
+    const block = { slot: name, sequence: 3, deadlineMs: 4, mode: 'replace', keys } as const
+    const [sent, logged] = [new Writer(256), new Writer(256)]
+    writeProgram(sent, { ...place, protocol: 2, steps: [], scripts: [], block })
+    expect.equal(readProgram(new Reader(sent.finish())).block, block)
+    const result = { kind: 'program', revision: toRevision(1), output: undefined, hasOffers: false } as const
+    const slot = { name, value: keys }
+    writeEffects(logged, { ...place, keys: [], trees: [], treeBytes: 0, garbageCount: 0, received: [], result, slot })
+    expect.equal(readEffects(new Reader(logged.finish())).slot, slot)
   })
 
   test('each type is written as it was read', async () => {

@@ -171,7 +171,12 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
         'the list has changed while it was read; stop its writers, and repeat the import'
       )
     else isGoing = addPage(found, items, { takenCount, closing }, batch, reading) && next !== undefined
-    takenCount += items?.length ?? 0
+    takenCount += way.elements(items ?? []).length
+    batch.inside = {
+      name: keyName({ database: reading.database, key: found.key }),
+      doneCount: takenCount,
+      count: length
+    }
     cursor = next
     yield batch
   }
