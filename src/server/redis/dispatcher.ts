@@ -51,6 +51,8 @@ const ANSWER_TOO_LARGE = errorReply('ERR the reply is too large for a script; us
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
 const QUEUED = status('QUEUED')
+/** Like an unknown command, or one with too few arguments, these errors abort a transaction. */
+const WRONG_SUBCOMMAND = /^ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /**
  * The memory of a transaction's commands. A short argument takes several times as much here as in a step, whose size
@@ -400,6 +402,7 @@ export class Dispatcher implements Context, JobHost {
         ? attempt(() => command.action(args, this))
         : () =>
             command.kind === 'local' ? attempt(() => command.reply(args, { session, server, isQueued: true })) : null
+    if (isError(entry) && WRONG_SUBCOMMAND.test(entry.text)) return this.#refuse(pending, entry.text)
     const problem = isError(entry) || typeof entry === 'function' ? undefined : this.#actionProblem(entry)
     if (problem !== undefined) return this.#refuse(pending, problem)
     queued.entries.push(isError(entry) ? () => entry : entry)

@@ -83,13 +83,17 @@ function read(_key: ByteString, args: Args, context: Context): Reply {
   return blocking === undefined ? NO_ARRAY : blocked(context, NO_ARRAY, words)
 }
 
-function info(subcommand: ByteString, [, key, ...options]: Args, context: Context): Reply {
+function infoKey([subcommand = '', key]: Args): ByteString {
   if (word(subcommand) !== 'stream')
     throw new CommandError(
       `ERR unknown subcommand '${subcommand.slice(0, 128)}'. There are no consumer groups; try XINFO STREAM.`
     )
   if (key === undefined) throw new CommandError(wrongArity('xinfo|stream'))
-  const stream = existingStream(key, context)
+  return key
+}
+
+function info(subcommand: ByteString, args: Args, context: Context): Reply {
+  const [stream, options] = [existingStream(infoKey(args), context), args.slice(2)]
   if (
     options.length > 0 &&
     !['1 full', '3 full count'].includes([options.length, ...options.slice(0, 2).map(word)].join(' '))
@@ -129,5 +133,8 @@ export const STREAM_READ_COMMANDS: readonly Command[] = [
     read,
     { keys: (args) => readArguments(args).keys, blocking: (args) => readArguments(args).blocking }
   ),
-  reading('XINFO STREAM key [FULL [COUNT count]]', -2, 'Describes a stream', info, { keys: [2, 2, 1] })
+  {
+    ...reading('XINFO STREAM key [FULL [COUNT count]]', -2, 'Describes a stream', info, { keys: [2, 2, 1] }),
+    keys: (args) => [infoKey(args)]
+  }
 ]

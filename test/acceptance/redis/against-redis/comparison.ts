@@ -10,6 +10,8 @@ export interface Exchange {
   readonly theirs: string
 }
 
+const ID_TOO_SMALL = 'ERR The ID specified in XADD is equal or smaller than the target stream top item'
+
 const childrenOf = (reply: Reply): readonly Reply[] | undefined =>
   isList(reply) ? reply : typeof reply === 'object' && reply !== null && 'flat' in reply ? reply.flat : undefined
 
@@ -49,6 +51,8 @@ function drawn(reply: string, words: Words, listing: string): string {
 /** @param listing the same server's reply to the command before */
 function canonical(given: string, words: Words, listing: string, keepsOrder: boolean): string {
   const name = words[0]?.toLowerCase() ?? ''
+  // Redis gives this error by mistake for `1-*` if no sequence number is left in that millisecond.
+  if (name === 'xadd' && given === '-ERR Elements are too large to be stored\r\n') return `-${ID_TOO_SMALL}\r\n`
   // A timeout of more than 2^63 ms overflows in Redis, with a result that depends on the processor.
   if (given.startsWith('-'))
     return words.some((word) => /^\d{19}$/.test(word)) ? given.replace('is negative', 'is out of range') : given
