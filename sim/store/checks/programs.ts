@@ -79,7 +79,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
   const steps = [...new Set([floor, ...versions.map(({ step }) => Math.max(step, floor))])].sort((a, b) => a - b)
   let problem = (): string => 'no state has its revision'
   let seen: Array<Item | undefined> = []
-  const found = steps.find((step) => {
+  const explains = (step: number): boolean => {
     seen = []
     const find = (key: string): Item | undefined => {
       seen.push(model.timelines.find(database, key)?.at(step))
@@ -96,7 +96,12 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
     const compared = compare(request, find, 0, answer)
     problem = compared.problem ?? problem
     return compared.problem === undefined
-  })
+  }
+  const isLate = (): boolean =>
+    isMarked(request.steps) && seen.some((item) => !item?.isEnded && isOverdue('read', item?.expiresAtMs, calledUs))
+  // A reply may be the same before and after the end of a key.
+  const inTime = steps.find((step) => explains(step) && !isLate())
+  const found = inTime ?? steps.find(explains)
   if (found === undefined)
     return report(
       'program',
@@ -105,8 +110,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
     )
   floors.raise(bucket, found, returnedUs)
   totals.add(hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads')
-  if (isMarked(request.steps) && seen.some((item) => !item?.isEnded && isOverdue('read', item?.expiresAtMs, calledUs)))
-    report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
+  if (inTime === undefined) report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
 }
 
 /** A blocking command that waits, although it would get an element now. */

@@ -2,6 +2,7 @@
  * The workload `collections`: programs and blocking commands on a few keys of all types, and plain writes over them.
  */
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
+import { hasWrites } from '../../../src/core/programs/index.js'
 import type { ClearRequest } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import type { ProgramCall, SentProgram } from '../clients.js'
@@ -132,7 +133,7 @@ export class CollectionClients extends Actor {
     const isOrdered = !isRead || this.random.chance(1, 8)
     const marked = [stepOf(space, [[markOf(this.unique())]]), ...steps]
     this.withNode((node) => {
-      const request = { ...requestOf(space, marked, !isOrdered), isOrdered }
+      const request = { ...requestOf(space, marked, !hasWrites(steps)), isOrdered }
       this.stage.clients.run(node, request, this.options(), (call) => {
         const replies = call.answer?.kind === 'ran' && !isRead ? call.answer.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
