@@ -4,6 +4,7 @@ import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
+import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import { ProgramSource } from '../replicas/program-source.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
@@ -19,6 +20,8 @@ export function readProgram(
   host: Host,
   { isLocal, ageMsMax }: ReadMoment
 ): void {
+  const hasScripts = program.scripts.length > 0
+  if (hasScripts && queue.isResting) return work.settle(failed('misrouted', 'the replica rests after a long script'))
   const { machine, timeMs } = queue
   const passedMs = isLocal ? timeMs : machine.counts.timeMs
   let firstExpiryMs: number | undefined
@@ -32,6 +35,7 @@ export function readProgram(
   const output = encodeProgramOutput(
     runProgram(program, keys, host, { isLogged: false, freeSpace: 'ample' }) as ProgramOutput
   )
+  if (hasScripts) queue.countScripts(keys.work.spent)
   queue.countRead(output.length + BYTES_PER_WORK * keys.work.spent)
   if (!isLocal && queue.waitsForTime(work, firstExpiryMs)) return
   const result = { kind: 'program', revision: toRevision(machine.revision), output, hasOffers: false } as const

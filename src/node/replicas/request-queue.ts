@@ -433,6 +433,16 @@ export class RequestQueue implements ReplicaListener {
     return this.#owner.readBudgetBytes > 0
   }
 
+  /** Whether programs have to leave the event loop to heartbeats for now. */
+  get isResting(): boolean {
+    return this.#owner.services.nowMs < this.#owner.programPace.restsUntilMs
+  }
+
+  /** Charges scripts that only read to the pace of all programs. */
+  countScripts(work: number): void {
+    this.#owner.programPace.spend(work, this.#owner.services.nowMs)
+  }
+
   /** Charges the values of an answer to this turn's byte budget for reads. */
   countRead(bytes: number): void {
     this.#owner.readBudgetBytes -= bytes
