@@ -100,7 +100,7 @@ export class NodeDriver extends LocalApi implements Turn {
       Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS,
       this.parts.replicas.queues.submitDeadlineMs
     )
-    this.parts.fitnessMonitor.expect(wakeMs)
+    this.parts.fitnessMonitor.expect(wakeMs, this.parts.replicas.queues.programPace.restsUntilMs)
     this.#ports.scheduler.wakeAt(wakeMs)
   }
 

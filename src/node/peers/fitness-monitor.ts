@@ -33,7 +33,7 @@ const START_TIMEOUTS = 5
 export class FitnessMonitor {
   readonly #toleratedMs: number
   readonly #limitMs: number
-  readonly #lateCountsFromMs: number
+  #lateCountsFromMs: number
   #nowMs: number
   /** The latest time at which the next turn should begin. */
   #dueMs = Infinity
@@ -58,8 +58,12 @@ export class FitnessMonitor {
     return this.#nowMs - this.#lostAtMs < this.#limitMs ? 'unfit' : 'recovering'
   }
 
-  /** A turn ends. The next one should begin at `dueMs` at the latest. */
-  expect(dueMs: number): void {
+  /**
+   * A turn ends. The next one should begin at `dueMs` at the latest.
+   * @param excusedUntilMs a turn before this time is late because of a long program, which would delay any master
+   */
+  expect(dueMs: number, excusedUntilMs = 0): void {
+    if (excusedUntilMs > this.#lateCountsFromMs) this.#lateCountsFromMs = excusedUntilMs
     this.#dueMs = dueMs
   }
 
