@@ -1138,8 +1138,7 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start
-   * there.
+   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
    */
   readonly promise: number
 }
@@ -1430,8 +1429,7 @@ export interface FoundNeighbour {
 
 /**
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is
- * durable.
+ * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is durable.
  */
 export interface FoundStatus {
   readonly kind: 'found-status'
