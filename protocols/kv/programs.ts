@@ -2,10 +2,10 @@
  * Programs: Redis commands that a master runs, and the effects that it logs for them
  * (`src/core/programs/DESIGN.md`).
  */
-import type { Bucket, Revision } from '../types/index.js'
+import type { Bucket } from '../types/index.js'
 import { blockSizeGuess } from './blocks.js'
 import type { Block } from './blocks.js'
-import type { Check } from './transaction.js'
+import type { Check, ProgramResult } from './transaction.js'
 
 /** Any bytes, as a string with one character for each (Latin-1). Such strings compare as their bytes do. */
 export type ByteString = string
@@ -86,16 +86,6 @@ export interface ProgramOutput {
   readonly messages: readonly ProgramMessage[]
   /** Undefined if all steps have run. */
   readonly stop: ProgramStop | undefined
-}
-
-export interface ProgramResult {
-  readonly kind: 'program'
-  /** That of all keys that the program has changed, or else the partition's newest. */
-  readonly revision: Revision
-  /** An encoded `ProgramOutput`. Undefined if the program was repeated, and its output is no longer kept. */
-  readonly output: Uint8Array | undefined
-  /** Whether blocked commands are about to run in its bucket. Any later program that writes will run after them. */
-  readonly hasOffers: boolean
 }
 
 /** A record's new bytes: its first `keptStart` bytes, then `bytes`, then its last `keptEnd` bytes. */

@@ -6,7 +6,6 @@ import type { Bucket, Revision } from '../types/index.js'
 import type { BlockResult } from './blocks.js'
 import { givenValueBytes, isWriting } from './operations.js'
 import type { InvalidReason, Operation, OperationResult } from './operations.js'
-import type { ProgramResult } from './programs.js'
 
 /** A condition of a transaction. A key that has ended counts as absent. */
 export type Check =
@@ -70,6 +69,16 @@ export type TransactionResult =
    * idempotency keys, or the slot has a higher sequence number. In the last case an earlier copy may have been applied.
    */
   | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
+
+export interface ProgramResult {
+  readonly kind: 'program'
+  /** That of all keys that the program has changed, or else the partition's newest. */
+  readonly revision: Revision
+  /** An encoded `ProgramOutput`. Undefined if the program was repeated, and its output is no longer kept. */
+  readonly output: Uint8Array | undefined
+  /** Whether blocked commands are about to run in its bucket. Any later program that writes will run after them. */
+  readonly hasOffers: boolean
+}
 
 /** The result of a command other than a plain set or delete. */
 export type StoreResult =

@@ -416,6 +416,7 @@ const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
       'disk_full',
       'storage_failed',
       'value_lost',
+      'wrong_type',
       'read_timeout',
       'stopping'
     )

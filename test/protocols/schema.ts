@@ -16,6 +16,7 @@ import type {
 } from '../../protocols/index.js'
 import { loadSchemas } from './generator/load.js'
 import {
+  blockPlain,
   effectsPlain,
   programPlain,
   queryPlain,
@@ -210,7 +211,7 @@ function commandPlain({ sequence, write }: Command): Plain {
         ...(write.database === 'all' ? {} : { database: write.database })
       }
     case 'block':
-      return { sequence, op: 6, block: { ...write.block, mode: write.block.mode === 'keep' ? 0 : 1 } }
+      return { sequence, op: 6, block: blockPlain(write.block) }
     case 'program':
       return { sequence, op: 7, program: programPlain(write.program) }
     case 'effects':
@@ -229,7 +230,8 @@ const failureNumber = {
   storage_failed: 6,
   read_timeout: 8,
   stopping: 9,
-  value_lost: 10
+  value_lost: 10,
+  wrong_type: 11
 }
 
 export function kvPlain(messages: readonly KvMessage[]): Plain {

@@ -2,7 +2,9 @@
 import fc from 'fast-check'
 import { toBucket, toPeerId, toRevision } from '../../protocols/types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, SCAN_BYTES_MAX, SCAN_COUNT_MAX, TIME_MS_MAX } from '../../protocols/index.js'
+import { encodeSavedKeys } from '../../protocols/kv/index.js'
 import type {
+  Block,
   Check,
   Effects,
   Expiry,
@@ -43,7 +45,8 @@ const keyOrNone = fc.option(anyKey, { nil: undefined })
 const revision = fc.maxSafeNat().map(toRevision)
 const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
 const expiry: fc.Arbitrary<Expiry> = record({ kind: constantFrom('after', 'at'), ms: timeMs })
-const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'answer_too_large')
+const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'answer_too_large', 'wrong_type')
+const collectionType = constantFrom('hash', 'list', 'set', 'zset', 'stream')
 
 const check: fc.Arbitrary<Check> = oneof(
   record({ kind: constantFrom('absent', 'present'), key: anyKey }),
@@ -84,55 +87,75 @@ const few = <Value>(arbitrary: fc.Arbitrary<Value>, minLength = 0): fc.Arbitrary
 const text = value.map((each) => Buffer.from(each).toString('latin1'))
 const words = few(text)
 
-export const program: fc.Arbitrary<Program> = record({
-  bucket: anyBucket,
-  database,
-  protocol: constantFrom(2, 3),
-  steps: few(
-    fc
-      .boolean()
-      .chain((isTransaction) =>
-        record({
-          commands: isTransaction ? few(words) : fc.tuple(words),
-          isTransaction: constant(isTransaction),
-          checks: few(check),
-          tag: maybe(text),
-          answers: few(record({ command: words, reply: text }))
-        })
-      )
-  ),
-  scripts: few(record({ sum: text, text: maybe(text) })),
-  rights: maybe(record({ who: text, read: words, write: words })),
-  ticket: maybe(revision),
-  received: maybe(few(revision, 1)),
-  collectCount: maybe(fc.nat())
+const block: fc.Arbitrary<Block> = record({
+  slot: anyKey,
+  sequence: fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+  deadlineMs: timeMs,
+  mode: constantFrom('keep', 'replace'),
+  keys: record({ bucket: anyBucket, database, key: anyKey, value, expiresAtMs: maybe(timeMs) }).map((key) =>
+    encodeSavedKeys([key])
+  )
 })
+
+export const program: fc.Arbitrary<Program> = record(
+  {
+    bucket: anyBucket,
+    database,
+    protocol: constantFrom(2, 3),
+    steps: few(
+      fc
+        .boolean()
+        .chain((isTransaction) =>
+          record({
+            commands: isTransaction ? few(words) : fc.tuple(words),
+            isTransaction: constant(isTransaction),
+            checks: few(check),
+            tag: maybe(text),
+            answers: few(record({ command: words, reply: text }))
+          })
+        )
+    ),
+    scripts: few(record({ sum: text, text: maybe(text) })),
+    rights: maybe(record({ who: text, read: words, write: words })),
+    ticket: maybe(revision),
+    received: maybe(few(revision, 1)),
+    collectCount: maybe(fc.nat()),
+    block
+  },
+  'block'
+)
 
 const programResult = record({ kind: constant('program'), revision, output: maybe(value), hasOffers: fc.boolean() })
 const patch = maybe(record({ keptStart: fc.nat(4096), keptEnd: fc.nat(4096), bytes: value }))
 
-export const effects: fc.Arbitrary<Effects> = record({
-  bucket: anyBucket,
-  database,
-  keys: few(
-    record({ key: anyKey, patch, typeTag: fc.nat(5), expiresAtMs: maybe(timeMs), keepsRevision: fc.boolean() })
-  ),
-  trees: few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch })),
-  treeBytes: revision,
-  garbageCount: revision,
-  received: few(revision),
-  result: programResult
-})
+export const effects: fc.Arbitrary<Effects> = record(
+  {
+    bucket: anyBucket,
+    database,
+    keys: few(
+      record({ key: anyKey, patch, typeTag: fc.nat(5), expiresAtMs: maybe(timeMs), keepsRevision: fc.boolean() })
+    ),
+    trees: few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch })),
+    treeBytes: revision,
+    garbageCount: revision,
+    received: few(revision),
+    result: programResult,
+    slot: record({ name: anyKey, value })
+  },
+  'slot'
+)
 
 /** The writes other than a plain set or delete. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
   record({ op: constant('transaction'), transaction }),
+  record({ op: constant('block'), block }),
   record({ op: constant('clear'), database: oneof(database, constant('all')), buckets }),
   record({ op: constant('time'), bucket: anyBucket })
 )
 
 const operationResult: fc.Arbitrary<OperationResult> = oneof(
   record({ kind: constant('value'), value, revision, expiresAtMs: timeMs }, 'expiresAtMs'),
+  record({ kind: constant('collection'), type: collectionType, revision, expiresAtMs: timeMs }, 'expiresAtMs'),
   record({ kind: constant('missing') }),
   record({ kind: constant('set'), created: fc.boolean(), expiresAtMs: timeMs }, 'expiresAtMs'),
   record({ kind: constant('delete'), deleted: fc.boolean() }),
@@ -222,7 +245,7 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
       fc.oneof(
         record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'),
         record({ key: anyKey, revision, valueBytes: fc.nat(2 ** 20), expiresAtMs: timeMs }, 'expiresAtMs'),
-        record({ key: anyKey, revision, type: fc.constantFrom('hash', 'stream'), expiresAtMs: timeMs }, 'expiresAtMs')
+        record({ key: anyKey, revision, type: collectionType, expiresAtMs: timeMs }, 'expiresAtMs')
       ),
       { maxLength: 3 }
     ),

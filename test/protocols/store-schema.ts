@@ -1,5 +1,6 @@
 /** Transactions, queries and their results as plain objects for protobufjs (`schema.ts`). */
 import type {
+  Block,
   Check,
   Effects,
   Operation,
@@ -19,7 +20,7 @@ const repeated = (name: string, values: readonly unknown[]): Plain => (values.le
 const numberIn = <Name>(names: readonly Name[], name: Name): number => names.indexOf(name) + 1
 const integerBytes = (integer: bigint): Buffer =>
   Buffer.from(BigInt.asUintN(64, integer).toString(16).padStart(16, '0'), 'hex')
-const REASONS = ['not_an_integer', 'overflow', 'answer_too_large']
+const REASONS = ['not_an_integer', 'overflow', 'answer_too_large', 'wrong_type']
 
 function checkPlain(check: Check): Plain {
   const kind = numberIn(['absent', 'present', 'revision', 'value'], check.kind)
@@ -47,12 +48,14 @@ export const transactionPlain = ({ checks, operations, onFailure, ...rest }: Tra
 
 function operationResultPlain(result: OperationResult): Plain {
   const common = {
-    kind: numberIn(['value', 'missing', 'set', 'delete', 'add', 'expiry', 'invalid'], result.kind),
+    kind: numberIn(['value', 'missing', 'set', 'delete', 'add', 'expiry', 'invalid', 'collection'], result.kind),
     ...('expiresAtMs' in result && { expiresAtMs: result.expiresAtMs })
   }
   switch (result.kind) {
     case 'value':
       return { ...common, revision: result.revision, value: result.value }
+    case 'collection':
+      return { ...common, revision: result.revision, detail: VALUE_TYPES.indexOf(result.type) }
     case 'missing':
       return common
     case 'set':
@@ -73,7 +76,9 @@ const wordsPlain = (words: readonly string[]): Plain => repeated('words', words.
 const given = (fields: Plain): Plain =>
   Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined))
 
-export const programPlain = ({ steps, scripts, rights, received = [], ...numbers }: Program): Plain => ({
+export const blockPlain = (block: Block): Plain => ({ ...block, mode: block.mode === 'keep' ? 0 : 1 })
+
+export const programPlain = ({ steps, scripts, rights, received = [], block, ...numbers }: Program): Plain => ({
   ...given(numbers),
   ...repeated(
     'steps',
@@ -92,13 +97,14 @@ export const programPlain = ({ steps, scripts, rights, received = [], ...numbers
     scripts.map(({ sum, text }) => wordsPlain(text === undefined ? [sum] : [sum, text]))
   ),
   ...(rights && { who: bytesPlain(rights.who), read: wordsPlain(rights.read), write: wordsPlain(rights.write) }),
-  ...repeated('received', received)
+  ...repeated('received', received),
+  ...(block && { block: blockPlain(block) })
 })
 
 const patchPlain = (name: Uint8Array, patch: Patch | undefined): Plain =>
   given({ name, bytes: patch?.bytes, keptStart: patch?.keptStart || undefined, keptEnd: patch?.keptEnd || undefined })
 
-export const effectsPlain = ({ keys, trees, received, result, ...numbers }: Effects): Plain => ({
+export const effectsPlain = ({ keys, trees, received, result, slot, ...numbers }: Effects): Plain => ({
   ...numbers,
   ...repeated(
     'keys',
@@ -112,7 +118,8 @@ export const effectsPlain = ({ keys, trees, received, result, ...numbers }: Effe
     trees.map(({ id, patch }) => patchPlain(id, patch))
   ),
   ...repeated('received', received),
-  result: storeResultPlain(result)
+  result: storeResultPlain(result),
+  ...(slot && { slot: slot.name, slotValue: slot.value })
 })
 
 export function storeResultPlain(result: StoreResult): Plain {

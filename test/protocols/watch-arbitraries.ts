@@ -12,6 +12,7 @@ const content = fc.oneof(
     { kind: fc.constant('set' as const), key: anyKey, previous, value: bytes, expiresAtMs: timeMs },
     { requiredKeys: ['kind', 'key', 'previous', 'value'] }
   ),
+  fc.record({ kind: fc.constant('set' as const), key: anyKey, previous, typeTag: fc.integer({ min: 1, max: 5 }) }),
   fc.record({ kind: fc.constantFrom('delete', 'expired'), key: anyKey, previous }),
   fc.constant({ kind: 'cleared' as const, key: new Uint8Array(0), previous: undefined })
 )
