@@ -19,20 +19,23 @@ type File = readonly [name: string, passedCount: number, slow?: RegExp]
 const FILES: readonly File[] = [
   ['type/string', 63, /random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
   ['type/incr', 23],
-  ['type/hash', 70, /fuzzing|^Stress|^HRANDFIELD with <count> -/],
-  ['type/list', 217, /^LINDEX (consistency|random)|^Mass|^(BRPOP|BLMPOP_LEFT|BLMPOP_RIGHT): (timeout|with zero)/],
-  ['type/list-2', 2, /stress/],
-  ['type/list-3', 11, /^Stress|^ziplist implementation/],
-  ['type/set', 95, /fuzzing|stress|histogram/],
-  ['type/zset', 307, /fuzz|stress|consistency|^ZM?SCORE -|^ZRANDMEMBER with <count> -/],
-  ['type/stream', 58, /^XADD with (MAXLEN|MINID) option|^XTRIM with MAXLEN option|fuzzing/],
   ['keyspace', 40, /^COPY basic usage for stream$/],
-  ['scan', 17, /issue #(2175|4906)|under write load/],
-  ['expire', 58, /^EXPIRE precision/],
+  ['scan', 17, /issue #(2175|4906)|under write load|SCAN with encoding/],
+  ['expire', 58, /^EXPIRE precision|^EXPIRE - After 2.1|^SETEX - Wait/],
   ['multi', 25],
   ['scripting', 80, /^EVAL does not leak/],
   ['protocol', 19],
   ['quit', 3]
+]
+/** They fill large collections one element at a time, which takes minutes. Only the suite redis-types runs them. */
+const COLLECTION_FILES: readonly File[] = [
+  ['type/hash', 70],
+  ['type/list', 217],
+  ['type/list-2', 2],
+  ['type/list-3', 11],
+  ['type/set', 95],
+  ['type/zset', 307],
+  ['type/stream', 58]
 ]
 const PUBSUB_FILES: readonly File[] = [
   ['pubsub', 17],
@@ -71,4 +74,6 @@ function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, 
 
 export const REDIS_TESTS: readonly Check[] = FILES.map((file) => check(file, 'a slave', false))
 export const PUBSUB_TESTS: readonly Check[] = PUBSUB_FILES.map((file) => check(file, 'a slave', true))
-export const ALL_REDIS_TESTS: readonly Check[] = FILES.map((file) => check(file, 'the master', true))
+export const ALL_REDIS_TESTS: readonly Check[] = [...FILES, ...COLLECTION_FILES].map((file) =>
+  check(file, 'the master', true)
+)
