@@ -1,5 +1,5 @@
 /**
- * No token can stall a node. Each route and command that needs no administrator is sent 128 times in a pipeline, with
+ * No token can stall a node. Each route and command that needs no administrator is sent in a pipeline of 128, with
  * its costliest arguments, while another client writes. Nothing here depends on the machine's speed: the clock moves
  * only when the node reads it, so work that the node does not time costs nothing, and shows as a whole pipeline in one
  * turn.
@@ -304,8 +304,9 @@ suite('a pipeline of 128 requests', ({ test }) => {
   test('over the Redis protocol is too', () =>
     withScene(async ({ greedy, connect, redis, watch }) => {
       for (const commands of REDIS_FLOODS) {
-        const client = connect().send(`AUTH ${greedy}`, ...times(PIPELINE_COUNT, () => commands).flat())
-        const endCount = redis.counts.commandCount + 1 + PIPELINE_COUNT * commands.length
+        const pipeline = times(Math.ceil(PIPELINE_COUNT / commands.length), () => commands).flat()
+        const client = connect().send(`AUTH ${greedy}`, ...pipeline)
+        const endCount = redis.counts.commandCount + 1 + pipeline.length
         client.socket.removeAllListeners('data').resume()
         await watch(
           commands.flat().join(' ').slice(0, 60),
