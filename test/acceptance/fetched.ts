@@ -41,7 +41,8 @@ export function packagesOf(suite: string): Promise<string> {
 export async function condaProgramsOf(packages: readonly string[]): Promise<string> {
   const folder = cacheOf(packages.join('-').replaceAll('=', '-'))
   const programs = join(folder, 'bin')
-  if (!existsSync(programs)) await run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', ...packages])
+  if (!existsSync(programs))
+    await run('micromamba', ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', ...packages])
   return programs
 }
 

@@ -1,6 +1,13 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { hasWrites } from '../../../src/core/programs/index.js'
-import type { ProgramRequest, NearbyRequest, NearbyValue, NodeApi, Requester, StoreApi } from '../../../src/ports/index.js'
+import type {
+  ProgramRequest,
+  NearbyRequest,
+  NearbyValue,
+  NodeApi,
+  Requester,
+  StoreApi
+} from '../../../src/ports/index.js'
 import type { RedisNode } from '../../../src/server/redis/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { World } from '../../../sim/world/world.js'
@@ -255,7 +262,10 @@ export class GatedNode implements RedisNode {
       transaction,
       program,
       requester,
-      isWrite: kind === 'clear' || hasWrites(program?.steps ?? []) || transaction?.operations.some(({ op }) => op !== 'get') === true,
+      isWrite:
+        kind === 'clear' ||
+        hasWrites(program?.steps ?? []) ||
+        transaction?.operations.some(({ op }) => op !== 'get') === true,
       pass: () => {
         run(answer)
       },

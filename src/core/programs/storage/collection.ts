@@ -12,7 +12,7 @@ const EMPTY = new TreeNode('', 0)
 const TREE_COUNTS: Readonly<Record<CollectionType, number>> = { hash: 1, list: 1, set: 1, zset: 2, stream: 2 }
 
 export const emptyRoot = (type: CollectionType): Root => ({
-  nodes: new Array<TreeNode>(TREE_COUNTS[type]).fill(EMPTY),
+  nodes: TREE_COUNTS[type] === 1 ? [EMPTY] : [EMPTY, EMPTY],
   flags: 0
 })
 

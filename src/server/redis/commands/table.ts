@@ -77,7 +77,11 @@ const named = (names: Args): Array<Command | undefined> =>
 /** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
 function infoOf(command: Command): Reply {
   const row = command.kind === 'keyed' ? command.row : undefined
-  const flags = PUBSUB_COMMANDS.includes(command) ? ['pubsub'] : 'isWrite' in command ? [command.isWrite ? 'write' : 'readonly'] : []
+  const flags = PUBSUB_COMMANDS.includes(command)
+    ? ['pubsub']
+    : 'isWrite' in command
+      ? [command.isWrite ? 'write' : 'readonly']
+      : []
   if (row?.blocking !== undefined) flags.push('blocking')
   if (row?.positions[0] === 0) flags.push('movablekeys')
   return [command.name, command.arity, flags.map(status), ...(command.keys ?? [0, 0, 0]), [], [], [], []]
