@@ -58,10 +58,8 @@ export function scan(
   const collection = keys.open(key, type)
   if (collection === undefined) return ['0', []]
   const { count, matches } = scanArguments(options, keys.work)
-  const table = new HashTable(collection)
-  const { from, to, next } = table.scan(Number(cursor) < 0 ? Infinity : Number(cursor), count)
-  const found = listOf(to - from, (at) => table.at(from + at)).filter(([member]) => matches(member))
-  return [String(next), elementsOf(found)]
+  const { found, next } = new HashTable(collection).scan(Number(cursor) < 0 ? Infinity : Number(cursor), count)
+  return [String(next), elementsOf(found.filter(([member]) => matches(member)))]
 }
 
 /**

@@ -7,6 +7,8 @@ import { COST } from '../work.js'
 
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128
+/** As in Redis, a scan gives such a table whole, unless a field or a value is longer than this. */
+const SHORT_BYTES_MAX = 64
 /** A flag of the root: the fields are in the order of their hashes. It is never cleared. */
 const IS_SORTED = 2
 const HASH_BYTES = 4
@@ -17,7 +19,8 @@ const keyOf = (field: ByteString): ByteString => fixed(textHash(field), HASH_BYT
 const itemOf = (field: ByteString, value: ByteString): Item => ({ key: keyOf(field), value: sized(field) + value })
 /** The field and the value in an item's value. */
 export const pairOf = (element: ByteString): Pair => unsized(element, 1) as [ByteString, ByteString]
-export const byKey = (left: Item, right: Item): number => (left.key < right.key ? -1 : Number(left.key > right.key))
+export const byKey = (left: Pick<Item, 'key'>, right: Pick<Item, 'key'>): number =>
+  left.key < right.key ? -1 : Number(left.key > right.key)
 
 /** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
 export class HashTable {
@@ -101,16 +104,29 @@ export class HashTable {
   }
 
   /**
-   * One step of a scan: the ranks from `from` (included) to `to` (excluded), and the next cursor, which is 0 at the
-   * end. A cursor is a hash, so a field that exists throughout comes exactly once. A small table comes whole.
+   * One step of a scan: what it finds, and the next cursor, which is 0 at the end. A cursor is a hash,
+   * so a scan misses no field that exists throughout, even if the table changes its order meanwhile.
    */
-  scan(cursor: number, count: number): { readonly from: number; readonly to: number; readonly next: number } {
+  scan(cursor: number, count: number): { readonly found: Pair[]; readonly next: number } {
     const tree = this.#tree
     const { size } = tree
-    if (!this.#isSorted) return { from: 0, to: size, next: 0 }
-    const from = cursor < 256 ** HASH_BYTES ? tree.rankOf(fixed(cursor, HASH_BYTES)) : size
-    let to = Math.min(size, from + count)
-    while (to < size && tree.keyAt(to) === tree.keyAt(to - 1)) to++
-    return { from, to, next: to === size ? 0 : fixedAt(tree.keyAt(to), 0, HASH_BYTES) }
+    const first = cursor < 256 ** HASH_BYTES ? fixed(cursor, HASH_BYTES) : undefined
+    let from = 0
+    let rankAt = (at: number): number => at
+    if (this.#isSorted) from = first === undefined ? size : tree.rankOf(first)
+    else {
+      const ranks = Array.from({ length: size }, (_, rank) => rank)
+      const isShort = (rank: number): boolean => this.at(rank).every(({ length }) => length <= SHORT_BYTES_MAX)
+      if ((cursor === 0 && size <= count) || ranks.every(isShort))
+        return { found: ranks.map((rank) => this.at(rank)), next: 0 }
+      const sorted = ranks.map((rank) => ({ key: tree.keyAt(rank), rank })).sort(byKey)
+      from = first === undefined ? size : sorted.filter(({ key }) => key < first).length
+      rankAt = (at) => (sorted[at] as { rank: number }).rank
+    }
+    const keyAt = (at: number): ByteString => tree.keyAt(rankAt(at))
+    const found: Pair[] = []
+    let to = from
+    while (to < size && (found.length < count || keyAt(to) === keyAt(to - 1))) found.push(this.at(rankAt(to++)))
+    return { found, next: to === size ? 0 : fixedAt(keyAt(to), 0, HASH_BYTES) }
   }
 }

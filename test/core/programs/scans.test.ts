@@ -1,0 +1,51 @@
+import { expect, suite } from '../../harness.js'
+import { Records } from './records.js'
+
+const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`)
+
+suite('a scan of a hash with few fields', ({ test }) => {
+  function hashWith(count: number, valueBytes: number): Records {
+    const records = new Records()
+    for (const field of fields(count)) records.ask(['hset', 'h', field, 'v'.repeat(valueBytes)])
+    return records
+  }
+
+  function pagesOf(records: Records, count: number, between = (): void => {}): string[][] {
+    const pages: string[][] = []
+    let cursor = '0'
+    do {
+      const lines = records.ask(['hscan', 'h', cursor, 'COUNT', String(count)]).split('\r\n')
+      expect.is(lines[0], '*2')
+      cursor = lines[2] as string
+      pages.push(lines.filter((line) => line.startsWith('f')))
+      between()
+    } while (cursor !== '0')
+    return pages
+  }
+
+  test('gives all at once and in their order, if they are short or the count allows it', () => {
+    expect.equal(pagesOf(hashWith(5, 64), 2), [fields(5)])
+    expect.equal(pagesOf(hashWith(5, 65), 5), [fields(5)])
+  })
+
+  test("has pages if they are long, which BullMQ's getDependencies expects", () => {
+    const pages = pagesOf(hashWith(5, 65), 2)
+    expect.equal(
+      pages.map(({ length }) => length),
+      [2, 2, 1]
+    )
+    expect.equal(pages.flat().sort(), fields(5))
+  })
+
+  test('reads a hash that is too large for one reply', () => {
+    expect.equal(pagesOf(hashWith(7, 1_000_000), 4).flat().sort(), fields(7))
+  })
+
+  test('has each field once, although the hash becomes a large one meanwhile', () => {
+    const records = hashWith(9, 65)
+    const grow = (): void => {
+      records.ask(['hset', 'h', ...fields(130).flatMap((field) => [`new-${field}`, 'v'])])
+    }
+    expect.equal(pagesOf(records, 4, grow).flat().sort(), fields(9))
+  })
+})
