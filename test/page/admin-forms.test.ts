@@ -6,15 +6,23 @@ import { Principal } from '../../src/server/access/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('rights and times on the page', ({ test }) => {
-  const form = { name: ' web ', isAdmin: false, read: 'motd\n\n', write: 'a:*\n b:* ', databases: '' }
+  const form = {
+    name: ' web ',
+    isAdmin: false,
+    read: 'motd\n\n',
+    write: 'a:*\n b:* ',
+    mayRunScripts: false,
+    databases: ''
+  }
 
   test('the form for a token becomes its request', () => {
     expect.equal(tokenRequest(form, undefined), { name: 'web', read: ['motd'], write: ['a:*', 'b:*'] })
-    expect.equal(tokenRequest({ ...form, databases: '0, 12' }, 60), {
+    expect.equal(tokenRequest({ ...form, databases: '0, 12', mayRunScripts: true }, 60), {
       name: 'web',
       ttl: 60,
       read: ['motd'],
       write: ['a:*', 'b:*'],
+      scripts: true,
       db: [0, 12]
     })
     expect.equal(tokenRequest({ ...form, isAdmin: true }, undefined), { name: 'web', admin: true })

@@ -5,6 +5,7 @@ export interface TokenForm {
   /** A key or a prefix in each line. */
   readonly read: string
   readonly write: string
+  readonly mayRunScripts: boolean
   /** Numbers, with commas or spaces between them. */
   readonly databases: string
 }
@@ -20,7 +21,7 @@ const linesOf = (text: string): string[] =>
  * @throws {Error} for databases that are no numbers, which must not come to mean "all"
  */
 export function tokenRequest(
-  { name, isAdmin, read, write, databases }: TokenForm,
+  { name, isAdmin, read, write, mayRunScripts, databases }: TokenForm,
   ttlSeconds: number | undefined
 ): object {
   const common = { name: name.trim(), ...(ttlSeconds !== undefined && { ttl: ttlSeconds }) }
@@ -28,5 +29,11 @@ export function tokenRequest(
   if (!/^\s*(\d+([\s,]+\d+)*\s*)?$/.test(databases))
     throw new Error(`Databases must be numbers with commas between them, not "${databases}".`)
   const db = databases.match(/\d+/g)?.map(Number)
-  return { ...common, read: linesOf(read), write: linesOf(write), ...(db !== undefined && { db }) }
+  return {
+    ...common,
+    read: linesOf(read),
+    write: linesOf(write),
+    ...(mayRunScripts && { scripts: true }),
+    ...(db !== undefined && { db })
+  }
 }

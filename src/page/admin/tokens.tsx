@@ -21,6 +21,7 @@ import { SecretDialog } from './secret.js'
 import { type TokenForm, tokenRequest } from './token-request.js'
 
 interface Token extends Rights {
+  readonly scripts: boolean
   readonly createdAt: number
   readonly expiresAt: number | null
   readonly expired: boolean
@@ -64,6 +65,7 @@ export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
           <>
             <Patterns right="write" patterns={token.write} />
             <Patterns right="read" patterns={token.read} />
+            {token.scripts && <Badge>scripts</Badge>}
           </>
         )
     },
@@ -198,9 +200,16 @@ function NewToken({
   readonly onMade: (made: Made) => void
   readonly onClose: () => void
 }): JSX.Element {
-  const [form, setForm] = useState<TokenForm>({ name: '', isAdmin: false, read: '', write: '', databases: '' })
+  const [form, setForm] = useState<TokenForm>({
+    name: '',
+    isAdmin: false,
+    read: '',
+    write: '',
+    mayRunScripts: false,
+    databases: ''
+  })
   const [expiry, setExpiry] = useState('')
-  const typed = (field: Exclude<keyof TokenForm, 'isAdmin'>): object => ({
+  const typed = (field: Exclude<keyof TokenForm, 'isAdmin' | 'mayRunScripts'>): object => ({
     value: form[field],
     autocomplete: 'off',
     autocapitalize: 'off',
@@ -247,6 +256,16 @@ function NewToken({
           <Field label="May only read">
             {(control) => <textarea {...control} {...typed('read')} class="admin-secret" rows={2} />}
           </Field>
+          <label class="row">
+            <input
+              type="checkbox"
+              checked={form.mayRunScripts}
+              onChange={() => {
+                setForm({ ...form, mayRunScripts: !form.mayRunScripts })
+              }}
+            />{' '}
+            May run Lua scripts on these keys, as job queues do
+          </label>
           <Field label="Databases" hint="Such as 0, 1. Leave it empty for all.">
             {(control) => <input {...control} {...typed('databases')} />}
           </Field>
