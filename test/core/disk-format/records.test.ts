@@ -261,7 +261,7 @@ suite('value records', ({ test }) => {
       ['', /unknown value format/],
       ['0201', /this copy has no bytes of the value/],
       ['0401', /unknown value format 4/],
-      ['1001', /unknown value type 1, which needs a newer version/],
+      ['6001', /unknown value type 6, which needs a newer version/],
       ['f101000000000000', /unknown value type 15/],
       ['01010000', /truncated expiry/],
       ['00', /truncated revision/],

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { randomBytes } from 'node:crypto'
 import type { MessageStream, Stream } from '@libp2p/interface'
 import { channelTable } from '../../../src/net/transport/index.js'
-import { SNAPSHOT_PROTOCOL } from '../../../protocols/index.js'
+import { SNAPSHOT_FRAME_SIZE_BYTES_MAX, SNAPSHOT_PROTOCOL } from '../../../protocols/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { FrameDecoder } from '../../../src/net/transport/frame-decoder.js'
@@ -302,7 +302,7 @@ suite('transport robustness', ({ test, afterEach }) => {
       node.of('snapshot-frame').map(({ payload }) => text(payload)),
       ['header']
     )
-    expect.match(node.of('snapshot-closed')[0]?.error ?? '', /at most 1572864/)
+    expect.match(node.of('snapshot-closed')[0]?.error ?? '', `at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX}`)
     expect.match(node.of('snapshot-closed')[1]?.error ?? '', /inside a frame/)
     expect.is(node.of('peer-disconnected').length, 0)
   })

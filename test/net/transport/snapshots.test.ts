@@ -180,7 +180,10 @@ suite('transport snapshots', ({ test, afterEach }) => {
       })()
     )
     await until('the sender fails', () => tooLong.ok === false)
-    expect.match(tooLong.error ?? '', /1572865 bytes was produced, at most 1572864/)
+    expect.match(
+      tooLong.error ?? '',
+      `${SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX}`
+    )
   })
 
   test('if a receiver gives up, the sender gets the reason, and the source is closed', async () => {

@@ -124,7 +124,10 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     const longer = send(a, b, [Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1)])
     b.transport.snapshotNext(await opened(b, 2))
     await world().until('the sender fails', () => longer.outcomes.length > 0)
-    expect.match(longer.outcomes.join(), /a snapshot frame of 1572865 bytes was produced, at most 1572864 are allowed/)
+    expect.match(
+      longer.outcomes.join(),
+      `a snapshot frame of ${SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`
+    )
   })
 
   test('a broken connection ends a snapshot on both sides before it is reported', async () => {
