@@ -2,7 +2,6 @@ import { Prng } from '../base/index.js'
 import type { Logger, Signatures } from '../base/index.js'
 import { batchKey, encodeBatchNumber } from '../core/disk-format/index.js'
 import { ValueOverlay } from '../core/kv/index.js'
-import { ProgramCounts } from '../core/programs/index.js'
 import type { Host } from '../core/programs/index.js'
 import type { DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
 import { Calls, FROM_MEMBERS } from './calls/calls.js'
@@ -22,6 +21,7 @@ import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
 import type { SurveySource } from './status/survey.js'
 import { Surveys } from './status/survey.js'
+import { newProgramHost } from './replicas/program-host.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
 import { ExpiryReader } from './operations/expiry-reader.js'
@@ -143,11 +143,7 @@ export class NodeParts implements StoreContext {
     this.memory = ports.memory
     this.signatures = ports.signatures
     this.newHasher = ports.newHasher
-    this.programHost = {
-      random: new Prng(`${options.seed}/programs`),
-      scripts: ports.scripts,
-      counts: new ProgramCounts()
-    }
+    this.programHost = newProgramHost(`${options.seed}/programs`, ports.scripts, ports.log)
     this.turn = turn
     this.events = listenerOf(this)
 

@@ -31,6 +31,9 @@ const LOGGED_READ_BYTES_MAX = 16 * 1024
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 
+const DEFECT =
+  'ERR the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
+
 /** How a program runs. */
 export interface Conditions {
   /** A program that is not logged may have only commands that read. */
@@ -115,14 +118,23 @@ export function runProgram(
     } catch (error) {
       keys.undoStep()
       if (error instanceof Interruption) return output(error.stop)
-      if (!(error instanceof LimitError)) throw error
-      if (host.counts !== undefined) host.counts.limitsExceeded[error.limit]++
-      replies.push(encodeReply(errorReply(advised(error, step).message), protocol))
+      replies.push(encodeReply(errorReply(failureText(error, step, host)), protocol))
     } finally {
       work.endStep()
     }
   }
   return output()
+}
+
+/** A mistake in a command must not stop the master: its program would be sent to the next one, and stop that too. */
+function failureText(error: unknown, step: ProgramStep, host: Host): ByteString {
+  if (error instanceof LimitError) {
+    if (host.counts !== undefined) host.counts.limitsExceeded[error.limit]++
+    return advised(error, step).message
+  }
+  if (host.onDefect === undefined) throw error
+  host.onDefect(error)
+  return DEFECT
 }
 
 /** A step that only removes always fits, although a tree may need a few bytes more afterwards. */
@@ -174,6 +186,7 @@ function runCommand(words: Words, context: Context): Reply {
     reply = command.run(words.slice(1), context)
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
+    context.keys.work.spend(COST.error)
     reply = errorReply(error.message)
   }
   context.keys.endCommand()

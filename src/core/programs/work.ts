@@ -7,7 +7,7 @@ import { LimitError } from './errors.js'
 export const STEP_WORK_MAX = 300_000
 
 /** The work of each action. */
-export const COST = { command: 2, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
+export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
 
 /** Counts what programs do. */
 export class Work {

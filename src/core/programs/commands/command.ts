@@ -23,6 +23,11 @@ export interface Host {
   /** Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
   readonly counts?: ProgramCounts
+  /**
+   * Gets any exception that a step is not meant to throw, and only that step fails. It has to throw those of the source
+   * and the moment again. Without it, all are thrown.
+   */
+  onDefect?(error: unknown): void
 }
 
 /** What a node has run since its start, for its metrics. What was undone counts too. */

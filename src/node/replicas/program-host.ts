@@ -1,0 +1,25 @@
+import { DecodeError, Prng } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import { ProgramCounts } from '../../core/programs/index.js'
+import type { Host } from '../../core/programs/index.js'
+import { DiskError } from '../../ports/index.js'
+import { UnknownTime } from './wave.js'
+
+/** What this node gives to the programs that it runs. */
+export function newProgramHost(seed: string, scripts: Host['scripts'], log: Logger): Required<Host> {
+  let count = 0
+  return {
+    random: new Prng(seed),
+    scripts,
+    counts: new ProgramCounts(),
+    onDefect(error) {
+      if (error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTime) throw error
+      // Ever more rarely, because a client can repeat its command.
+      if (Number.isInteger(Math.log2(++count)))
+        log.error('a Redis command has met a bug, and was undone; please report this', {
+          error: (error instanceof Error ? error.stack : undefined) ?? String(error),
+          count
+        })
+    }
+  }
+}
