@@ -32,13 +32,19 @@ export class Budget {
   /** @throws {LimitError} */
   spend(amount: number): void {
     const work = this.#work
-    const counted = (work.spent += amount) - this.#timedWork
-    if (counted < TIMED_WORK) return
+    if ((work.spent += amount) - this.#timedWork < TIMED_WORK) return
+    this.chargeTime()
+    if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call', 'time')
+  }
+
+  /** Also for the end of a script: a transaction may have thousands that are too short to be timed before. */
+  chargeTime(): void {
+    const work = this.#work
+    const counted = work.spent - this.#timedWork
     const nowMs = this.#stopwatch?.() ?? 0
     const chargedMax = work.spent < this.#shortUntil ? SLOWNESS_MAX * counted : STEP_WORK_MAX
     work.spent += Math.max(0, Math.min(1000 * (nowMs - this.#timedMs), chargedMax) - counted)
     this.#timedWork = work.spent
     this.#timedMs = nowMs
-    if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call', 'time')
   }
 }

@@ -88,7 +88,9 @@ export class LuaEngine implements ScriptEngine {
     const interpreter = this.#interpreter ?? start()
     this.#interpreter = undefined
     try {
-      const result = act(interpreter, new Budget(work, this.#stopwatch))
+      const budget = new Budget(work, this.#stopwatch)
+      const result = act(interpreter, budget)
+      budget.chargeTime()
       if (!interpreter.isWorn) this.#interpreter = interpreter
       return result
     } catch (error) {

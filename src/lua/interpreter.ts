@@ -4,7 +4,7 @@ import type { ByteString } from '../../protocols/kv/index.js'
 import type { Budget } from './budget.js'
 import { REGISTRY, TYPE } from './c-api.js'
 import { Machine } from './machine.js'
-import { pushList, replyAt, textField } from './replies.js'
+import { asLine, pushList, replyAt, textField } from './replies.js'
 import type { Run } from './run.js'
 import { openSandbox, SANDBOX_SOURCE } from './sandbox.js'
 import { Stack } from './stack.js'
@@ -90,6 +90,6 @@ function noteError(lua: Stack, run: Run): number {
       : `ERR ${type === TYPE.string || type === TYPE.number ? lua.string(1) : other}`
   const places = [1, 2, 3].map((level) => lua.place(level))
   const place = places.find((each) => each !== undefined && each.line > 0 && each.source !== SANDBOX_SOURCE)
-  run.error = `${text} script: ${run.call.sum}, on ${place?.source ?? SOURCE}:${place?.line ?? '?'}.`
+  run.error = `${asLine(lua, text)} script: ${run.call.sum}, on ${place?.source ?? SOURCE}:${place?.line ?? '?'}.`
   return 1
 }

@@ -10,6 +10,8 @@ import type { Stack } from './stack.js'
 const DEPTH_MAX = 200
 /** What it will take to encode an element of a reply, in µs. */
 const ENCODING_WORK = 0.2
+/** The same for each byte of a text from which line breaks have to be removed. */
+const LINE_BYTE_WORK = 0.05
 
 export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protocol): void {
   lua.reserve(1)
@@ -80,6 +82,12 @@ export function textField(lua: Stack, table: number, name: string): ByteString |
   return text
 }
 
+/** Charges for a text that will be sent as one line. */
+export function asLine(lua: Stack, text: ByteString): ByteString {
+  lua.machine.spend(LINE_BYTE_WORK * text.length)
+  return text
+}
+
 function tableReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply {
   const top = lua.top
   const special = specialReply(lua, table, inner)
@@ -94,11 +102,11 @@ function tableReply(lua: Stack, table: number, inner: (index: number) => Reply):
 /** Undefined for an array. It leaves values on the stack. */
 function specialReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply | undefined {
   const error = textField(lua, table, 'err')
-  if (error !== undefined) return errorReply(error)
+  if (error !== undefined) return errorReply(asLine(lua, error))
   const text = textField(lua, table, 'ok')
-  if (text !== undefined) return status(text)
+  if (text !== undefined) return status(asLine(lua, text))
   if (lua.pushField(table, 'double') === TYPE.number) return double(lua.number(-1))
-  if (lua.pushField(table, 'big_number') === TYPE.string) return lua.string(-1).replace(/[\r\n]/g, ' ')
+  if (lua.pushField(table, 'big_number') === TYPE.string) return asLine(lua, lua.string(-1)).replace(/[\r\n]/g, ' ')
   if (lua.pushField(table, 'verbatim_string') === TYPE.table) return textField(lua, lua.top, 'string')
   for (const kind of ['map', 'set'] as const) {
     if (lua.pushField(table, kind) !== TYPE.table) continue

@@ -36,6 +36,8 @@ suite('EVAL', ({ test, before, after }) => {
       [['EVAL_RO', "redis.call('DEL', 'a')", 0], /^-ERR Write commands are not allowed/],
       [script("#!lua flags=no-writes\nredis.call('DEL', 'a')"), /^-ERR Write commands are not allowed/],
       [script("redis.call('EVAL', 'return 1', 0)"), /^-ERR This Redis command is not allowed/],
+      [script("redis.call('PUBLISH', ('c'):rep(1025), 1)"), /^-ERR a channel's name may have at most/],
+      [script("for i = 0, 1e4 do redis.call('PUBLISH', 'c', i) end"), /^-ERR .* more than 10000 messages/],
       [script("redis.call('FLUSHALL')"), /^-ERR This Redis command is not allowed/],
       [script("redis.call('NOTHING')"), /^-ERR Unknown Redis command/],
       [script("redis.call('ECHO', ('x'):rep(1e5))"), /^-ERR in a script, 'echo' may have at most/],

@@ -18,6 +18,7 @@ suite('the limits of a Lua script', ({ test }) => {
       "pcall(string.rep, '', 1e7)",
       'local t = {} for i = 1, 5e4 do t[i] = -i end pcall(table.sort, t)',
       "local t = {('x'):rep(1e5)} for _ = 1, 500 do t = {1, t} end pcall(cjson.encode, t)",
+      "return {ok = ('x'):rep(400):rep(300)}",
       'local t = {} for _ = 1, 16 do t = {t, t} end return t'
     ]) {
       scripts.run('return 1')
@@ -41,6 +42,13 @@ suite('the limits of a Lua script', ({ test }) => {
     expect.match(String(timed.run(pausedLate, { call: () => (nowMs += 10_000) })), /runs too long/)
     stepMs = 1000
     expect.match(String(timed.run(LOOP)), /runs too long/)
+  })
+
+  test('count the time of a script that is too short to be stopped', () => {
+    let nowMs = 0
+    const timed = new Scripts(() => nowMs++)
+    for (let round = 0; round < 2; round++) timed.run('for _ = 1, 3e4 do end')
+    expect.ok(timed.work.spent > 500)
   })
 
   test('stop it when it needs too much memory, and the next one has all of it', () => {

@@ -1,6 +1,6 @@
 /** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
 import { SENTINEL_EVENTS } from '../../../base/index.js'
-import { wordsBytes } from '../../../../protocols/kv/index.js'
+import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
 import { CommandError, Interruption, LimitError } from '../errors.js'
 import { decodeReply, errorReply, OK } from '../reply.js'
@@ -13,6 +13,8 @@ import type { Args, Command, Context } from './command.js'
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
 /** A command for the origin travels in the log. */
 const ASKED_BYTES_MAX = 16_384
+/** The origin delivers a step's messages without a pause. */
+const MESSAGE_COUNT_MAX = 10_000
 
 function keysOf(args: Args): Args {
   const count = integer(args[1])
@@ -69,8 +71,14 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   )
 }
 
-/** The message is sent after the commit, so the number of its receivers is not known. */
+/** The message is sent after the commit, too late for an error. Nor is the number of its receivers known. */
 function publish([name, channel = '', payload = '']: Words, { keys, messages }: Context): Reply {
+  if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)
+    return errorReply(
+      `ERR a channel's name may have at most ${KEY_SIZE_BYTES_MAX} bytes, and a message ${VALUE_SIZE_BYTES_MAX}`
+    )
+  if (messages.length === MESSAGE_COUNT_MAX)
+    throw new LimitError(`the script publishes more than ${MESSAGE_COUNT_MAX} messages`, 'let it do less in one call')
   keys.work.spend(COST.write + COST.byte * (channel.length + payload.length))
   messages.push({ isShard: name === 'spublish', channel, payload })
   return 0
