@@ -271,13 +271,21 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  succeed(body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = [], status = 200): void {
+  /** @param isOwed whether it is sent even beyond the budget for answers */
+  succeed(
+    body: string | Uint8Array,
+    common: CommonHeaders,
+    more: readonly Header[] = [],
+    status = 200,
+    isOwed = false
+  ): void {
     if (this.#settled) return
     const { connection, shared } = this
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
     let large: LargeAnswer | undefined
     if (sizeBytes >= LARGE_ANSWER_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
-      if (!shared.answers.takeOrAll(this.client, sizeBytes)) return this.fail(answersOverloaded)
+      if (isOwed) shared.answers.add(this.client, sizeBytes)
+      else if (!shared.answers.takeOrAll(this.client, sizeBytes)) return this.fail(answersOverloaded)
       large = awaitLargeAnswer(connection, this.client, sizeBytes, shared)
     }
     this.outcome = 'done'

@@ -146,6 +146,11 @@ export class Connection implements ReplyListener {
     return this.#session.unblock !== undefined
   }
 
+  /** The bytes of the replies that its client has not taken yet. */
+  get replyBytes(): number {
+    return this.#replies.budget.heldBytes
+  }
+
   get isDrained(): boolean {
     return this.#unsentBytes === 0
   }

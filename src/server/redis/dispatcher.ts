@@ -33,7 +33,8 @@ import type { JobHost } from './execution/lane.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import { Publisher } from './pubsub/publisher.js'
-import type { PendingCommand, ReplyQueue } from './reply-queue.js'
+import { PendingCommand } from './reply-queue.js'
+import type { ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
@@ -209,15 +210,23 @@ export class Dispatcher implements Context, JobHost {
     return errorReply(crossSlot(first, second, this.#url))
   }
 
-  answer({ store }: Job, database: number, words: Words, done: (reply: ByteString) => void): void {
+  answer(job: Job, database: number, words: Words, done: (reply: ByteString) => void): void {
     const { session, server } = this
+    const { store } = job
     let bytes = 0
+    // The job keeps its answers, so they count like its arguments.
+    const reserve = (more: number): ErrorReply | undefined => {
+      if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return ANSWER_TOO_LARGE
+      if (!server.commandBytes.hasCapacity(session.slot.client, more)) return errorReply(SKIPPED.over_budget)
+      if (job instanceof PendingCommand && job.reply === undefined) job.charge(more)
+      return undefined
+    }
     runForScript(words, {
       session,
       server,
       store,
       database,
-      reserve: (more) => ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX ? ANSWER_TOO_LARGE : undefined),
+      reserve,
       done: (reply) => setImmediate(done, encodedText(reply))
     })
   }
@@ -407,6 +416,11 @@ export class Dispatcher implements Context, JobHost {
     if (problem !== undefined) return this.#refuse(pending, problem)
     queued.entries.push(isError(entry) ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes
+    const script = isError(entry) || typeof entry === 'function' ? undefined : entry.script
+    if (script !== undefined && !queued.scripts.has(script.sum)) {
+      queued.scripts.add(script.sum)
+      queued.sizeBytes += script.text.length
+    }
     pending.done(QUEUED)
   }
 

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/index.js'
 import { isError } from '../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../core/programs/index.js'
 import type { Check } from '../../../protocols/kv/index.js'
-import { ANSWER_LOST, NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
+import { NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
 import type { PatientStore } from './execution/patient-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
@@ -62,19 +62,23 @@ export class PendingCommand implements WholeJob {
     this.#queue.count(0, bytes)
   }
 
-  /** Counts bytes of the reply. @returns the error, if there is no capacity for them */
-  reserve(bytes: number): ErrorReply | undefined {
+  /**
+   * Counts bytes of the reply.
+   * @param isDone whether they are from work that was done. Those of a write are then always kept
+   * @returns the error, if there is no capacity for them
+   */
+  reserve(bytes: number, isDone = false): ErrorReply | undefined {
     const { budget } = this.#queue
-    if (!budget.canKeep(bytes)) return budget.isTooLarge(this.heldBytes) ? REPLY_TOO_LARGE : NO_CAPACITY_FOR_REPLY
+    if (!budget.canKeep(bytes) && !(isDone && this.actions.some(({ isWrite }) => isWrite)))
+      return budget.isTooLarge(this.heldBytes) ? REPLY_TOO_LARGE : NO_CAPACITY_FOR_REPLY
     budget.hold(bytes)
     this.heldBytes += bytes
     return undefined
   }
 
   keep(part: Reply): Reply {
-    const refusal = this.reserve(replyBytes(part))
-    if (refusal === undefined || isError(part)) return part
-    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : refusal
+    const refusal = this.reserve(replyBytes(part), true)
+    return refusal === undefined || isError(part) ? part : refusal
   }
 
   done(given: Reply): void {
@@ -91,6 +95,8 @@ export class PendingCommand implements WholeJob {
 
   /** Gives the command its reply, whether its job has ended or not. */
   answer(reply: Reply): void {
+    // The listings in a transaction have counted only their own bytes.
+    if (this.heldBytes > 0 && this.watched !== undefined) this.reserve(replyBytes(reply) - this.heldBytes, true)
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
     this.#queue.answered(this)
   }

@@ -20,6 +20,8 @@ const PIPELINE_SHARE = 1 / 4
 const LAST_REPLIES_MS = 100
 /** Further refused clients are disconnected at once: without free file descriptors the database fails. */
 const REFUSED_COUNT_MAX = 16
+/** The replies of writes may exceed the budget by as much again, and at least by this many bytes. */
+const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 
 /**
@@ -99,6 +101,7 @@ export class RedisServer implements OtherProtocol {
     this.#waitTimer ??= setInterval(() => {
       const nowMs = performance.now()
       for (const each of this.#connections) each.checkWait(nowMs)
+      this.#closeLargest()
     }, WAIT_CHECK_MS).unref()
   }
 
@@ -180,6 +183,19 @@ export class RedisServer implements OtherProtocol {
     clearInterval(this.#waitTimer)
     this.#checkTimer = this.#moveTimer = this.#waitTimer = undefined
     this.#onEmpty?.()
+  }
+
+  /** The reply to a write is only given up together with its connection, because it may have a popped element. */
+  #closeLargest(): void {
+    const { held, max } = this.#state.replies
+    let excessBytes = held - max - Math.max(max, OVERDRAFT_BYTES_MIN)
+    if (excessBytes <= 0) return
+    this.#log.warn('unread replies take too much memory, so the redis clients with the most are disconnected', { held })
+    for (const connection of [...this.#connections].sort((a, b) => b.replyBytes - a.replyBytes)) {
+      excessBytes -= connection.replyBytes
+      connection.destroy()
+      if (excessBytes <= 0) return
+    }
   }
 
   #closeStalled(): void {

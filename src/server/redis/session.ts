@@ -20,6 +20,8 @@ export interface Queued {
   readonly publications: Map<number, Publication>
   /** `KEYS` and `SCAN`, by their places in `entries`. They run once the transaction is committed. */
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
+  /** The sums of its scripts. Their texts count once, because they stay here when the cache forgets them. */
+  readonly scripts: Set<string>
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number

@@ -58,6 +58,17 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
     ])
   })
 
+  test('gets its element, as a pop does, although unread replies have used up the budget', async () => {
+    const tight = await startRedis({ database: 1, repliesBytesMax: 0 }, fixture.node)
+    const element = 'x'.repeat(20_000)
+    await converse(tight.connect(), [
+      [['RPUSH', 'l', element, element], '2'],
+      ['BLPOP l 0', `["l", "${element}"]`],
+      ['LPOP l', `"${element}"`]
+    ])
+    await tight.stop()
+  })
+
   test('is ended by CLIENT UNBLOCK', async () => {
     const client = fixture.connect()
     const id = await client.ask('CLIENT ID')

@@ -42,6 +42,16 @@ suite('Redis clients that read late', ({ test }) => {
       await until('input is read ahead', () => redis.held.commandBytes > MIB)
     }))
 
+  test('clients that read no replies of their writes are disconnected far beyond the budget', () =>
+    withRedis({ database: 1, repliesBytesMax: MIB }, async ({ connect, node, redis, log }) => {
+      const reply = `$${40 * MIB}\r\n${'x'.repeat(40 * MIB)}\r\n`
+      node.hold()
+      connect().send('LPOP l').socket.pause()
+      ;(await node.nextHeld()).answer({ kind: 'ran', revision: 1, hasOffers: false, replies: [reply], messages: [] })
+      await until('the client is disconnected', () => redis.connectionCount === 0)
+      expect.match(log.join(), /^unread replies take too much memory/)
+    }))
+
   test('input is read ahead only up to its budget', () =>
     withRedis({ repliesBytesMax: MIB, commandsBytesMax: 8 * MIB }, async ({ connect, redis }) => {
       connect()

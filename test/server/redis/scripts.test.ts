@@ -38,6 +38,13 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       ['EXEC', /^\[3, -NOSCRIPT /]
     ]))
 
+  test('count with their texts while they wait in a transaction', async () => {
+    const sum = (await client.ask(['SCRIPT', 'LOAD', `--${'x'.repeat(100_000)}`])).slice(1, -1)
+    await client.pipeline(['MULTI', `EVALSHA ${sum} 0`, `EVALSHA ${sum} 0`])
+    expect.is(Math.floor(fixture.redis.held.commandBytes / 100_000), 1)
+    await converse(client, [['DISCARD', '+OK']])
+  })
+
   test('that name no keys run where their first key lies, in the order of their pipeline', async () => {
     const replies = await client.pipeline([
       'SET a 1',

@@ -5,7 +5,7 @@ import { assert } from '../../../base/index.js'
 import { decodeReply, hasWrites, isList, NO_ARRAY } from '../../../core/programs/index.js'
 import type { Reply } from '../../../core/programs/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { jsonHeaders } from '../answer/reply.js'
+import { answersOverloaded, jsonHeaders } from '../answer/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { type Route, jsonAnswer, route, s, timeout } from '../declaration/index.js'
@@ -77,6 +77,10 @@ export const commandsRoutes: Route[] = [
 
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
   const steps = [commands.step]
+  const { answers } = exchange.shared
+  // The replies of a write may have popped elements. So it is refused beforehand, and may then exceed the budget.
+  const isWrite = hasWrites(steps)
+  if (isWrite && !answers.hasCapacity(exchange.client, 0)) return exchange.fail(answersOverloaded)
   exchange.api.store.run(
     { database: commands.database, protocol: 2, steps },
     { timeoutMs },
@@ -88,9 +92,9 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number): voi
       if (isError(replies))
         return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^ERR /, '')}`).detail)
       const body = Buffer.from(JSON.stringify({ revision: answer.revision, replies: jsonOf(replies) }))
-      if (!exchange.hasAnswerBudget(body.length) && hasWrites(steps))
+      if (isWrite && !answers.hasCapacity(exchange.client, 0, 2 * answers.max))
         return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the replies' })
-      exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200)
+      exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200, isWrite)
     })
   )
 }

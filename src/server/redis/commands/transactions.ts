@@ -67,6 +67,7 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
       entries: [],
       publications: new Map(),
       listings: new Map(),
+      scripts: new Set(),
       localCount: 0,
       sizeBytes: 0,
       isAborted: false

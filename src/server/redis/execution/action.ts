@@ -32,6 +32,15 @@ export const plainAction = (command: Plain): Action => ({ keys: [command.key], i
 
 export const isPlain = (command: Action['command']): command is Plain => !Array.isArray(command)
 
+const WRITES_THAT_FETCH = /pop|move$|^(?:get|eval|sort)/
+
+/** Whether its reply may be large. `SET` may have the option `GET`. */
+export function fetches({ isWrite, command }: Action): boolean {
+  if (!isWrite || isPlain(command)) return !isWrite
+  const name = command[0] as string
+  return name === 'set' ? command.some((word) => /^get$/i.test(word)) : WRITES_THAT_FETCH.test(name)
+}
+
 export function wordsOf({ command }: Action): Words {
   if (!isPlain(command)) return command
   const key = latin1(command.key)

@@ -1,6 +1,6 @@
 import { BUCKET_COUNT } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
-import { strayKey } from './action.js'
+import { fetches, strayKey } from './action.js'
 import type { Action } from './action.js'
 import { isWrite } from './batch.js'
 import type { Attempt } from './batch.js'
@@ -116,7 +116,7 @@ export class Lanes implements LaneHost {
     if (!this.#budget.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
     const writes = jobs.some(isWrite)
     if (writes && !this.#writes.admits(lane)) return true
-    if (!jobs.every(isWrite) && !this.#window.enters(lane)) return true
+    if (jobs.some(({ actions }) => actions.some(fetches)) && !this.#window.enters(lane)) return true
     if (writes) this.#writes.begin(lane, jobs)
     return false
   }

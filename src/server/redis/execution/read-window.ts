@@ -10,7 +10,8 @@ const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
 /**
  * Limits how many reads of one connection are under way. If a pipeline asked for hundreds of large values at once, they
  * would fill the connections between the nodes, and all would miss their deadline together. Sizes are guessed from the
- * last replies, and a few small ones open the window wide.
+ * last replies, and a few small ones open the window wide. Writes that return stored data, such as pops, count as
+ * reads.
  */
 export class ReadWindow {
   readonly #underWay = new Set<Waiter>()

@@ -63,6 +63,10 @@ export class ReplyBudget {
     this.#replies = replies
   }
 
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
   /** Whether a read waits for the budget. */
   get hasWaiting(): boolean {
     return this.#waiting.length > 0
@@ -82,7 +86,7 @@ export class ReplyBudget {
     )
   }
 
-  /** The hard limit, for a reply that cannot be put off. */
+  /** The hard limit, for a read that cannot be put off. */
   canKeep(bytes: number): boolean {
     return (
       bytes <= SMALL_REPLY_BYTES ||
