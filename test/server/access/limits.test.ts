@@ -207,6 +207,12 @@ suite('a client that has taken all of a budget', ({ test }) => {
       expect.match(await batch(false, add), /^504.*"outcome":"unknown"/)
       for (const atomic of [true, false]) expect.match(await batch(atomic), /^429.*"outcome":"unchanged"/)
       expect.is(await send('GET /v1/kv/count?db=1', web), '200 2')
+      const element = 'e'.repeat(50_000)
+      const commands = [
+        ['RPUSH', 'l', element],
+        ['LPOP', 'l']
+      ]
+      expect.ok((await send('POST /v1/commands', web, JSON.stringify({ db: 1, commands }))).includes(element))
       const read = { op: 'get', key: 'big' }
       const transactions = [[add, read], [read], [add]].map((operations) => ({ db: 1, operations }))
       const lines = await send('POST /v1/transactions', web, JSON.stringify({ transactions }))
