@@ -173,10 +173,13 @@ export const effectsBytes = (effects: Effects): number =>
 
 /** The id of the record with the garbage at this place of its stack, from 0. No record of a tree has so short an id. */
 export function garbageId(place: number): Buffer {
-  const id = Buffer.allocUnsafe(6)
-  id.writeUIntBE(place, 0, 6)
+  const id = Buffer.allocUnsafe(GARBAGE_ID_BYTES)
+  id.writeUIntBE(place, 0, GARBAGE_ID_BYTES)
   return id
 }
+
+/** Other records of trees have longer ids. */
+export const GARBAGE_ID_BYTES = 6
 
 /** What a record of a tree counts as on the disk, with its key and the database's overhead. */
 export const treeRecordBytes = (valueBytes: number): number => 48 + valueBytes

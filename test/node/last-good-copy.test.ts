@@ -70,6 +70,15 @@ class Nodes {
     }
   }
 
+  /** The same for all records that have this text. @returns their number */
+  damageAllWith(text: string, name: string): number {
+    const { disk } = this.world.node(name)
+    return [false, true]
+      .flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side)))
+      .filter(({ value }) => Buffer.from(value).includes(text))
+      .filter(({ key, value }) => disk.corrupt(key, 8 * (value.length - 1) + NAMES.indexOf(name))).length
+  }
+
   /** Leaves each node with the only good copy of one key. */
   damageAllButOne(): void {
     for (const [at, good] of NAMES.entries()) this.damage(at, ...NAMES.filter((name) => name !== good))
@@ -116,6 +125,38 @@ class Nodes {
       .map(({ key, value }) => `${text(key)}: ${text(value)}`)
       .sort()
   }
+}
+
+const OLD_TEXT = 'old'.repeat(70)
+
+/** As one program, because a slave stops at the first that needs a damaged record. */
+const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<unknown> =>
+  called(world, at, (store, answer) =>
+    store.run({ database: 1, protocol: 2, steps: commands.map(stepOf) }, OPTIONS, answer)
+  )
+
+/**
+ * Recovers from a slave that has lost a leaf of the list `long`, and the root of `short`, before `write` was logged.
+ */
+async function recovered(
+  seed: string,
+  write: (world: World, master: string) => Promise<void>
+): Promise<{ world: World; survivor: string }> {
+  const nodes = await new Nodes(seed).found()
+  const { world } = nodes
+  const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
+  await run(world, master, 'rpush', 'long', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
+  await logAtOnce(world, master, ['rpush', 'short', 'doomed'.repeat(20)], ['set', 'text', OLD_TEXT])
+  await world.run(3000)
+  expect.is(nodes.damageAllWith('doomed', survivor), 2)
+  await nodes.restart(survivor)
+  await world.run(3000)
+  world.crash(slave, 'nothing')
+  await write(world, master)
+  for (const name of [master, slave]) world.lose(name)
+  expect.is(await recover(world, survivor, [master, slave]), undefined)
+  await takesWrites(world, [survivor])
+  return { world, survivor }
 }
 
 suite('the last good copy of a value', ({ test }) => {
@@ -234,6 +275,24 @@ suite('damage in a state that is copied', ({ test }) => {
     expect.ok(isHole(nodes.record('n4', 0) ?? Buffer.of()))
   })
 
+  test('an export repairs the records of a tree, and names a collection that has a lost one', async () => {
+    const nodes = await new Nodes('trees').found()
+    const { world } = nodes
+    for (const key of ['mended', 'ruined'])
+      await run(world, 'n1', 'rpush', key, ...Array.from({ length: 50 }, () => '.'.repeat(100)), `the end of ${key}`)
+    await nodes.outgrowLog('n1')
+    await world.run(3000)
+    const damage = (key: string, names: string[]): void => {
+      for (const name of names) expect.is(nodes.damageAllWith(`the end of ${key}`, name), 1)
+    }
+    damage('ruined', NAMES)
+    await nodes.restart(...NAMES)
+    await takesWrites(world, NAMES)
+    damage('mended', [...new Set(['n1', ...nodes.withRole('master')])])
+    const ends = (await nodes.exported()).flatMap((line) => /the end of \w+$|^\w+: lost/.exec(line) ?? [])
+    expect.equal(ends, ['the end of mended', 'ruined: lost'])
+  })
+
   test('a master that has silently lost a key gets it back from the next master', async () => {
     const nodes = await new Nodes('silently').found()
     const [master = ''] = nodes.withRole('master')
@@ -269,32 +328,25 @@ suite('damage in a state that is copied', ({ test }) => {
   })
 
   test('a recovery applies the logged programs, but for their patches of lost records', async () => {
-    const nodes = await new Nodes('patches').found()
-    const { world } = nodes
-    const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
-    await run(world, master, 'rpush', 'long', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
-    expect.is(await run(world, master, 'rpush', 'short', 'doomed'.repeat(20)), 1)
-    await world.run(3000)
-    const { disk } = world.node(survivor)
-    const doomed = [false, true]
-      .flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side)))
-      .filter(({ value }) => Buffer.from(value).includes('doomed'))
-    expect.equal(
-      doomed.map(({ key, value }) => disk.corrupt(key, 8 * (value.length - 1))),
-      [true, true]
-    )
-    await nodes.restart(survivor)
-    await world.run(3000)
-    world.crash(slave, 'nothing')
-    // They are logged at once, because the survivor stops at the first.
-    const steps = ['long', 'short', 'other'].map((key) => stepOf(['rpush', key, 'new']))
-    await called(world, master, (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
-    for (const name of [master, slave]) world.lose(name)
-    expect.is(await recover(world, survivor, [master, slave]), undefined)
-    await takesWrites(world, [survivor])
+    const { world, survivor } = await recovered('patches', async (world, master) => {
+      await logAtOnce(world, master, ...['long', 'short', 'other'].map((key) => ['rpush', key, 'new']))
+    })
     for (const key of ['long', 'short']) expect.is(await run(world, survivor, 'lindex', key, '-1'), 'value_lost')
+    expect.is(await run(world, survivor, 'type', 'short'), 'value_lost')
     expect.is(await run(world, survivor, 'llen', 'long'), 52)
     expect.is(await run(world, survivor, 'lindex', 'other', '0'), 'new')
     expect.is(await run(world, survivor, 'del', 'long', 'short'), 2)
+  })
+
+  test('a recovery leaves out the programs that build on a transaction that it leaves out', async () => {
+    const { world, survivor } = await recovered('builds', async (world, master) => {
+      const operations = [
+        { op: 'expire', key: Buffer.from('short'), expiry: { kind: 'after', ms: 999_000 } },
+        { op: 'set', key: Buffer.from('text'), value: Buffer.alloc(100, 'new') }
+      ] as const
+      await transact(world, master, operations, { database: 1 })
+      await logAtOnce(world, master, ['append', 'text', '!'])
+    })
+    expect.is(await run(world, survivor, 'get', 'text'), OLD_TEXT)
   })
 })

@@ -189,6 +189,8 @@ export class KvMachine implements Machine {
    * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
    */
   leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
+  /** For each bucket, the first entry of which the recovery has left out a whole write. */
+  readonly #leftOutAt = new Map<Bucket, LogIndex>()
   #state: KvState
   /**
    * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
@@ -406,7 +408,7 @@ export class KvMachine implements Machine {
       case 'commands': {
         const commands = decodeEntry(entry, decodeCommandEntry)
         if (this.leavesOut === undefined) this.#applyCommands(commands)
-        else this.#applyOneByOne(commands)
+        else this.#applyOneByOne(commands, entry.index)
         if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
       }
@@ -418,23 +420,22 @@ export class KvMachine implements Machine {
   }
 
   /** One at a time, because an earlier command of the entry may replace a value that a later one needs. */
-  #applyOneByOne(entry: CommandEntry): void {
+  #applyOneByOne(entry: CommandEntry, index: LogIndex): void {
     const { aheadMs = 0 } = entry
     this.#applyCommands({ ...entry, origins: [] })
     for (const origin of entry.origins)
       for (const command of origin.commands) {
-        const write =
-          command.write.op === 'effects'
-            ? { ...command.write, effects: this.#applicable(command.write.effects) }
-            : command.write
-        const commands = this.#isLeftOut(write) ? [] : [{ ...command, write }]
+        let { write } = command
+        const isLeftOut = this.#isLeftOut(write, index)
+        if (!isLeftOut && write.op === 'effects') write = { ...write, effects: this.#applicable(write.effects) }
+        const commands = isLeftOut ? [] : [{ ...command, write }]
         this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
       }
   }
 
   /**
-   * A program cannot be left out, because later ones build on it. So only its patches of lost records are: those stay
-   * lost, as if they had been damaged after it.
+   * Later programs build on this one. So only its patches of lost records are left out: those stay lost, as if they had
+   * been damaged after it.
    */
   #applicable(effects: Effects): Effects {
     const { bucket, database } = effects
@@ -451,14 +452,20 @@ export class KvMachine implements Machine {
     const keys = effects.keys.filter(({ key, patch }) =>
       fits(placeOf(this.counts, bucket, database, key).record, patch)
     )
+    const isRevised = keys.some(({ keepsRevision }) => !keepsRevision)
+    // Without a write that was left out, others may have succeeded that had failed.
+    const revision = toRevision(Math.max(effects.result.revision, this.revision + Number(isRevised)))
     return {
       ...effects,
+      result: { ...effects.result, revision },
       keys,
       trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
     }
   }
 
-  #isLeftOut(write: LoggedWrite): boolean {
+  #isLeftOut(write: LoggedWrite, index: LogIndex): boolean {
+    // These effects were made for a state that this bucket will never have, so they would make up bytes.
+    if (write.op === 'effects') return index > (this.#leftOutAt.get(write.effects.bucket) ?? Infinity)
     const bucket = writeBucket(write, bucketOf)
     const repeatable = repeatableOf(write)
     if (repeatable === undefined || bucket === undefined || !this.owns(bucket)) return false
@@ -466,8 +473,9 @@ export class KvMachine implements Machine {
       this.prepare(bucket, write)
       return false
     } catch (error) {
-      if (error instanceof UnreadableRecord && this.leavesOut?.(error, repeatable) === true) return true
-      throw error
+      if (!(error instanceof UnreadableRecord) || this.leavesOut?.(error, repeatable) !== true) throw error
+      if (!this.#leftOutAt.has(bucket)) this.#leftOutAt.set(bucket, index)
+      return true
     }
   }
 
@@ -612,6 +620,7 @@ export class KvMachine implements Machine {
    */
   continueWith(last: Bucket, pieces: readonly KvState[]): void {
     this.endAt(last)
+    this.#leftOutAt.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
     // As in the constructor: an earlier replica on this node may have had the added buckets.
@@ -792,6 +801,7 @@ export class KvMachine implements Machine {
     this.discard()
     this.#arriving = undefined
     this.leavesOut = undefined
+    this.#leftOutAt.clear()
     this.#state = state
     // `store` deletes the sessions that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)

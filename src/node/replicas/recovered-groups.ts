@@ -97,6 +97,7 @@ export class RecoveredGroups {
       else
         this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
           ...fields,
+          alsoLeftOut: `later Redis commands and scripts in bucket ${bucket}`,
           ...('keys' in write
             ? { blockBytes: write.keys.length }
             : {

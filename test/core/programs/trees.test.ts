@@ -1,5 +1,5 @@
-import { HAS_TREE_RECORDS, typeOfTag } from '../../../protocols/kv/index.js'
-import { Prng, textHash } from '../../../src/base/index.js'
+import { garbageId, HAS_TREE_RECORDS, typeOfTag } from '../../../protocols/kv/index.js'
+import { keyText, Prng, textHash } from '../../../src/base/index.js'
 import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
 import { expect, suite } from '../../harness.js'
 import { Records } from './records.js'
@@ -61,6 +61,24 @@ suite('the trees of collections', ({ test }) => {
     expect.ok(records.run((keys) => keys.rename('k', 'j')) < 100)
     expect.ok(records.run((keys) => keys.delete('j')) < 100)
     records.expectNoLeak()
+  })
+
+  test('are collected although some of the garbage is missing, whose records are logged whole', () => {
+    const records = new Records()
+    const items = itemsOf(new Array<string>(200).fill('x'.repeat(100)))
+    for (let count = 0; count < 2; count++) {
+      records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
+      records.run((keys) => keys.delete('k'))
+    }
+    // The master has the top record, but the replica that applies its effects does not.
+    const top = keyText(garbageId(1))
+    records.run((keys) => {
+      keys.collectGarbage(2)
+      records.trees.delete(top)
+    })
+    records.trees.delete(keyText(garbageId(0)))
+    while (records.garbageCount > 0) records.run((keys) => keys.collectGarbage(16))
+    expect.ok(!records.trees.has(top))
   })
 
   test('are ordered by a hash that has not changed', () => {

@@ -113,7 +113,7 @@ export const KEY_COMMANDS: readonly Command[] = [
   writing('DEL key [key ...]', -2, 'Deletes keys', deleteAll, ALL),
   writing('UNLINK key [key ...]', -2, 'The same as DEL', deleteAll, ALL),
   reading('TYPE key', 2, 'Returns the type of a key, or "none" if it does not exist', (key, _args, { keys }) =>
-    status(keys.find(key)?.type ?? 'none')
+    status(keys.typeOf(key) ?? 'none')
   ),
   writing(
     'RENAME key newkey',

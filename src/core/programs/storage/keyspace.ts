@@ -1,5 +1,6 @@
 import {
   changesBytes,
+  GARBAGE_ID_BYTES,
   HAS_TREE_RECORDS,
   KEY_SIZE_BYTES_MAX,
   PROGRAM_PART_OVERHEAD_BYTES,
@@ -114,9 +115,15 @@ export class Keyspace {
   findAs(key: ByteString, type: ValueType): Entry | undefined {
     const entry = this.find(key)
     if (entry === undefined || entry.type === type) return entry
-    // The type of a lost value may be lost too. Reading it says so.
-    if (this.#lost.has(entry.content)) entry.content.text(this.work)
+    this.typeOf(key)
     throw new CommandError(WRONG_TYPE)
+  }
+
+  /** Undefined if the key is absent. The type of a lost value may be lost too, so this fails as reading it does. */
+  typeOf(key: ByteString): ValueType | undefined {
+    const entry = this.find(key)
+    if (entry !== undefined && this.#lost.has(entry.content)) entry.content.text(this.work)
+    return entry?.type
   }
 
   /** `find`, for a key that is known to lie here, and outside a step too. */
@@ -334,7 +341,8 @@ const keyEffect = (key: ByteString, before: Entry | undefined, after: Entry | un
   keepsRevision: after !== undefined && after.revision === before?.revision
 })
 
+/** Replicas may differ in their garbage if one has lost a root, so its records are logged whole. */
 const treeEffect = (id: ByteString, before: Content | undefined, after: Content | undefined): TreeEffect => ({
   id: bytesOf(id),
-  patch: after?.patchFrom(before)
+  patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before)
 })

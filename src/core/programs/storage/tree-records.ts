@@ -139,9 +139,13 @@ export class TreeRecords {
     if (child !== undefined) this.release(child)
   }
 
-  /** What lies below a record of which no replica has a good copy cannot be found, and stays on the disks. */
+  /**
+   * What lies below a record of which no replica has a good copy cannot be found, and stays on the disks. Garbage may
+   * also be missing, after a recovery from a replica that had lost its root.
+   */
   #isLost(id: ByteString): boolean {
-    return !this.versions.has(id) && this.#source.treeRecord(id)?.isLost === true
+    if (this.versions.has(id)) return this.versions.get(id) === undefined
+    return this.#source.treeRecord(id)?.isLost ?? true
   }
 
   /** Removes garbage, from the top of the stack, until about this many records were read. */
