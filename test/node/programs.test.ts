@@ -5,7 +5,7 @@ import type { NodeParts } from '../../src/node/assembly.js'
 import { expect, suite } from '../harness.js'
 import { OPTIONS, replyOf, run, stepOf } from './program-world.js'
 import { ask, grown, isReady, mapOn } from './scaling-world.js'
-import { transact } from './store-world.js'
+import { called, transact } from './store-world.js'
 
 /** Begins a `BLPOP`, and waits until it has reached the master. */
 async function pop(world: World, at: string, waitMs = Infinity): Promise<{ reply?: Reply; cancel(): void }> {
@@ -47,6 +47,28 @@ suite('programs in a cluster', ({ test }) => {
     expect.is(await run(world, 'b', 'rpop', 'q'), '2'.padStart(9000, '.'))
     await transact(world, 'c', [{ op: 'delete', key }], { database: 1 })
     expect.ok(await world.until(() => recordCounts(world).every((count) => count === 0), 60_000))
+  })
+
+  test('without the reserve of its disk, workers add less than 2 MiB, and go on once that is deleted', async () => {
+    const world = await grown('no reserve', 'a', 1)
+    await run(world, 'a', 'rpush', 'q', ...elements(100, 10))
+    world.node('a').disk.availableBytes = -1
+    await world.run(500)
+    expect.is(await run(world, 'a', 'rpush', 'q', 'x'), 'disk_full')
+    const commands = [
+      ['lpop', 'q'],
+      ['rpush', 'results', '.'.repeat(60_000)]
+    ]
+    const steps = [{ ...stepOf([]), commands, isTransaction: true }]
+    const works = async (): Promise<boolean> =>
+      replyOf(
+        await called(world, 'a', (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
+      ) !== 'disk_full'
+    let count = 0
+    while (count < 50 && (await works())) count++
+    expect.is(count, 18)
+    expect.is(await run(world, 'a', 'del', 'results'), 1)
+    expect.ok(await works())
   })
 
   test('blocked commands keep their order through a failover, and a cancelled one takes nothing', async () => {

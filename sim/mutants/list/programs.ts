@@ -9,11 +9,7 @@ const WOKEN = {
   breaks: 'a blocking command waits without polling, and only while there is nothing',
   liveness: true
 } as const
-const FULL = {
-  ...KIND,
-  breaks: 'a full disk lets workers drain a queue, within its reserve',
-  file: 'src/core/programs/run.ts'
-}
+const FULL = { ...KIND, breaks: 'a full disk lets workers drain a queue', file: 'src/core/programs/run.ts' }
 const QUEUE = 'src/node/replicas/program-queue.ts'
 const WAITERS = 'src/node/replicas/waiters.ts'
 const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
@@ -143,12 +139,5 @@ export const programMutants: readonly Mutant[] = [
     about: 'On a full disk, a step that takes a job may not write its lock.',
     find: "freeSpace === 'short' ?",
     replace: "freeSpace === 'short' && grownBytes < 0 ?"
-  },
-  {
-    ...FULL,
-    id: 'workers-outgrow-the-reserve',
-    about: 'Steps that remove something may go on adding more after the reserve is used up.',
-    find: "hasRemoved && freeSpace === 'short'",
-    replace: 'hasRemoved'
   }
 ]

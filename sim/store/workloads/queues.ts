@@ -110,8 +110,8 @@ export class QueueClients extends Actor {
     for (const { disk } of world.nodes.values()) disk.availableBytes = hasReserve ? 0 : -1
     await world.run(NOTICE_MS)
     await expect(false, ...this.#push('backlog', 1))
-    // A worker that takes a job also writes its lock. That may use up the reserve, but no more.
-    await expect(hasReserve, ['lmove', backlog, active, 'left', 'right'], ...this.#push('active', 1, 2000))
+    // A worker that takes a job also writes its lock.
+    await expect(true, ['lmove', backlog, active, 'left', 'right'], ...this.#push('active', 1, 2000))
     for (let count = 0; count < 5; count++) {
       await expect(true, [this.pick(['lpop', 'rpop']), backlog])
       await expect(true, ['zpopmin', due, '1'])

@@ -26,8 +26,8 @@ const PROGRAM_SHARE = { bytes: 256 * 1024, work: 20_000 } as const
 /** A logged program ends before a read with a longer reply, unless that is its first step. */
 const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
- * While a full disk has its reserve, a step that removes something may add this many bytes more. A worker that takes a
- * job from a queue also writes its lock, and later its result.
+ * While space is `short`, a step that removes something may add this many bytes more. A worker that takes a job from a
+ * queue also writes its lock, and later its result.
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 

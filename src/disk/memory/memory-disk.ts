@@ -22,6 +22,8 @@ type Tree = InstanceType<typeof BTree<string, string>>
 const ENTRY_OVERHEAD_BYTES = 80
 /** After a shortage, this share of the capacity has to be free again, so that trimming the log does not end it. */
 const MARGIN_SHARE = 1 / 32
+/** Workers that drain a queue may use this share beyond the capacity, for their locks and results. */
+const RESERVE_SHARE = 1 / 8
 /** A clear deletes this many keys at once. */
 const CLEAR_KEYS_MAX = 1024
 
@@ -89,6 +91,7 @@ export class MemoryDisk implements Disk {
 
   freeSpace(pendingBytes = 0): FreeSpace {
     this.#isShort = this.freeBytes(pendingBytes) <= (this.#isShort ? MARGIN_SHARE * this.memoryBytesMax : 0)
+    if (this.#usedBytes + pendingBytes > (1 + RESERVE_SHARE) * this.memoryBytesMax) return 'none'
     return this.#isShort ? 'short' : 'ample'
   }
 

@@ -3,6 +3,7 @@ import type { Bucket } from '../../base/index.js'
 import { encodeCommandEntry, programBytes, typeOfTag } from '../../../protocols/kv/index.js'
 import type { Program, WaitQuery } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
+import type { FreeSpace } from '../../ports/index.js'
 import type { AwaitedResults } from './awaited-results.js'
 import { failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
@@ -21,6 +22,11 @@ const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
 const GATHER_MS = 300
 /** A program lets at most so many blocked commands go first that wake each other, because they may do so for ever. */
 const CHAIN_LENGTH_MAX = 8
+/**
+ * Without the disks' reserve, workers go on while the partition is less than this above its least size since then. A
+ * job frees its space only after its lock has been written.
+ */
+const LAST_GROWTH_BYTES_MAX = 1024 * 1024
 
 const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
 const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
@@ -51,6 +57,8 @@ export class ProgramQueue {
   readonly #chainLengths = new WeakMap<PendingWrite, number>()
   /** The term and the buckets for which the waiters were taken, and until when more are expected. */
   #reign = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
+  /** The partition's least size since the disks' reserve was used up. */
+  #leastSizeBytes = Infinity
 
   constructor(queue: ProposingQueue, limits: ProgramLimits, proposer: ProgramProposer) {
     this.#queue = queue
@@ -127,8 +135,11 @@ export class ProgramQueue {
   noteReign(nowMs: number): void {
     const { replica, machine } = this.#queue
     const { term } = replica.group
+    // Plain writes may fill the disks again without a wave in between.
+    if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
     if (!replica.isMaster || (term === this.#reign.term && machine.sliceVersion === this.#reign.sliceVersion)) return
     this.#reign = { term, sliceVersion: machine.sliceVersion, gathersUntilMs: nowMs + GATHER_MS }
+    this.#leastSizeBytes = Infinity
     this.#waiters.refuse((bucket) => !machine.owns(bucket), failed('misrouted', MOVED))
   }
 
@@ -158,10 +169,8 @@ export class ProgramQueue {
   run(nowMs: number): void {
     const { replica, machine, clock } = this.#queue
     const { programPace, services } = this.#limits
-    const { group } = replica
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    const freeSpace = !group.hasReserve ? 'none' : group.hasFreeSpace ? 'ample' : 'short'
-    const wave = new Wave(machine, services.programHost, stamp, freeSpace)
+    const wave = new Wave(machine, services.programHost, stamp, this.#freeSpace())
     const waiters = this.#waiters
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
@@ -201,6 +210,18 @@ export class ProgramQueue {
     }
     for (const work of requests) this.#proposer.proposed.add(work)
     if (stamp !== undefined) this.#proposer.timeLogged()
+  }
+
+  /** How much the programs of the next wave may add. */
+  #freeSpace(): FreeSpace {
+    const { replica, machine } = this.#queue
+    if (replica.group.hasReserve) {
+      this.#leastSizeBytes = Infinity
+      return replica.group.hasFreeSpace ? 'ample' : 'short'
+    }
+    const { sizeBytes } = machine.counts
+    this.#leastSizeBytes = Math.min(this.#leastSizeBytes, sizeBytes)
+    return sizeBytes < this.#leastSizeBytes + LAST_GROWTH_BYTES_MAX ? 'short' : 'none'
   }
 
   #waitsForChain(work: PendingWrite): boolean {

@@ -21,13 +21,13 @@ suite('MemoryDisk', ({ test }) => {
     expect.is(disk.freeBytes(), 100_000)
   })
 
-  test('space is short from the capacity on, and until a margin is free again', async () => {
+  test('space is short from the capacity on, until a margin is free again, and is gone an eighth beyond it', async () => {
     const disk = new MemoryDisk(100_000)
     const seen: string[] = []
-    for (const size of [99_000, 200_000, 99_000, 90_000]) {
+    for (const size of [99_000, 110_000, 200_000, 99_000, 90_000]) {
       await write(disk, put('a', Buffer.alloc(size)))
       seen.push(disk.freeSpace())
     }
-    expect.equal(seen, ['ample', 'short', 'short', 'ample'])
+    expect.equal(seen, ['ample', 'short', 'none', 'short', 'ample'])
   })
 })
