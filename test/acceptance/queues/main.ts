@@ -64,6 +64,7 @@ await runOnThreeNodes('queues', (addresses) => {
     bullmq: inDatabase1('BullMQ', 'bullmq'),
     tags: ['BullMQ with tags in database 0', () => application('bullmq', urlsOf(addresses, 0), { TAGS: '1' })],
     memory: ['BullMQ on open({ port: 0 })', inMemory],
+    'full-disk': ['BullMQ on a full disk', () => application('full-disk', [LIBRARY])],
     bull: inDatabase1('Bull', 'bull'),
     'socket-io': inDatabase1("Socket.IO's streams adapter", 'socket-io'),
     semaphore: inDatabase1('redis-semaphore', 'semaphore'),
