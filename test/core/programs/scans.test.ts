@@ -3,7 +3,7 @@ import { Records } from './records.js'
 
 const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`)
 
-suite('a scan of a hash with few fields', ({ test }) => {
+suite('a scan of a small collection', ({ test }) => {
   function hashWith(count: number, valueBytes: number): Records {
     const records = new Records()
     for (const field of fields(count)) records.ask(['hset', 'h', field, 'v'.repeat(valueBytes)])
@@ -35,6 +35,14 @@ suite('a scan of a hash with few fields', ({ test }) => {
       [2, 2, 1]
     )
     expect.equal(pages.flat().sort(), fields(5))
+  })
+
+  test('of a set has pages, unless all members are integers', () => {
+    const records = new Records()
+    records.ask(['sadd', 's', '1', '2', '3'])
+    expect.match(records.ask(['sscan', 's', '0', 'COUNT', '2']), /^\*2\r\n\$1\r\n0\r\n\*3\r/)
+    records.ask(['sadd', 's', 'a'])
+    expect.match(records.ask(['sscan', 's', '0', 'COUNT', '2']), /\r\n[1-9]\d*\r\n\*2\r/)
   })
 
   test('reads a hash that is too large for one reply', () => {

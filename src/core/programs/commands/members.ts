@@ -42,6 +42,10 @@ export function scanArguments(
   return { count, matches }
 }
 
+// Redis 7.0 ignores the count of a scan only for small collections of such entries. BullMQ expects pages otherwise.
+const isInteger = ([member]: Pair): boolean => /^-?\d{1,19}$/.test(member)
+const isShort = (pair: Pair): boolean => pair.every(({ length }) => length <= 64)
+
 /**
  * Runs `HSCAN`, `SSCAN` or `ZSCAN`. As in Redis, wrong options are only an error if the key exists.
  * @param elementsOf makes the reply's elements of the entries of the key's `HashTable` that were found
@@ -58,7 +62,11 @@ export function scan(
   const collection = keys.open(key, type)
   if (collection === undefined) return ['0', []]
   const { count, matches } = scanArguments(options, keys.work)
-  const { found, next } = new HashTable(collection).scan(Number(cursor) < 0 ? Infinity : Number(cursor), count)
+  const { found, next } = new HashTable(collection).scan(
+    Number(cursor) < 0 ? Infinity : Number(cursor),
+    count,
+    type === 'set' ? isInteger : isShort
+  )
   return [String(next), elementsOf(found.filter(([member]) => matches(member)))]
 }
 

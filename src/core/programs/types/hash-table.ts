@@ -7,8 +7,6 @@ import { COST } from '../work.js'
 
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128
-/** As in Redis, a scan gives such a table whole, unless a field or a value is longer than this. */
-const SHORT_BYTES_MAX = 64
 /** A flag of the root: the fields are in the order of their hashes. It is never cleared. */
 const IS_SORTED = 2
 const HASH_BYTES = 4
@@ -106,8 +104,13 @@ export class HashTable {
   /**
    * One step of a scan: what it finds, and the next cursor, which is 0 at the end. A cursor is a hash,
    * so a scan misses no field that exists throughout, even if the table changes its order meanwhile.
+   * @param isCompact a small table comes whole if this holds for all its entries
    */
-  scan(cursor: number, count: number): { readonly found: Pair[]; readonly next: number } {
+  scan(
+    cursor: number,
+    count: number,
+    isCompact: (pair: Pair) => boolean
+  ): { readonly found: Pair[]; readonly next: number } {
     const tree = this.#tree
     const { size } = tree
     const first = cursor < 256 ** HASH_BYTES ? fixed(cursor, HASH_BYTES) : undefined
@@ -116,8 +119,7 @@ export class HashTable {
     if (this.#isSorted) from = first === undefined ? size : tree.rankOf(first)
     else {
       const ranks = Array.from({ length: size }, (_, rank) => rank)
-      const isShort = (rank: number): boolean => this.at(rank).every(({ length }) => length <= SHORT_BYTES_MAX)
-      if ((cursor === 0 && size <= count) || ranks.every(isShort))
+      if ((cursor === 0 && size <= count) || ranks.every((rank) => isCompact(this.at(rank))))
         return { found: ranks.map((rank) => this.at(rank)), next: 0 }
       const sorted = ranks.map((rank) => ({ key: tree.keyAt(rank), rank })).sort(byKey)
       from = first === undefined ? size : sorted.filter(({ key }) => key < first).length
