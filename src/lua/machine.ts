@@ -9,7 +9,7 @@ import { DEBUG } from './c-api.js'
 import type { CApi, Pointer } from './c-api.js'
 import { metered } from './metering.js'
 
-export const MEMORY_BYTES_MAX = 64 * 2 ** 20
+const MEMORY_BYTES_MAX = 64 * 2 ** 20
 const PAGE_BYTES = 65_536
 const GROWTH_BYTES = 4 * 2 ** 20
 const SCRATCH_BYTES = 16_384

@@ -18,7 +18,7 @@ const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
 const SCAN_COUNT_MAX = 10_000
 
 /** @param options what follows the cursor */
-export function scanArguments(
+function scanArguments(
   options: Args,
   work: Work
 ): { readonly count: number; readonly matches: (member: ByteString) => boolean } {

@@ -20,10 +20,10 @@ export interface StreamHistory {
 
 const NO_HISTORY: StreamHistory = { lastId: FIRST_ID, maxDeletedId: FIRST_ID, addedCount: 0 }
 
-export const encodeHistory = ({ lastId, maxDeletedId, addedCount }: StreamHistory): ByteString =>
+const encodeHistory = ({ lastId, maxDeletedId, addedCount }: StreamHistory): ByteString =>
   lastId + maxDeletedId + fixed(addedCount, COUNT_BYTES)
 
-export const decodeHistory = (text: ByteString): StreamHistory => ({
+const decodeHistory = (text: ByteString): StreamHistory => ({
   lastId: text.slice(0, ID_BYTES),
   maxDeletedId: text.slice(ID_BYTES, 2 * ID_BYTES),
   addedCount: fixedAt(text, 2 * ID_BYTES, COUNT_BYTES)
