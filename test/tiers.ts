@@ -6,6 +6,8 @@ const SLOW: readonly string[] = [
   'server/access/fuzz.',
   'server/access/process/',
   'server/access/turns.',
+  'server/http/collections.',
+  'core/programs/cost.',
   'architecture/runner.',
   'architecture/harness.',
   'client/backup/commands.',
