@@ -106,6 +106,8 @@ interface Proposed {
    */
   readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number
+  /** Whether a committed map has shown the change. */
+  isMade: boolean
 }
 
 /** A recovery may have begun on this node without a coordinator, so its outcome is always unknown. */
@@ -129,6 +131,8 @@ export class Changes {
    * each round of `#asked`.
    */
   #proposed: Proposed[] = []
+  /** The map in which `#noteMade` has last looked for them. */
+  #notedEpoch: number | undefined
 
   constructor(node: ClusterContext, calls: Calls, review: ChangeReview, random: Prng) {
     this.#node = node
@@ -193,7 +197,17 @@ export class Changes {
   }
 
   tick(nowMs: number): void {
+    if (this.#proposed.length > 0) this.#noteMade()
     this.#asked.tick(nowMs)
+  }
+
+  /** By the next round the map may hide a change: a cancelled plan may have ended, and another one begun. */
+  #noteMade(): void {
+    const map = this.#node.replicas.coordinatorMap
+    if (map === undefined || map.epoch === this.#notedEpoch) return
+    this.#notedEpoch = map.epoch
+    for (const proposed of this.#proposed)
+      proposed.isMade ||= !proposed.isOnlyRecorded && applyMapCommand(map, proposed.command).outcome === 'unchanged'
   }
 
   #attempt(id: number, asked: Change, nowMs: number): void {
@@ -299,7 +313,8 @@ export class Changes {
       id,
       command: complete,
       isOnlyRecorded: outcome === 'unchanged',
-      forgetAtMs: nowMs + FORGET_MS
+      forgetAtMs: nowMs + FORGET_MS,
+      isMade: false
     })
     this.#asked.hurry(nowMs)
     return undefined
@@ -314,7 +329,7 @@ export class Changes {
     this.#proposed = this.#proposed.filter((proposed) => {
       if (map === undefined || nowMs >= proposed.forgetAtMs) return false
       if (proposed.isOnlyRecorded && this.#node.replicas.isMapChanging) return true
-      const { outcome } = applyMapCommand(map, proposed.command)
+      const outcome = proposed.isMade ? 'unchanged' : applyMapCommand(map, proposed.command).outcome
       if (outcome === 'changed') return true
       this.#reply(
         proposed.peer,
