@@ -9,6 +9,9 @@ import type { KvMachine } from './kv-machine.js'
 import type { Replica } from './replica.js'
 import { UnreadableRecord } from './stored-values.js'
 
+/** Each process of a node has its own range of so many ids, for its requests and its blocked commands. */
+export const IDS_PER_GENERATION = 2 ** 32
+
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
   | { readonly kind: 'result'; readonly result: CommandResult }

@@ -3,7 +3,7 @@ import type { Bucket, PeerId } from '../../base/index.js'
 import type { Keyspace } from '../../core/programs/index.js'
 import { typeOfTag } from '../../../protocols/kv/index.js'
 import type { ByteString, WaitQuery } from '../../../protocols/kv/index.js'
-import { failed } from './pending-request.js'
+import { failed, IDS_PER_GENERATION } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
 /** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
@@ -36,7 +36,7 @@ interface Waiter {
 
 /** A blocked command was told that its key has an element for it. */
 interface Offer {
-  readonly peer: PeerId
+  readonly query: WaitQuery
   readonly line: Line
   readonly untilMs: number
   /** The program with which it takes the element, once that has arrived. */
@@ -45,6 +45,7 @@ interface Offer {
 
 const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
 const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
+const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor(ticket / IDS_PER_GENERATION)}`
 
 /** The clocks of different nodes need not agree, but the arrival times here are only exact to a message's delay. */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
@@ -162,7 +163,8 @@ export class Waiters {
     let left = keys.sizeOf(entry)
     for (let at = 0; at < line.waiters.length && left > 0;) {
       const waiter = line.waiters[at] as Waiter
-      const { typeTag, after, peer, ticket } = waiter.query
+      const { query } = waiter
+      const { typeTag, after, peer, ticket } = query
       if (typeOfTag(typeTag) !== entry.type || entry.revision <= (after ?? 0)) {
         at++
         continue
@@ -170,31 +172,31 @@ export class Waiters {
       this.#end(waiter, READY)
       if (after !== undefined) continue
       left--
-      this.#offers.set(ticketOf(peer, ticket), { peer, line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined })
+      this.#offers.set(ticketOf(peer, ticket), { query, line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined })
       this.nextDeadlineMs = Math.min(this.nextDeadlineMs, nowMs + OFFER_MS_MAX)
     }
   }
 
   /**
-   * Ends the waits and offers whose time is over. A node that lets an offer pass may be frozen or gone, so its
-   * commands have to ask again: it must not hold up the bucket once for each of them. Those that have arrived since the
-   * offer stay, because they may be from its next process.
+   * Ends the waits and offers whose time is over. A process that lets an offer pass may be frozen or gone, so its
+   * commands have to ask again: it must not hold up the bucket once for each of them. Those of the node's next process
+   * stay, or later ones would pass them.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
     if (nowMs < this.nextDeadlineMs) return
     let nextMs = Infinity
-    const silentSinceMs = new Map<PeerId, number>()
-    for (const [name, { peer, untilMs, claim }] of this.#offers) {
+    const silent = new Set<string>()
+    for (const [name, { query, untilMs, claim }] of this.#offers) {
       if (claim !== undefined) continue
       if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs)
       else {
-        silentSinceMs.set(peer, untilMs - OFFER_MS_MAX)
+        silent.add(processOf(query))
         this.#endOffer(name)
       }
     }
     for (const waiter of this.#waiters.values()) {
-      if (waiter.arrivedMs <= (silentSinceMs.get(waiter.query.peer) ?? -Infinity)) this.#end(waiter, ASK_AGAIN)
+      if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, ASK_AGAIN)
       else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
       else {
         this.#end(waiter, undefined)

@@ -30,7 +30,7 @@ import { ForwardedRequests } from './forwarded-requests.js'
 import type { ReplicaLocations } from './forwarded-requests.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
-import { NO_KEY } from '../replicas/pending-request.js'
+import { IDS_PER_GENERATION, NO_KEY } from '../replicas/pending-request.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 
 /** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
@@ -61,7 +61,6 @@ const CHECK_EVERY_MS = 100
  * requests from before the restart. The ranges repeat after `ID_GENERATIONS` starts.
  */
 const ID_GENERATIONS = 2 ** 20
-const IDS_PER_GENERATION = 2 ** 32
 
 /** The identity of this process, and how many requests of its clients may wait at once. */
 interface GatewayOptions {
