@@ -71,6 +71,20 @@ suite('programs in a cluster', ({ test }) => {
     expect.ok(await works())
   })
 
+  test('a full log that the quorum needs takes only programs that remove something and add nothing', async () => {
+    const world = await grown('full log', 'a', 1)
+    await run(world, 'a', 'rpush', 'q', ...elements(3000, 100))
+    const { group } = [...queuesOf(world, 'a').all()][0]!.replica
+    Object.defineProperty(group, 'needsFullLog', { value: true })
+    const before = group.lastIndex
+    for (const command of ['rpush q x', 'lpop none', 'ltrim q 0 -1', 'lpop q 0', 'lmove q q left right', 'expire q 99'])
+      expect.is(await run(world, 'a', ...command.split(' ')), 'overloaded', command)
+    expect.is(group.lastIndex, before)
+    expect.is(await run(world, 'a', 'lpop', 'q'), '0'.padStart(100, '.'))
+    expect.is(await run(world, 'a', 'del', 'q'), 1)
+    expect.ok(await world.until(() => recordCounts(world)[0] === 0, 60_000))
+  })
+
   test('blocked commands keep their order through a failover, and a cancelled one takes nothing', async () => {
     const world = await grown('blocked', 'abcd', 1)
     const master = masterOf(world)

@@ -10,7 +10,7 @@ import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './
 import type { ProgramPace } from './program-pace.js'
 import { READY, Waiters } from './waiters.js'
 import { UnknownTime, Wave } from './wave.js'
-import { ADMIT, NO_FREE_SPACE, NO_TIME, refuse, SHORT_OF_MEMORY } from './write-admission.js'
+import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, refuse, SHORT_OF_MEMORY } from './write-admission.js'
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
 
 /** A master runs no program of an origin whose session keeps more bytes of outputs than this. */
@@ -237,9 +237,10 @@ export class ProgramQueue {
     let admission = this.#proposer.admission.priorProblem(work) ?? this.#judge(work, program, nowMs)
     try {
       if (admission.kind === 'admit') {
-        const changes = wave.run(work, program)
+        const { group } = this.#queue.replica
+        const changes = wave.run(work, program, group.needsFullLog)
         for (const { key } of changes?.keys ?? []) if (this.#waiters.changed(program.database, key)) wakes = true
-        if (changes === undefined) admission = NO_FREE_SPACE
+        if (changes === undefined) admission = group.needsFullLog && group.hasFreeSpace ? LOG_FULL : NO_FREE_SPACE
       }
     } catch (error) {
       if (error instanceof UnknownTime) admission = NO_TIME

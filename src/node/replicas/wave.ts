@@ -29,6 +29,9 @@ interface Ran {
   readonly slot: Effects['slot']
 }
 
+/** Whether it is one of a node's own programs, which collect garbage or drop outputs. */
+const isCleanup = ({ collectCount, received }: Program): boolean => collectCount !== undefined || received !== undefined
+
 const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
 
 /**
@@ -93,10 +96,11 @@ export class Wave {
   }
 
   /**
-   * @returns what the program has changed, or undefined if it needs free space
+   * @param mustShrink whether the log takes only programs that remove something, and add nothing
+   * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state
    * @throws {UnknownTime | DiskError | DecodeError} and has then changed nothing
    */
-  run(work: PendingWrite, program: Program): Changes | undefined {
+  run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | undefined {
     const keys = this.keyspaceOf(program.bucket, program.database)
     keys.beginProgram(this.#revision)
     let outcome: ReturnType<typeof runProgram>
@@ -109,7 +113,9 @@ export class Wave {
       keys.undoProgram()
       throw error
     }
-    if (outcome === 'disk-full') {
+    // A block that writes nothing may be a retry, which must get its first result.
+    const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
+    if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
       keys.undoProgram()
       return undefined
     }

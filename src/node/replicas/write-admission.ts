@@ -54,6 +54,10 @@ export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kin
 
 export const ADMIT: Admission = { kind: 'admit' }
 export const NO_FREE_SPACE = refuse('disk_full', 'that of the master, or those of most replicas')
+export const LOG_FULL = refuse(
+  'overloaded',
+  'a slave that the quorum needs is waiting for a snapshot, and its log is full'
+)
 export const NO_TIME = refuse(
   'misrouted',
   "the master does not know the time yet: it has heard too few members' clocks"
@@ -166,12 +170,7 @@ export class WriteAdmission {
     if (prior !== undefined) return prior
     if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
       return this.#repeatOf(work) ?? NO_FREE_SPACE
-    if (entry.needsFullLog && !this.#shrinksState(work))
-      return this.#refuseIfNew(
-        work,
-        'overloaded',
-        'a slave that the quorum needs is waiting for a snapshot, and its log is full'
-      )
+    if (entry.needsFullLog && !this.#shrinksState(work)) return this.#repeatOf(work) ?? LOG_FULL
     const isPrepared = write.op === 'transaction' || replica.voterCount === 1 || replica.repairs.isBusy
     const error = isPrepared || write.op === 'block' ? this.#readProblem(work, isPrepared) : undefined
     if (error !== undefined) return this.#repeatOf(work) ?? { kind: 'unreadable', error }

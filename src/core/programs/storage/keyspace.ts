@@ -78,6 +78,9 @@ export class Keyspace {
   #tag: ByteString | typeof ANY_TAG | undefined
   #hasRemoved = false
   #hasAdded = false
+  /** The same, for the steps of the program that were kept. */
+  #programHasRemoved = false
+  #programHasAdded = false
   #totalsBeforeStep: TreeTotals
   #totalsBeforeProgram: TreeTotals
 
@@ -266,6 +269,7 @@ export class Keyspace {
   /** @param revision the partition's newest */
   beginProgram(revision: number): void {
     this.#trees.revision = revision + 1
+    this.#hasRemoved = this.#hasAdded = this.#programHasRemoved = this.#programHasAdded = false
     this.#totalsBeforeProgram = { ...this.#trees.totals, idCount: 0 }
     this.#trees.totals = { ...this.#totalsBeforeProgram }
   }
@@ -300,7 +304,14 @@ export class Keyspace {
     })
   }
 
+  /** Whether the program has removed a key or an element, and added none. There can only be so many such programs. */
+  get hasOnlyRemoved(): boolean {
+    return this.#programHasRemoved && !this.#programHasAdded
+  }
+
   keepStep(): void {
+    this.#programHasRemoved ||= this.#hasRemoved
+    this.#programHasAdded ||= this.#hasAdded
     this.#keys.keepStep()
     this.#trees.versions.keepStep()
   }
