@@ -222,7 +222,7 @@ suite('pipelines and their memory', ({ test }) => {
       )
     }))
 
-  test('a write whose reply has no capacity at all says that it was carried out', () =>
+  test('a write gets its reply even if there is no capacity for it at all', () =>
     withRedis({ repliesBytesMax: 150 * KIB }, async ({ connect, node }) => {
       const client = connect()
       await client.ask(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])
@@ -233,7 +233,7 @@ suite('pipelines and their memory', ({ test }) => {
       node.release()
       expect.equal(
         (await client.replies(3)).map((reply) => reply.slice(0, 4)),
-        ['nil', '"vvv', '-ANS']
+        ['nil', '"vvv', '"vvv']
       )
       expect.is(await client.ask('EXISTS a b'), '0')
     }))
