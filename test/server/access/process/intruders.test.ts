@@ -170,10 +170,19 @@ const BEYOND_WEB = [
   'POST /v1/cluster/revoke?member=node0&force=true'
 ]
 
-/** For each command with keys, arguments that name the key `x`. */
 const SCRIPT = '0f0f23b9048b36752b5be114f357ba083449f908'
+/** The arguments of all other commands are ones, which serve as keys, numbers of keys and timeouts. */
 const ARGUMENTS: Readonly<Record<string, string>> = {
   memory: 'usage x',
+  object: 'encoding x',
+  xinfo: 'stream x',
+  xread: 'streams x 0',
+  lmpop: '1 x left',
+  zmpop: '1 x min',
+  blmpop: '1 1 x left',
+  bzmpop: '1 1 x min',
+  eval: 'return 0',
+  eval_ro: 'return 0',
   evalsha: `${SCRIPT} 1 x a`,
   rename: 'x web:2',
   renamenx: 'x web:2',
@@ -182,7 +191,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   del: 'web:1 x'
 }
 const commandLine = (name: string, arity: number): string =>
-  `${name} ${ARGUMENTS[name] ?? ['x', '1', '1'].slice(0, Math.abs(arity) - 1).join(' ')}`.trim()
+  `${name} ${ARGUMENTS[name] ?? '1 '.repeat(Math.abs(arity) - 1)}`.trim()
 
 suite('intruders on a real cluster', ({ test }) => {
   test('without a valid token, every route but the health checks and the page answers 401', async () => {
@@ -321,11 +330,11 @@ suite('intruders on a real cluster', ({ test }) => {
     await converse(web, [[`HELLO 2 AUTH web ${tokens['web']}`, /redis/]])
     await converse(reader, [[`AUTH ${tokens['reader']}`, '+OK']])
     for (const command of COMMANDS.values()) {
-      if (command.kind !== 'keyed' || command.name === 'eval') continue
-      const plain = command.name === 'msetex' ? 'msetex 1 x 1' : commandLine(command.name, command.arity)
-      expect.match(await web.ask(plain), /^-NOPERM/, command.name)
-      const line = command.name === 'getex' ? 'getex x ex 1' : plain
-      expect.is((await reader.ask(line)).startsWith('-NOPERM'), command.isWrite, line)
+      if (command.kind !== 'keyed') continue
+      const { name, arity, isWrite } = command
+      const line = name === 'getex' ? 'getex x ex 1' : commandLine(name, arity)
+      expect.match(await web.ask(line), /^-NOPERM/, line)
+      expect.is((await reader.ask(line)).startsWith('-NOPERM'), isWrite || name.startsWith('eval'), line)
     }
     for (const line of [
       'SCAN 0',
