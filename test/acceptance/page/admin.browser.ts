@@ -129,7 +129,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       admin: false,
       read: ['motd'],
       write: ['cart:*', 'order:*'],
-      db: [1, 2]
+      db: [1, 2],
+      scripts: false
     })
     const listed = (
       await admin.json<{ tokens: Array<{ name: string; createdAt: number; expiresAt: number }> }>('GET', '/v1/tokens')
