@@ -26,7 +26,7 @@ async function use(db: Database): Promise<void> {
     stop.abort()
   }
   const listed: string[] = []
-  for await (const { key, value } of db.list({ prefix: 'user:' })) listed.push(key, value)
+  for await (const { key, type, value } of db.list({ prefix: 'user:' })) if (type === undefined) listed.push(key, value)
   assert.deepEqual(listed, ['user:ada', 'Ada'])
 
   const token = await db.lock('report', async (lock) => (lock.signal.aborted ? 0 : lock.token))
