@@ -102,7 +102,7 @@ export const programMutants: readonly Mutant[] = [
   },
   {
     ...WOKEN,
-    id: 'push-wakes-nobody',
+    id: 'push-wakes-no-waiter',
     about: 'A program that changes a key does not wake the commands that wait for it.',
     file: WAITERS,
     find: 'this.#lines.size === 0 ? undefined',

@@ -45,7 +45,7 @@ export function transactionProblem(
 }
 
 /**
- * The first key of these steps for which the principal lacks the right. Nobody knows the keys of a script beforehand.
+ * The first key of these steps for which the principal lacks the right. A script's keys are not known in advance.
  */
 function stepsProblem(
   principal: Principal,

@@ -88,7 +88,7 @@ export class PatientStore {
     }
   }
 
-  /** Sends the messages of committed scripts, even if the client has left. Nobody waits for their receivers' count. */
+  /** Sends the messages of committed scripts, even if the client has left. The count of receivers is ignored. */
   publish(messages: readonly ProgramMessage[]): void {
     for (const { isShard, channel, payload } of messages) {
       this.#node.pubsub.publish(
