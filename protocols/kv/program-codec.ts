@@ -52,7 +52,7 @@ function readWords(outer: Reader): ByteString[] {
 
 /** Writes the fields of a `Program`. */
 export function writeProgram(writer: Writer, program: Program): void {
-  const { rights, ticket, collectCount, block } = program
+  const { rights, ticket, collectCount, replyBytesMax, block } = program
   writer.uint(1, program.bucket).uint(2, program.database).uint(3, program.protocol)
   for (const step of program.steps) writeStep(writer, step)
   for (const { sum, text } of program.scripts) writeWords(writer, 5, text === undefined ? [sum] : [sum, text])
@@ -64,10 +64,12 @@ export function writeProgram(writer: Writer, program: Program): void {
   if (ticket !== undefined) writer.uint(9, ticket)
   for (const sequence of program.received ?? []) writer.uint(10, sequence)
   if (collectCount !== undefined) writer.uint(11, collectCount)
-  if (block === undefined) return
-  const begun = writer.begin(12, blockSizeGuess(block))
-  writeBlock(writer, block)
-  writer.end(begun)
+  if (block !== undefined) {
+    const begun = writer.begin(12, blockSizeGuess(block))
+    writeBlock(writer, block)
+    writer.end(begun)
+  }
+  if (replyBytesMax !== undefined) writer.uint(13, replyBytesMax)
 }
 
 function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answers }: ProgramStep): void {
@@ -90,6 +92,7 @@ export function readProgram(reader: Reader): Program {
   let ticket: number | undefined
   let received: number[] | undefined
   let collectCount: number | undefined
+  let replyBytesMax: number | undefined
   let block: Block | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) bucket = reader.uint()
@@ -106,6 +109,7 @@ export function readProgram(reader: Reader): Program {
     else if (field === 10) (received ??= []).push(reader.uint())
     else if (field === 11) collectCount = reader.uint()
     else if (field === 12) block = readBlock(reader.message())
+    else if (field === 13) replyBytesMax = reader.uint()
     else throw unknownField(field, 'a program')
   }
   if (protocol !== 2 && protocol !== 3) throw new DecodeError(`a program for version ${protocol} of RESP`)
@@ -119,6 +123,7 @@ export function readProgram(reader: Reader): Program {
     ticket,
     received,
     collectCount,
+    replyBytesMax,
     ...(block && { block })
   }
 }

@@ -52,6 +52,8 @@ export interface Program {
   readonly rights?: ScriptRights | undefined
   /** Only for a blocking command that may wait: the number by which its origin knows it. */
   readonly ticket?: number | undefined
+  /** The program ends before a step with a longer reply, for which its origin would have no memory. */
+  readonly replyBytesMax?: number | undefined
   /** The sequence numbers of the origin's programs whose replies need no longer be kept. */
   readonly received?: readonly number[] | undefined
   /** Has the master read about this many records of deleted trees, and remove them. */
@@ -62,7 +64,7 @@ export interface Program {
 
 /** Why a program has not run the step after its last reply. That step has changed nothing. */
 export type ProgramStop =
-  /** The earlier steps have used up the program's share. The others can be sent again as they are. */
+  /** The earlier steps have used up the program's share, or the reply is beyond `Program.replyBytesMax`. */
   | { readonly kind: 'full' }
   /** The master needs the texts of the scripts. */
   | { readonly kind: 'scripts' }

@@ -84,7 +84,7 @@ export type BlockAnswer =
   | Failed
 
 /** Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps must have the same bucket. */
-export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights'> {
+export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights' | 'replyBytesMax'> {
   /** All scripts that the steps name, each with its text. */
   readonly scripts?: Program['scripts']
   /** Even if it only reads, it comes after the blocked commands that were just woken. That takes a commit. */

@@ -120,6 +120,7 @@ export const program: fc.Arbitrary<Program> = record(
     ticket: maybe(revision),
     received: maybe(few(revision, 1)),
     collectCount: maybe(fc.nat()),
+    replyBytesMax: maybe(fc.nat()),
     block
   },
   'block'

@@ -103,8 +103,9 @@ export function runProgram(
     work.beginStep()
     try {
       const reply = encodeReply(runStep(context), protocol)
-      if (reply.length > LOGGED_READ_BYTES_MAX && conditions.isLogged && replies.length > 0 && !hasWrites([step]))
-        throw new Interruption({ kind: 'full' })
+      const isLongRead =
+        reply.length > LOGGED_READ_BYTES_MAX && conditions.isLogged && replies.length > 0 && !hasWrites([step])
+      if (isLongRead || reply.length > (program.replyBytesMax ?? Infinity)) throw new Interruption({ kind: 'full' })
       const cost = keys.stepCost
       const { writtenBytes } = cost
       if (!fits(cost, conditions.freeSpace)) {

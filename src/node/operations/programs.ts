@@ -47,7 +47,7 @@ export class Programs {
 
   /** @param ticket see `Program.ticket` */
   run(request: ProgramRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void, ticket?: number): void {
-    const { database, protocol, steps, scripts = [], rights } = request
+    const { database, protocol, steps, scripts = [], rights, replyBytesMax } = request
     const problem = databaseProblem(database) ?? mapProblem(this.#node.cluster)
     if (problem !== undefined) return answer(failure(problem))
     const whole: Program = {
@@ -57,6 +57,7 @@ export class Programs {
       steps,
       scripts,
       rights,
+      replyBytesMax,
       ticket
     }
     const excess = sizeProblem(whole)

@@ -185,7 +185,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
       slow.close()
     }))
 
-  test('for answers is not told that a batch has changed nothing, if it has', () =>
+  test('for answers is not told that a batch has changed nothing, if it has, and loses no popped element', () =>
     withGuarded({ http: { answersBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
       const web = grant('web', ALL)
       expect.match(await send('PUT /v1/kv/big?db=1', web, 'v'.repeat(80_000)), /^201/)
@@ -207,12 +207,12 @@ suite('a client that has taken all of a budget', ({ test }) => {
       expect.match(await batch(false, add), /^504.*"outcome":"unknown"/)
       for (const atomic of [true, false]) expect.match(await batch(atomic), /^429.*"outcome":"unchanged"/)
       expect.is(await send('GET /v1/kv/count?db=1', web), '200 2')
-      const element = 'e'.repeat(50_000)
-      const commands = [
-        ['RPUSH', 'l', element],
-        ['LPOP', 'l']
-      ]
-      expect.ok((await send('POST /v1/commands', web, JSON.stringify({ db: 1, commands }))).includes(element))
+      const command = (...words: string[]): Promise<string> =>
+        send('POST /v1/commands', web, JSON.stringify({ db: 1, commands: [words] }))
+      const elements = ['small', 'm'.repeat(50_000), 'l'.repeat(100_000)]
+      await command('RPUSH', 'l', ...elements)
+      expect.match(await command('LPOP', 'l'), /^200.*"small"/)
+      expect.match(await command('LPOP', 'l'), /^429.*"outcome":"unchanged"/)
       const read = { op: 'get', key: 'big' }
       const transactions = [[add, read], [read], [add]].map((operations) => ({ db: 1, operations }))
       const lines = await send('POST /v1/transactions', web, JSON.stringify({ transactions }))
@@ -223,6 +223,10 @@ suite('a client that has taken all of a budget', ({ test }) => {
       ])
         expect.match(lines, line)
       holder.close()
+      for (const element of elements.slice(1)) {
+        await until('no answer is held', () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 0)
+        expect.ok((await command('LPOP', 'l')).includes(`["${element}"]`))
+      }
     }))
 
   test('for Redis commands gets BUSY, while another token is served', () =>

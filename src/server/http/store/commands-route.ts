@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { assert } from '../../../base/index.js'
 import { decodeReply, hasWrites, isList, NO_ARRAY } from '../../../core/programs/index.js'
 import type { Reply } from '../../../core/programs/index.js'
+import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { answersOverloaded, jsonHeaders } from '../answer/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
@@ -16,6 +17,11 @@ import { type Commands, parseCommands } from './commands-request.js'
 import { refuseConditions } from './conditions.js'
 import { errorOf } from './outcomes.js'
 import { conflict, revision } from './schemas.js'
+
+/** A control character takes this many bytes in JSON. */
+const JSON_GROWTH_MAX = 6
+/** The limits on a write's replies, before it runs without one. The first is too small to count against the budget. */
+const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024]
 
 const argumentSchema = s.named('Argument', s.anyOf(s.text(), s.number(), s.object({ base64: s.text() })))
 
@@ -75,25 +81,33 @@ export const commandsRoutes: Route[] = [
   }
 ]
 
-function run(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
+/**
+ * The replies of a write may have popped elements, so they must not be refused afterwards. The write is undone unless
+ * they fit into the memory that it has, and then runs again with more.
+ * @param attempt its place in `REPLY_BYTES_STEPS`
+ */
+function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
   const steps = [commands.step]
   const { answers } = exchange.shared
-  // The replies of a write may have popped elements. So it is refused beforehand, and may then exceed the budget.
+  const { client } = exchange
   const isWrite = hasWrites(steps)
-  if (isWrite && !answers.hasCapacity(exchange.client, 0)) return exchange.fail(answersOverloaded)
+  const replyBytesMax = isWrite ? REPLY_BYTES_STEPS[attempt] : undefined
+  const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
+  if (heldBytes > 0 && !answers.takeOrAll(client, heldBytes)) return exchange.fail(answersOverloaded)
   exchange.api.store.run(
-    { database: commands.database, protocol: 2, steps },
+    { database: commands.database, protocol: 2, steps, replyBytesMax },
     { timeoutMs },
     exchange.awaitAnswer((answer) => {
+      answers.release(client, heldBytes)
       if (answer.kind === 'failed') return exchange.fail(answer.detail)
+      if (answer.stop?.kind === 'full')
+        return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
       assert(answer.replies[0] !== undefined, `a transaction without scripts has stopped: ${answer.stop?.kind}`)
       const replies = decodeReply(answer.replies[0])
       if (replies === NO_ARRAY) return explainConflict(exchange, commands, timeoutMs)
       if (isError(replies))
         return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^ERR /, '')}`).detail)
       const body = Buffer.from(JSON.stringify({ revision: answer.revision, replies: jsonOf(replies) }))
-      if (isWrite && !answers.hasCapacity(exchange.client, 0, 2 * answers.max))
-        return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the replies' })
       exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200, isWrite)
     })
   )
