@@ -10,7 +10,7 @@ import {
   isHole
 } from '../../src/core/disk-format/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
-import type { ExportAnswer, ExportRequest } from '../../src/ports/index.js'
+import type { DiskEntry, ExportAnswer, ExportRequest, NodeTuning } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -32,11 +32,11 @@ class Nodes {
   readonly logged: string[] = []
   readonly world: World
 
-  constructor(seed: string) {
+  constructor(seed: string, tuning: Partial<NodeTuning> = {}) {
     const add = (message: string): void => void this.logged.push(message)
     this.world = new World({
       seed,
-      tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1, smallPartitionBytes: 1 },
+      tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1, smallPartitionBytes: 1, ...tuning },
       log: () => ({ ...silentLogger, info: add, warn: add, error: add })
     })
   }
@@ -73,10 +73,15 @@ class Nodes {
   /** The same for all records that have this text. @returns their number */
   damageAllWith(text: string, name: string): number {
     const { disk } = this.world.node(name)
+    return this.recordsWith(text, name).filter(({ key, value }) =>
+      disk.corrupt(key, 8 * (value.length - 1) + NAMES.indexOf(name))
+    ).length
+  }
+
+  recordsWith(text: string, name: string): DiskEntry[] {
     return [false, true]
-      .flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side)))
+      .flatMap((side) => this.world.node(name).disk.entries(dataRange(ALL_BUCKETS, side)))
       .filter(({ value }) => Buffer.from(value).includes(text))
-      .filter(({ key, value }) => disk.corrupt(key, 8 * (value.length - 1) + NAMES.indexOf(name))).length
   }
 
   /** Leaves each node with the only good copy of one key. */
@@ -136,25 +141,30 @@ const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<u
   )
 
 /**
- * Recovers from a slave that has lost a leaf of the list `long`, and the root of `short`, before `write` was logged.
+ * Recovers from a slave that has lost a leaf of the list `long`, the root of `short` and the value of `plain`, before
+ * `write` was logged.
  */
 async function recovered(
   seed: string,
-  write: (world: World, master: string) => Promise<void>
+  write: (world: World, master: string) => Promise<void>,
+  meanwhile?: (nodes: Nodes, survivor: string) => Promise<void>
 ): Promise<{ world: World; survivor: string }> {
-  const nodes = await new Nodes(seed).found()
+  // The slave's log must not fill up while it cannot apply it.
+  const nodes = await new Nodes(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).found()
   const { world } = nodes
   const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
   await run(world, master, 'rpush', 'long', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
   await logAtOnce(world, master, ['rpush', 'short', 'doomed'.repeat(20)], ['set', 'text', OLD_TEXT])
+  await world.set(master, 'plain', 'doomed')
   await world.run(3000)
-  expect.is(nodes.damageAllWith('doomed', survivor), 2)
+  expect.is(nodes.damageAllWith('doomed', survivor), 3)
   await nodes.restart(survivor)
   await world.run(3000)
   world.crash(slave, 'nothing')
   await write(world, master)
   for (const name of [master, slave]) world.lose(name)
   expect.is(await recover(world, survivor, [master, slave]), undefined)
+  await meanwhile?.(nodes, survivor)
   await takesWrites(world, [survivor])
   return { world, survivor }
 }
@@ -338,14 +348,30 @@ suite('damage in a state that is copied', ({ test }) => {
     expect.is(await run(world, survivor, 'del', 'long', 'short'), 2)
   })
 
+  const needing = (key: string) =>
+    ({ op: 'expire', key: Buffer.from(key), expiry: { kind: 'after', ms: 999_000 } }) as const
+  const NEW_TEXT = { op: 'set', key: Buffer.from('text'), value: Buffer.alloc(100, 'new') } as const
+
   test('a recovery leaves out the programs that build on a transaction that it leaves out', async () => {
     const { world, survivor } = await recovered('builds', async (world, master) => {
-      const operations = [
-        { op: 'expire', key: Buffer.from('short'), expiry: { kind: 'after', ms: 999_000 } },
-        { op: 'set', key: Buffer.from('text'), value: Buffer.alloc(100, 'new') }
-      ] as const
-      await transact(world, master, operations, { database: 1 })
+      await transact(world, master, [needing('short'), NEW_TEXT], { database: 1 })
       await logAtOnce(world, master, ['append', 'text', '!'])
+    })
+    expect.is(await run(world, survivor, 'get', 'text'), OLD_TEXT)
+  })
+
+  test('and does so after a crash between them', async () => {
+    const write = async (world: World, master: string): Promise<void> => {
+      // A large state is stored after every few entries. A lost value in another bucket then holds the recovery up.
+      await world.set(master, 'padding', '.'.repeat(300_000))
+      await transact(world, master, [needing('short'), NEW_TEXT], { database: 1 })
+      for (let count = 0; count < 8; count++) await world.set(master, 'later', 'stored by the recovery')
+      await transact(world, master, [needing('plain')])
+      expect.is(await run(world, master, 'append', 'text', '!'), 101)
+    }
+    const { world, survivor } = await recovered('crash', write, async (nodes, name) => {
+      await nodes.until(() => nodes.recordsWith('stored by the recovery', name).length > 0)
+      await nodes.restart(name)
     })
     expect.is(await run(world, survivor, 'get', 'text'), OLD_TEXT)
   })

@@ -9,6 +9,7 @@ import {
   toRevision,
   toTerm,
   writeCatalog,
+  type Bucket,
   type BucketRange,
   type Catalog,
   type Epoch,
@@ -203,6 +204,8 @@ export interface ReplicaStateRecord {
   readonly log?:
     | { readonly lastIndex: LogIndex; readonly configuration: NonNullable<LogStartRecord['configuration']> }
     | undefined
+  /** The buckets in which an unfinished recovery has left out a write. Absent if there are none. */
+  readonly leftOutBuckets?: readonly Bucket[] | undefined
 }
 
 export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRecord): Buffer {
@@ -214,6 +217,7 @@ export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRe
       for (const member of log.configuration.voters) writer.uint(14, member)
       for (const member of log.configuration.learners) writer.uint(15, member)
     }
+    for (const bucket of state.leftOutBuckets ?? []) writer.uint(16, bucket)
     if (slice === undefined) return
     writer
       .uint(5, slice.range.first)
@@ -242,11 +246,13 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
     const numbers: Array<number | undefined> = []
     let keyCounts: number[] | undefined
     let catalog: Catalog | undefined
+    let leftOutBuckets: Bucket[] | undefined
     const members = { voters: [] as MemberId[], learners: [] as MemberId[] }
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field <= 8 || field === 10 || field === 12 || field === 13) numbers[field] = reader.uint()
       else if (field === 14) members.voters.push(readMemberId(reader))
       else if (field === 15) members.learners.push(readMemberId(reader))
+      else if (field === 16) (leftOutBuckets ??= []).push(readBucket(reader))
       else if (field === 9) keyCounts = readKeyCounts(reader.message())
       else if (field === 11) catalog = readCatalog(reader.message())
       else reader.skip()
@@ -256,6 +262,7 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       appliedTerm: toTerm(required(numbers[2], 'applied term')),
       revision: toRevision(required(numbers[3], 'revision')),
       keyCount: required(numbers[4], 'key count'),
+      ...(leftOutBuckets && { leftOutBuckets }),
       ...(numbers[12] !== undefined && {
         log: {
           lastIndex: toLogIndex(numbers[12]),
@@ -278,6 +285,12 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       throw new DecodeError(`the key counts of the buckets do not add up to ${state.keyCount}`)
     return { ...state, slice: catalog === undefined ? slice : { ...slice, catalog } }
   })
+}
+
+function readBucket(reader: Reader): Bucket {
+  const bucket = reader.uint()
+  if (bucket >= BUCKET_COUNT) throw new DecodeError(`an invalid bucket: ${bucket}`)
+  return toBucket(bucket)
 }
 
 function readKeyCounts(reader: Reader): number[] {

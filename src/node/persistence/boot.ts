@@ -286,7 +286,19 @@ class PartitionLoader {
     const failure = this.failure ?? damaged?.damage?.reason ?? findBootProblem(group)
     const { revision, sessions } = this
     const remains = this.installing?.hasRemains && { hasRemains: true as const }
-    const found = { group, records, revision, slice, sessions, map, isRetired, failure: undefined, ...remains }
+    const leftOut = this.state?.leftOutBuckets && { leftOutBuckets: this.state.leftOutBuckets }
+    const found = {
+      group,
+      records,
+      revision,
+      slice,
+      sessions,
+      map,
+      isRetired,
+      failure: undefined,
+      ...remains,
+      ...leftOut
+    }
     if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
     // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is

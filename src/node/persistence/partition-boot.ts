@@ -1,5 +1,5 @@
 import { toLogIndex, toTerm } from '../../base/index.js'
-import type { LogIndex, Revision, Slice } from '../../base/index.js'
+import type { Bucket, LogIndex, Revision, Slice } from '../../base/index.js'
 import type { Session } from '../../core/kv/index.js'
 import type { GroupBoot, LogPosition } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
@@ -21,6 +21,8 @@ export interface PartitionBoot {
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
+  /** See `ReplicaStateRecord.leftOutBuckets`. */
+  readonly leftOutBuckets?: readonly Bucket[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
   /**

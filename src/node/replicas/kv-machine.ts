@@ -189,8 +189,8 @@ export class KvMachine implements Machine {
    * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
    */
   leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
-  /** For each bucket, the first entry of which the recovery has left out a whole write. */
-  readonly #leftOutAt = new Map<Bucket, LogIndex>()
+  /** The buckets in which the recovery has left out a whole write. They are stored with the state. */
+  #leftOut: Set<Bucket>
   #state: KvState
   /**
    * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
@@ -218,11 +218,17 @@ export class KvMachine implements Machine {
   constructor(
     parts: KvMachineParts,
     partition: PartitionId,
-    boot: { readonly revision: Revision; readonly slice: Slice; readonly sessions: Iterable<Session> }
+    boot: {
+      readonly revision: Revision
+      readonly slice: Slice
+      readonly sessions: Iterable<Session>
+      readonly leftOutBuckets?: readonly Bucket[]
+    }
   ) {
     this.#parts = parts
     this.partition = partition
     this.#state = new KvState({ ...boot, bucketOf })
+    this.#leftOut = new Set(boot.leftOutBuckets)
     parts.overlay.forget() // it may still hold values that an earlier replica on this node had for the same keys
   }
 
@@ -407,8 +413,8 @@ export class KvMachine implements Machine {
     switch (entry.kind) {
       case 'commands': {
         const commands = decodeEntry(entry, decodeCommandEntry)
-        if (this.leavesOut === undefined) this.#applyCommands(commands)
-        else this.#applyOneByOne(commands, entry.index)
+        if (this.leavesOut === undefined && this.#leftOut.size === 0) this.#applyCommands(commands)
+        else this.#applyOneByOne(commands)
         if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
       }
@@ -420,13 +426,13 @@ export class KvMachine implements Machine {
   }
 
   /** One at a time, because an earlier command of the entry may replace a value that a later one needs. */
-  #applyOneByOne(entry: CommandEntry, index: LogIndex): void {
+  #applyOneByOne(entry: CommandEntry): void {
     const { aheadMs = 0 } = entry
     this.#applyCommands({ ...entry, origins: [] })
     for (const origin of entry.origins)
       for (const command of origin.commands) {
         let { write } = command
-        const isLeftOut = this.#isLeftOut(write, index)
+        const isLeftOut = this.#isLeftOut(write)
         if (!isLeftOut && write.op === 'effects') write = { ...write, effects: this.#applicable(write.effects) }
         const commands = isLeftOut ? [] : [{ ...command, write }]
         this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
@@ -463,9 +469,9 @@ export class KvMachine implements Machine {
     }
   }
 
-  #isLeftOut(write: LoggedWrite, index: LogIndex): boolean {
+  #isLeftOut(write: LoggedWrite): boolean {
     // These effects were made for a state that this bucket will never have, so they would make up bytes.
-    if (write.op === 'effects') return index > (this.#leftOutAt.get(write.effects.bucket) ?? Infinity)
+    if (write.op === 'effects') return this.#leftOut.has(write.effects.bucket)
     const bucket = writeBucket(write, bucketOf)
     const repeatable = repeatableOf(write)
     if (repeatable === undefined || bucket === undefined || !this.owns(bucket)) return false
@@ -474,7 +480,7 @@ export class KvMachine implements Machine {
       return false
     } catch (error) {
       if (!(error instanceof UnreadableRecord) || this.leavesOut?.(error, repeatable) !== true) throw error
-      if (!this.#leftOutAt.has(bucket)) this.#leftOutAt.set(bucket, index)
+      this.#leftOut.add(bucket)
       return true
     }
   }
@@ -620,7 +626,7 @@ export class KvMachine implements Machine {
    */
   continueWith(last: Bucket, pieces: readonly KvState[]): void {
     this.endAt(last)
-    this.#leftOutAt.clear()
+    this.#leftOut.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
     // As in the constructor: an earlier replica on this node may have had the added buckets.
@@ -664,7 +670,8 @@ export class KvMachine implements Machine {
         log: applied.log,
         revision: this.#state.revision,
         keyCount: this.#state.keyCount,
-        slice: this.#state.slice
+        slice: this.#state.slice,
+        leftOutBuckets: [...this.#leftOut]
       })
     )
   }
@@ -719,9 +726,15 @@ export class KvMachine implements Machine {
     const {
       appliedIndex,
       revision,
-      slice = this.slice
+      slice = this.slice,
+      leftOutBuckets
     } = record === undefined
-      ? { appliedIndex: toLogIndex(0), revision: toRevision(0), slice: emptySlice(this.slice.range) }
+      ? {
+          appliedIndex: toLogIndex(0),
+          revision: toRevision(0),
+          slice: emptySlice(this.slice.range),
+          leftOutBuckets: []
+        }
       : decodeReplicaState(this.partition, record)
     const sessions = this.origins.flatMap((peer) => {
       const key = sessionKey(this.partition, peer)
@@ -729,6 +742,7 @@ export class KvMachine implements Machine {
       return session === undefined ? [] : [decodeSession(peer, verifiedPayload(key, session))]
     })
     this.#state = new KvState({ revision, slice, sessions, bucketOf })
+    this.#leftOut = new Set(leftOutBuckets)
     overlay.forget()
     this.#resliced()
     return appliedIndex
@@ -801,7 +815,7 @@ export class KvMachine implements Machine {
     this.discard()
     this.#arriving = undefined
     this.leavesOut = undefined
-    this.#leftOutAt.clear()
+    this.#leftOut.clear()
     this.#state = state
     // `store` deletes the sessions that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)

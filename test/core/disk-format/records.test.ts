@@ -361,6 +361,8 @@ suite('meta records', ({ test }) => {
     )
     const whole = { ...none, slice: emptySlice(rangeOf(0, 1023)) }
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, whole)), whole)
+    const recovering = { ...whole, leftOutBuckets: [toBucket(0), toBucket(1023)] }
+    expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, recovering)), recovering)
     const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
     fc.assert(
       fc.property(
