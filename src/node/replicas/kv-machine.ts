@@ -21,10 +21,8 @@ import {
   recordKeyOf,
   recordText,
   repeatedResult,
-  treeRecordKey,
   UnloadedValue,
-  valueBytesOf,
-  writeBucket
+  valueBytesOf
 } from '../../core/kv/index.js'
 import type {
   AppliedBlock,
@@ -65,9 +63,7 @@ import type {
   CommandEntry,
   CommandResult,
   Comparing,
-  Effects,
   LoggedWrite,
-  Patch,
   SliceCommand,
   Transaction
 } from '../../../protocols/kv/index.js'
@@ -77,9 +73,10 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
-import { peekStored, readOrPeekStored, readStored, UnreadableRecord } from './stored-values.js'
+import { recoverablePart } from './recoverable-part.js'
+import type { RecoveringMachine } from './recoverable-part.js'
+import { peekStored, readOrPeekStored, readStored } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
-import { repeatableOf } from './write-needs.js'
 import type { DiskReader } from '../../ports/index.js'
 
 /**
@@ -188,7 +185,7 @@ export class KvMachine implements Machine {
    * Set while a recovery waits for this copy. Decides whether a write that needs an unreadable record is left
    * out. Replicas cannot diverge by that, because all others get a snapshot of this one.
    */
-  leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
+  leavesOut: RecoveringMachine['leavesOut']
   /** The buckets in which the recovery has left out a whole write. They are stored with the state. */
   #leftOut: Set<Bucket>
   #state: KvState
@@ -431,58 +428,10 @@ export class KvMachine implements Machine {
     this.#applyCommands({ ...entry, origins: [] })
     for (const origin of entry.origins)
       for (const command of origin.commands) {
-        let { write } = command
-        const isLeftOut = this.#isLeftOut(write)
-        if (!isLeftOut && write.op === 'effects') write = { ...write, effects: this.#applicable(write.effects) }
-        const commands = isLeftOut ? [] : [{ ...command, write }]
+        const write = recoverablePart(command.write, this, this.#leftOut)
+        const commands = write === undefined ? [] : [{ ...command, write }]
         this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
       }
-  }
-
-  /**
-   * Later programs build on this one. So only its patches of lost records are left out: those stay lost, as if they had
-   * been damaged after it.
-   */
-  #applicable(effects: Effects): Effects {
-    const { bucket, database } = effects
-    const fits = (record: Uint8Array, patch: Patch | undefined): boolean => {
-      try {
-        if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void this.peekRecord(bucket, record)?.value
-        return true
-      } catch (error) {
-        if (error instanceof UnreadableRecord && this.leavesOut?.(error, effects) === true) return false
-        throw error
-      }
-    }
-    if (!this.owns(bucket)) return effects
-    const keys = effects.keys.filter(({ key, patch }) =>
-      fits(placeOf(this.counts, bucket, database, key).record, patch)
-    )
-    const isRevised = keys.some(({ keepsRevision }) => !keepsRevision)
-    // Without a write that was left out, others may have succeeded that had failed.
-    const revision = toRevision(Math.max(effects.result.revision, this.revision + Number(isRevised)))
-    return {
-      ...effects,
-      result: { ...effects.result, revision },
-      keys,
-      trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
-    }
-  }
-
-  #isLeftOut(write: LoggedWrite): boolean {
-    // These effects were made for a state that this bucket will never have, so they would make up bytes.
-    if (write.op === 'effects') return this.#leftOut.has(write.effects.bucket)
-    const bucket = writeBucket(write, bucketOf)
-    const repeatable = repeatableOf(write)
-    if (repeatable === undefined || bucket === undefined || !this.owns(bucket)) return false
-    try {
-      this.prepare(bucket, write)
-      return false
-    } catch (error) {
-      if (!(error instanceof UnreadableRecord) || this.leavesOut?.(error, repeatable) !== true) throw error
-      this.#leftOut.add(bucket)
-      return true
-    }
   }
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */

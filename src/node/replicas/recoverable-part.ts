@@ -1,0 +1,74 @@
+/** What a recovery can apply of a log whose writes need lost values (`KvMachine.leavesOut`). */
+import { toRevision } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import { placeOf, treeRecordKey, writeBucket } from '../../core/kv/index.js'
+import type { Counts, Repeatable, StoredValue } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import type { Effects, LoggedWrite, Patch } from '../../../protocols/kv/index.js'
+import { UnreadableRecord } from './stored-values.js'
+import { repeatableOf } from './write-needs.js'
+
+/** `KvMachine` implements it. */
+export interface RecoveringMachine {
+  readonly counts: Counts
+  readonly revision: Revision
+  readonly leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
+  owns(bucket: Bucket): boolean
+  prepare(bucket: Bucket, write: LoggedWrite): void
+  peekRecord(bucket: Bucket, record: Uint8Array): StoredValue | undefined
+}
+
+/**
+ * @param leftOut the buckets in which a whole write was left out. This adds to them
+ * @returns undefined if the write is left out
+ */
+export function recoverablePart(
+  write: LoggedWrite,
+  machine: RecoveringMachine,
+  leftOut: Set<Bucket>
+): LoggedWrite | undefined {
+  // These effects were made for a state that this bucket will never have, so they would make up bytes.
+  if (write.op === 'effects')
+    return leftOut.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
+  const bucket = writeBucket(write, bucketOf)
+  const repeatable = repeatableOf(write)
+  if (repeatable === undefined || bucket === undefined || !machine.owns(bucket)) return write
+  try {
+    machine.prepare(bucket, write)
+    return write
+  } catch (error) {
+    if (!(error instanceof UnreadableRecord) || machine.leavesOut?.(error, repeatable) !== true) throw error
+    leftOut.add(bucket)
+    return undefined
+  }
+}
+
+/**
+ * Later programs build on this one. So only its patches of lost records are left out: those stay lost, as if they had
+ * been damaged after it.
+ */
+function applicable(effects: Effects, machine: RecoveringMachine): Effects {
+  const { bucket, database } = effects
+  const fits = (record: Uint8Array, patch: Patch | undefined): boolean => {
+    try {
+      if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void machine.peekRecord(bucket, record)?.value
+      return true
+    } catch (error) {
+      if (error instanceof UnreadableRecord && machine.leavesOut?.(error, effects) === true) return false
+      throw error
+    }
+  }
+  if (!machine.owns(bucket)) return effects
+  const keys = effects.keys.filter(({ key, patch }) =>
+    fits(placeOf(machine.counts, bucket, database, key).record, patch)
+  )
+  const isRevised = keys.some(({ keepsRevision }) => !keepsRevision)
+  // Without a write that was left out, others may have succeeded that had failed.
+  const revision = toRevision(Math.max(effects.result.revision, machine.revision + Number(isRevised)))
+  return {
+    ...effects,
+    result: { ...effects.result, revision },
+    keys,
+    trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
+  }
+}
