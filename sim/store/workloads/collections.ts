@@ -121,7 +121,7 @@ export class CollectionClients extends Actor {
   #insist(space: Space, commands: readonly Words[], isRead: boolean): void {
     this.#openCount++
     this.#run(space, [stepOf(space, commands, true)], isRead, ({ answer }) => {
-      if (answer?.kind === 'ran') return void this.#openCount--
+      if (answer?.kind === 'ran' && answer.stop?.kind !== 'full') return void this.#openCount--
       this.after(50_000, () => {
         this.#openCount--
         this.#insist(space, commands, isRead)
@@ -133,7 +133,7 @@ export class CollectionClients extends Actor {
     const isOrdered = !isRead || this.random.chance(1, 8)
     const marked = [stepOf(space, [[markOf(this.unique())]]), ...steps]
     this.withNode((node) => {
-      const request = { ...requestOf(space, marked, !hasWrites(steps)), isOrdered }
+      const request = { ...requestOf(space, marked, !hasWrites(steps) && !isOrdered), isOrdered }
       this.stage.clients.run(node, request, this.options(), (call) => {
         const replies = call.answer?.kind === 'ran' && !isRead ? call.answer.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))

@@ -24,7 +24,7 @@ import { COST } from './work.js'
 /** A program begins no further step once it has written and replied this many bytes, or done this much work. */
 const PROGRAM_SHARE = { bytes: 256 * 1024, work: 20_000 } as const
 /** A logged program ends before a read with a longer reply, unless that is its first step. */
-const LOGGED_READ_BYTES_MAX = 16 * 1024
+export const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
  * While space is `short`, a step that removes something may add this many bytes more. A worker that takes a job from a
  * queue also writes its lock, and later its result.

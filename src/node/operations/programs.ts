@@ -1,7 +1,7 @@
 import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf, hasWrites } from '../../core/programs/index.js'
+import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/programs/index.js'
 import {
   decodeProgramOutput,
   PROGRAM_SIZE_BYTES_MAX,
@@ -63,25 +63,30 @@ export class Programs {
     const excess = sizeProblem(whole)
     if (excess !== undefined) return answer(failure(excess))
     const isWrite = hasWrites(steps)
-    // An empty program takes the place in the order. The reply of a read may be too large for the log.
-    if (request.isOrdered === true && !isWrite)
-      return this.#send(ownProgram(whole.bucket, database), true, options, (first) => {
-        if (first.kind === 'failed') answer(first)
-        else this.run({ ...request, isOrdered: false }, options, answer)
-      })
-    // Scripts are long, and the master usually has them.
-    const short =
-      scripts.length === 0 ? whole : { ...whole, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
-    this.#send(short, isWrite, options, (first) => {
-      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(whole, isWrite, options, answer)
+    if (isWrite || request.isOrdered !== true) return this.#sendShort(whole, isWrite, options, answer)
+    // The read gets its place in the log. If its reply is too long for that, it is made right afterwards.
+    this.#sendShort({ ...whole, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
+        this.#sendShort(whole, false, options, answer)
       else answer(first)
     })
   }
 
-  #send(program: Program, isWrite: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
+  /** Scripts are long, and the master usually has them. So their texts are sent only if it asks. */
+  #sendShort(whole: Program, isLogged: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
+    const { scripts } = whole
+    const short =
+      scripts.length === 0 ? whole : { ...whole, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
+    this.#send(short, isLogged, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(whole, isLogged, options, answer)
+      else answer(first)
+    })
+  }
+
+  #send(program: Program, isLogged: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
     const { gateway, turn } = this.#node
     const { bucket } = program
-    if (!isWrite) {
+    if (!isLogged) {
       gateway.query(
         bucket,
         { kind: 'program', program },

@@ -38,6 +38,16 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
     expect.equal(await client.replies(2), ['["l", "x"]', '2'])
   })
 
+  test('comes before its waker’s next read also if that is too long for the log', async () => {
+    const client = await blocked('BLPOP l 0')
+    const long = 'y'.repeat(20_000)
+    await converse(other, [
+      [['RPUSH', 'l', 'x', long], '2'],
+      ['LINDEX l 0', `"${long}"`]
+    ])
+    expect.is(await client.reply(), '["l", "x"]')
+  })
+
   test('gets null when its time is over, and at once in a transaction', async () => {
     const client = await blocked('BZPOPMIN z 1.5')
     fixture.node.advance(2000)
