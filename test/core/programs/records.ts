@@ -60,7 +60,7 @@ export class Records implements Source {
   #patch(all: Map<string, SourceRecord>, name: string, { patch, typeTag, expiresAtMs }: Partial<KeyEffect>): void {
     if (patch === undefined) return void all.delete(name)
     const [before, revision] = [all.get(name), toRevision(this.#revision)]
-    const value = patched(before && { value: before.read(), revision }, patch)
+    const value = patched(before?.isLost === false ? { value: before.read(), revision } : undefined, patch)
     all.set(name, { revision, typeTag, expiresAtMs, sizeBytes: value.length, isLost: false, read: () => value })
   }
 

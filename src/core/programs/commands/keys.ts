@@ -78,7 +78,7 @@ function inspecting(
   }
   const run = (first: ByteString, args: Args, { keys }: Context): Reply => {
     const key = keyOf(args)
-    const entry = keys.find(key)
+    const entry = keys.inspect(key)
     return (entry && subcommands[word(first)]?.(entry, key, keys)) ?? null
   }
   return { ...reading(usage, -2, summary, run, { keys: [2, 2, 1] }), keys: (args) => [keyOf(args)] }
@@ -113,7 +113,7 @@ export const KEY_COMMANDS: readonly Command[] = [
   writing('DEL key [key ...]', -2, 'Deletes keys', deleteAll, ALL),
   writing('UNLINK key [key ...]', -2, 'The same as DEL', deleteAll, ALL),
   reading('TYPE key', 2, 'Returns the type of a key, or "none" if it does not exist', (key, _args, { keys }) =>
-    status(keys.typeOf(key) ?? 'none')
+    status(keys.inspect(key)?.type ?? 'none')
   ),
   writing(
     'RENAME key newkey',

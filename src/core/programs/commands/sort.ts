@@ -56,7 +56,7 @@ function lookup(pattern: ByteString, { keys }: Context): (element: ByteString) =
     keys.work.spend(COST.command)
     if (prefix === undefined) return pattern === '#' ? element : undefined
     const key = prefix + element + suffix
-    const type = key === '' || key.length > KEY_SIZE_BYTES_MAX ? undefined : keys.find(key)?.type
+    const type = key === '' || key.length > KEY_SIZE_BYTES_MAX ? undefined : keys.inspect(key)?.type
     if (field === undefined) return type === 'string' ? keys.getString(key) : undefined
     return type === 'hash' ? new HashTable(keys.openOrCreate(key, 'hash')).get(field) : undefined
   }

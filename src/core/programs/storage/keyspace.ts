@@ -114,19 +114,18 @@ export class Keyspace {
     return this.peek(key)
   }
 
-  /** `find`. @throws {CommandError} for another type */
-  findAs(key: ByteString, type: ValueType): Entry | undefined {
-    const entry = this.find(key)
-    if (entry === undefined || entry.type === type) return entry
-    this.typeOf(key)
-    throw new CommandError(WRONG_TYPE)
-  }
-
-  /** Undefined if the key is absent. The type of a lost value may be lost too, so this fails as reading it does. */
-  typeOf(key: ByteString): ValueType | undefined {
+  /** `find`, to learn a type or a size. Those of a lost value may be lost too, so this fails as reading it does. */
+  inspect(key: ByteString): Entry | undefined {
     const entry = this.find(key)
     if (entry !== undefined && this.#lost.has(entry.content)) entry.content.text(this.work)
-    return entry?.type
+    return entry
+  }
+
+  /** `inspect`. @throws {CommandError} for another type */
+  findAs(key: ByteString, type: ValueType): Entry | undefined {
+    const entry = this.inspect(key)
+    if (entry === undefined || entry.type === type) return entry
+    throw new CommandError(WRONG_TYPE)
   }
 
   /** `find`, for a key that is known to lie here, and outside a step too. */

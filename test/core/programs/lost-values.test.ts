@@ -1,0 +1,34 @@
+import { DecodeError } from '../../../src/base/index.js'
+import { expect, suite } from '../../harness.js'
+import { Records } from './records.js'
+
+/** `lost` is a hole without a head: it looks like an empty string, whatever it was. */
+function withHole(): Records {
+  const records = new Records()
+  records.ask(['rpush', 'names', 'lost'])
+  const read = (): never => {
+    throw new DecodeError('no replica has it')
+  }
+  records.keys.set('lost', {
+    revision: 0,
+    typeTag: undefined,
+    expiresAtMs: undefined,
+    sizeBytes: 0,
+    isLost: true,
+    read
+  })
+  return records
+}
+
+suite('a key whose value is lost', ({ test }) => {
+  for (const command of ['STRLEN lost', 'SORT_RO names ALPHA GET *->field', 'MEMORY USAGE lost', 'TYPE lost'])
+    test(`fails ${command}, which would make up its size or type`, () => {
+      expect.throws(() => withHole().ask(command.split(' ')), /no replica has it/)
+    })
+
+  test('exists, and can be replaced', () => {
+    const records = withHole()
+    const replies = ['EXISTS lost', 'TTL lost', 'SET lost v', 'STRLEN lost'].map((line) => records.ask(line.split(' ')))
+    expect.equal(replies, [':1\r\n', ':-1\r\n', '+OK\r\n', ':1\r\n'])
+  })
+})
