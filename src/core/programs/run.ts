@@ -82,6 +82,8 @@ export function runProgram(
     keys.collectGarbage(program.collectCount)
     keys.keepStep()
   }
+  /** If such a step has too long a reply, its origin sends it again without the log, and may then divide it. */
+  const isLoggedRead = (step: ProgramStep): boolean => conditions.isLogged && replies.length > 0 && !hasWrites([step])
   const spentBefore = work.spent
   let bytes = 0
   for (const step of program.steps) {
@@ -103,8 +105,7 @@ export function runProgram(
     work.beginStep()
     try {
       const reply = encodeReply(runStep(context), protocol)
-      const isLongRead =
-        reply.length > LOGGED_READ_BYTES_MAX && conditions.isLogged && replies.length > 0 && !hasWrites([step])
+      const isLongRead = reply.length > LOGGED_READ_BYTES_MAX && isLoggedRead(step)
       if (isLongRead || reply.length > (program.replyBytesMax ?? Infinity)) throw new Interruption({ kind: 'full' })
       const cost = keys.stepCost
       const { writtenBytes } = cost
@@ -119,6 +120,7 @@ export function runProgram(
     } catch (error) {
       keys.undoStep()
       if (error instanceof Interruption) return output(error.stop)
+      if (error instanceof LimitError && error.limit === 'size' && isLoggedRead(step)) return output({ kind: 'full' })
       replies.push(encodeReply(errorReply(failureText(error, step, host)), protocol))
     } finally {
       work.endStep()

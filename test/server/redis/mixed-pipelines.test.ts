@@ -49,6 +49,13 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
       expect.equal(short(replies).slice(7, 10), ['8', `${3 * 1024 * KIB + 10} bytes`, '9'])
     }))
 
+  test('divides an MGET that is too large for one reply of the store, also between writes', () =>
+    withRedis({ database: 1 }, async (fixture) => {
+      await fixture.connect().ask(['SET', 'a', 'v'.repeat(1024 * KIB)])
+      const replies = await together(fixture, [...times(8, () => 'INCR n'), 'MGET a a a a a a a', 'INCR n'])
+      expect.equal(short(replies).slice(7), ['8', `${7 * 1024 * KIB + 26} bytes`, '9'])
+    }))
+
   test('shows the time at which the store ends a key, and no estimate', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       const client = connect()
