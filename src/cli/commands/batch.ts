@@ -105,6 +105,7 @@ function resultCells(result: JsonObject | undefined, answer: JsonObject): [revis
   const error = errorIn(result)
   if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
   if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]
+  if (typeof result['type'] === 'string') return [revisionCell, `(${escapedText(Buffer.from(result['type']))})`]
   const value = bytesIn(result, 'value')
   return [revisionCell, value === undefined ? '(done)' : Buffer.from(value)]
 }

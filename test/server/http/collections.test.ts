@@ -86,6 +86,8 @@ suite('a collection', ({ test, before, after }) => {
     expect.match(await command('get list'), /^[1-9].*holds a list/)
     expect.match(await command('get list --json'), /^0 {"key":"list","revision":\d+,"type":"list"}/)
     expect.match(await command('scan list'), /\(list\)/)
+    const stdin = '{"operations":[{"op":"get","key":"list"}]}'
+    expect.match((await runInProcess(['batch', '--url', url], { stdin })).out, /\(list\)/)
 
     await send('/v1/commands', { db: 1, commands: [['SADD', 'set', 'x']] })
     const level = new GoKeyDbLevel({ urls: [url], database: 1 })
