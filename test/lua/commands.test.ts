@@ -34,6 +34,7 @@ suite('EVAL', ({ test, before, after }) => {
   test('refuses what a script may not call', () =>
     converse(fixture.connect(), [
       [['EVAL_RO', "redis.call('DEL', 'a')", 0], /^-ERR Write commands are not allowed/],
+      [['EVAL_RO', "redis.call('PUBLISH', 'c', 1)", 0], /^-ERR Write commands are not allowed/],
       [script("#!lua flags=no-writes\nredis.call('DEL', 'a')"), /^-ERR Write commands are not allowed/],
       [script("redis.call('EVAL', 'return 1', 0)"), /^-ERR This Redis command is not allowed/],
       [script("redis.call('PUBLISH', ('c'):rep(1025), 1)"), /^-ERR a channel's name may have at most/],

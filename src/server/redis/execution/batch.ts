@@ -36,7 +36,6 @@ export type Outcome =
       readonly replies: readonly Reply[]
       readonly stop?: ProgramStop | undefined
       readonly hasOffers?: boolean
-      readonly hasPublished?: boolean
     }
   /** Nothing was changed. The first `count` jobs have to be tried without the others. */
   | { readonly kind: 'fewer'; readonly count: number }
@@ -122,8 +121,8 @@ function plainReply({ op }: Plain, result: OperationResult | undefined): Reply {
 
 function ran(jobCount: number, answer: ProgramAnswer): Outcome {
   if (answer.kind === 'failed') return failed(jobCount, answer)
-  const { replies, stop, hasOffers, messages } = answer
-  return { kind: 'replies', replies: replies.map(programReply), stop, hasOffers, hasPublished: messages.length > 0 }
+  const { replies, stop, hasOffers } = answer
+  return { kind: 'replies', replies: replies.map(programReply), stop, hasOffers }
 }
 
 function failed(jobCount: number, { detail }: Failed): Outcome {

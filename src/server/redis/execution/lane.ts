@@ -23,7 +23,6 @@ const OVERDUE = tryAgain('the command has waited too long behind others that fai
 const TOO_MANY_ANSWERS = errorReply(
   `ERR a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
 )
-const NO_SCRIPTS = errorReply('ERR the master of these keys cannot run scripts; nothing was changed')
 
 /** What jobs need of their connection. */
 export interface JobHost {
@@ -144,8 +143,8 @@ export class Lane {
    * Each read needs capacity of its own. The first may have some only because it is sent next, while the others have to
    * wait for other lanes.
    */
-  #answer(jobs: readonly WholeJob[], { replies, stop, hasPublished }: Outcome & { readonly kind: 'replies' }): void {
-    const canBePutOff = hasPublished !== true && !jobs.some(isWrite)
+  #answer(jobs: readonly WholeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
+    const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < replies.length; at++) {
       const [job, reply] = [jobs[at] as WholeJob, replies[at] as Reply]
       if (canBePutOff && isError(reply) && this.#spreads(at)) return this.resume(at)
@@ -169,7 +168,6 @@ export class Lane {
   /** Goes on with the first job, at which a program has stopped. */
   #stopped(job: WholeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
-    if (stop.kind === 'scripts') return this.resumeAfter(NO_SCRIPTS, 1)
     if (stop.kind === 'key') {
       const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
       if (known !== undefined) return this.resumeAfter(jobHost.crossSlot(known, found), 1)
