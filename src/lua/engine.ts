@@ -14,7 +14,7 @@ const TEXT_OVERHEAD_BYTES = 128
 /** What it takes to start an interpreter, in µs. */
 const START_WORK = 3000
 
-const bytesOf = ({ body }: Source): number => TEXT_OVERHEAD_BYTES + body.length
+const keptBytes = ({ body }: Source): number => TEXT_OVERHEAD_BYTES + body.length
 
 /** Runs scripts in Lua 5.1. It loads nothing until the first one. */
 export class LuaEngine implements ScriptEngine {
@@ -42,11 +42,11 @@ export class LuaEngine implements ScriptEngine {
     if (this.has(sum)) return
     const source = sourceOf(text)
     this.#sources.set(sum, source)
-    this.#sourceBytes += bytesOf(source)
+    this.#sourceBytes += keptBytes(source)
     for (const [oldest, each] of this.#sources) {
       if (this.#sourceBytes <= TEXT_BYTES_MAX) break
       this.#sources.delete(oldest)
-      this.#sourceBytes -= bytesOf(each)
+      this.#sourceBytes -= keptBytes(each)
     }
   }
 

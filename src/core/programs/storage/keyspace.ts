@@ -76,9 +76,10 @@ export class Keyspace {
   /** The contents of keys whose bytes no replica has. */
   readonly #lost = new Set<Content>()
   #tag: ByteString | typeof ANY_TAG | undefined
+  /** See `StepCost`. */
   #hasRemoved = false
   #hasAdded = false
-  /** The same, for the steps of the program that were kept. */
+  /** The same two, for the steps of the program that were kept. */
   #programHasRemoved = false
   #programHasAdded = false
   #totalsBeforeStep: TreeTotals

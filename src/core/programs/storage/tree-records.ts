@@ -15,7 +15,8 @@ const FEW_COUNT = 8
 /** Removing this many large elements takes as long as reading a node. */
 const REFERENCES_PER_READ = 4
 
-const bytesOf = (content: Content | undefined): number => (content === undefined ? 0 : treeRecordBytes(content.length))
+const countedBytes = (content: Content | undefined): number =>
+  content === undefined ? 0 : treeRecordBytes(content.length)
 
 /** What has to be undone besides the records. */
 export interface TreeTotals {
@@ -95,7 +96,7 @@ export class TreeRecords {
     const before = this.versions.get(id)
     this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
     // A lost record may have another size than was counted.
-    this.totals.treeBytes = Math.max(0, this.totals.treeBytes + bytesOf(after) - bytesOf(before))
+    this.totals.treeBytes = Math.max(0, this.totals.treeBytes + countedBytes(after) - countedBytes(before))
     this.versions.set(id, after)
   }
 
@@ -120,7 +121,7 @@ export class TreeRecords {
     const id = keyText(garbageId(this.totals.garbageCount++))
     this.versions.assume(id, undefined)
     const garbage = this.put(id, encodeRoot({ nodes: [new TreeNode(rest, node.height)], flags: 0 }))
-    this.totals.pushedBytes += bytesOf(garbage)
+    this.totals.pushedBytes += countedBytes(garbage)
   }
 
   /** Stands for a stored record, in case its removal is undone. */

@@ -36,7 +36,7 @@ export interface JobHost {
 export interface LaneHost {
   readonly jobHost: JobHost
   /** Whether these jobs have to wait. If so, the host calls `resume` later. */
-  intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean
+  holdsBack(lane: Lane, jobs: readonly WholeJob[]): boolean
   /** Whether the batch that begins now has to run after the blocked commands that this connection has woken. */
   takesOrder(lane: Lane): boolean
   /**
@@ -83,7 +83,7 @@ export class Lane {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (this.#host.intercepts(this, jobs)) return
+    if (this.#host.holdsBack(this, jobs)) return
     // A watched key may be about to change by a blocked command that another connection has woken.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, isOrdered, (attempt) => {

@@ -42,8 +42,8 @@ export class Lanes implements LaneHost {
   }
 
   /**
-   * Queues a job, or answers it with an error. New lanes wait for `start`, so that commands
-   * that arrive together form one batch.
+   * Queues a job, or answers it with an error. New lanes wait for `start`, so that commands that arrive together form
+   * one batch.
    */
   add(database: number, job: WholeJob): void {
     const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
@@ -112,7 +112,7 @@ export class Lanes implements LaneHost {
     for (const lane of lanes) if (this.#burst?.holdsBack(lane) !== true) lane.resume()
   }
 
-  intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean {
+  holdsBack(lane: Lane, jobs: readonly WholeJob[]): boolean {
     if (!this.#budget.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
     const writes = jobs.some(isWrite)
     if (writes && !this.#writes.admits(lane)) return true
