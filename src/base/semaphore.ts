@@ -38,13 +38,6 @@ export class Semaphore {
     this.#held += weight
   }
 
-  /** Takes a weight if it fits and the queue of waiters is empty. @returns whether it was taken */
-  tryAcquire(weight: number): boolean {
-    const isFree = this.#waiting.length === 0 && this.fits(weight)
-    if (isFree) this.take(weight)
-    return isFree
-  }
-
   /**
    * Takes a weight once it fits and all earlier waiters have theirs, and resumes `waiter`: perhaps before this returns.
    * @param weight 0 for a waiter that only wants to know when to ask again
