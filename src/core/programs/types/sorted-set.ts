@@ -37,12 +37,11 @@ const itemOf = (score: ByteString, member: ByteString): Item => ({
 
 /** Members with scores: a table from member to score, and a tree in the order of scores, and then of members. */
 export class SortedSet {
-  /** For scans. Its values are read with `decodeScore`. */
-  readonly table: HashTable
+  readonly #table: HashTable
   readonly #order: Tree
 
   constructor(collection: Collection) {
-    this.table = new HashTable(collection)
+    this.#table = new HashTable(collection)
     this.#order = collection.trees[1] as Tree
   }
 
@@ -51,7 +50,7 @@ export class SortedSet {
   }
 
   scoreOf(member: ByteString): number | undefined {
-    const score = this.table.get(member)
+    const score = this.#table.get(member)
     return score === undefined ? undefined : decodeScore(score)
   }
 
@@ -91,30 +90,30 @@ export class SortedSet {
     const encoded = new Map<ByteString, ByteString>()
     const items: Item[] = []
     for (const [member, score] of scores) {
-      const [old, wanted] = [this.table.get(member), encodeScore(score)]
+      const [old, wanted] = [this.#table.get(member), encodeScore(score)]
       if (old === wanted) continue
       if (old !== undefined) this.#order.splice(this.#rankOf(itemOf(old, member)), 1)
       encoded.set(member, wanted)
       items.push(itemOf(wanted, member))
     }
-    this.table.setAll(encoded)
+    this.#table.setAll(encoded)
     items.sort((left, right) => byKey(left, right) || (left.value < right.value ? -1 : 1))
     this.#order.insertAll(items.map((item) => ({ key: item.key, value: item.value, rank: this.#rankOf(item) })))
   }
 
   /** @returns whether the member existed */
   delete(member: ByteString): boolean {
-    const rank = this.table.rankOf(member)
+    const rank = this.#table.rankOf(member)
     if (rank < 0) return false
-    this.#order.splice(this.#rankOf(itemOf(this.table.at(rank)[1], member)), 1)
-    this.table.deleteAt(rank)
+    this.#order.splice(this.#rankOf(itemOf(this.#table.at(rank)[1], member)), 1)
+    this.#table.deleteAt(rank)
     return true
   }
 
   /** Deletes `count` members from `rank` on. */
   deleteAt(rank: number, count: number): void {
-    if (count === this.size) this.table.deleteAt(0, count)
-    else for (let at = rank; at < rank + count; at++) this.table.delete(this.memberAt(at))
+    if (count === this.size) this.#table.deleteAt(0, count)
+    else for (let at = rank; at < rank + count; at++) this.#table.delete(this.memberAt(at))
     this.#order.splice(rank, count)
   }
 }
