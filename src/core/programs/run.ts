@@ -12,6 +12,7 @@ import type {
 } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../../protocols/replication/index.js'
 import { advised } from './commands/alternatives.js'
+import { shown } from './commands/arguments.js'
 import { fitsArity } from './commands/command.js'
 import type { Context, Host } from './commands/command.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
@@ -179,7 +180,7 @@ function holds(check: Check, keys: Keyspace): boolean {
 function runCommand(words: Words, context: Context): Reply {
   const name = words[0] ?? ''
   const command = PROGRAM_COMMANDS.get(name)
-  if (command === undefined) return errorReply(`ERR unknown command '${name.slice(0, 128)}'`)
+  if (command === undefined) return errorReply(`ERR unknown command '${shown(name)}'`)
   if (!fitsArity(command.arity, words.length)) return errorReply(wrongArity(name))
   context.keys.work.spend(COST.command + COST.item * words.length)
   const { counts } = context.host

@@ -1,6 +1,6 @@
 /** The table `redis`. */
 import { createHash } from 'node:crypto'
-import { errorReply, formatDouble } from '../../core/programs/index.js'
+import { errorReply, formatDouble, isError } from '../../core/programs/index.js'
 import type { Reply } from '../../core/programs/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { TYPE } from '../c-api.js'
@@ -49,8 +49,6 @@ function commandReply(lua: Stack, run: Run): Reply {
   }
 }
 
-const isError = (reply: Reply): boolean =>
-  typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'error'
 const hasOneString = (lua: Stack): boolean => lua.top === 1 && lua.type(1) === TYPE.string
 const WRONG_ARGUMENTS = 'ERR wrong number or type of arguments'
 

@@ -3,7 +3,7 @@ import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
 import { inPairs, NO_ARRAY } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { FIRST_ID, Stream } from '../types/stream.js'
-import { integer, listOf, word } from './arguments.js'
+import { integer, listOf, shown, word } from './arguments.js'
 import { blocked, reading } from './command.js'
 import type { Args, Blocking, Command, Context } from './command.js'
 import { above, boundOf, idOf, idText } from './stream-ids.js'
@@ -86,7 +86,7 @@ function read(_key: ByteString, args: Args, context: Context): Reply {
 function infoKey([subcommand = '', key]: Args): ByteString {
   if (word(subcommand) !== 'stream')
     throw new CommandError(
-      `ERR unknown subcommand '${subcommand.slice(0, 128)}'. There are no consumer groups; try XINFO STREAM.`
+      `ERR unknown subcommand '${shown(subcommand)}'. There are no consumer groups; try XINFO STREAM.`
     )
   if (key === undefined) throw new CommandError(wrongArity('xinfo|stream'))
   return key

@@ -2,10 +2,9 @@
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
 import { assert } from '../../../base/index.js'
-import { decodeReply, hasWrites, isList, NO_ARRAY } from '../../../core/programs/index.js'
+import { decodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/programs/index.js'
 import type { Reply } from '../../../core/programs/index.js'
 import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import type { ByteString } from '../../../../protocols/kv/index.js'
 import { answersOverloaded, jsonHeaders } from '../answer/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { MANY_KEYS } from '../connection/request-order.js'
@@ -125,9 +124,6 @@ function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: 
     })
   )
 }
-
-const isError = (reply: Reply): reply is { readonly kind: 'error'; readonly text: ByteString } =>
-  typeof reply === 'object' && reply !== null && !isList(reply) && reply.kind === 'error'
 
 function jsonOf(reply: Reply): unknown {
   if (reply === null || reply === NO_ARRAY) return null
