@@ -170,7 +170,6 @@ const BEYOND_WEB = [
   'POST /v1/cluster/revoke?member=node0&force=true'
 ]
 
-const SCRIPT = '0f0f23b9048b36752b5be114f357ba083449f908'
 /** The arguments of all other commands are ones, which serve as keys, numbers of keys and timeouts. */
 const ARGUMENTS: Readonly<Record<string, string>> = {
   memory: 'usage x',
@@ -183,7 +182,6 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   bzmpop: '1 1 x min',
   eval: 'return 0',
   eval_ro: 'return 0',
-  evalsha: `${SCRIPT} 1 x a`,
   rename: 'x web:2',
   renamenx: 'x web:2',
   copy: 'x web:2',
