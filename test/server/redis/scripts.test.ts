@@ -79,6 +79,16 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     expect.equal(await subscriber.replies(2), ['["message", "news", "1"]', '["message", "news", "end"]'])
   })
 
+  test('keep no write if their listing fails with TRYAGAIN, which clients send again', async () => {
+    fixture.node.hold(({ kind }) => kind === 'scan')
+    const reply = client.ask(withoutKeys("redis.call('incr', 'n') return redis.call('keys', '*')"))
+    const scan = await fixture.node.nextHeld()
+    fixture.node.release()
+    scan.fail({ code: 'no_quorum', partition: 1, reason: 'test' })
+    expect.match(await reply, /^-TRYAGAIN /)
+    expect.is(await client.ask('GET n'), 'nil')
+  })
+
   test('that were not used for longest are forgotten first, but never the newest', () => {
     const cache = new ScriptCache(3000)
     const add = (letter: string, bytes = 1000): string => cache.add(Buffer.alloc(bytes, letter))

@@ -3,7 +3,7 @@ import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, ProgramStop, Words } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'
-import { replyBytes } from '../resp/outgoing.js'
+import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { actionBytes } from './action.js'
 import { firstKey, isWrite, runBatch } from './batch.js'
@@ -177,6 +177,9 @@ export class Lane {
     const { answers = [] } = job
     if (answers.length === ANSWER_COUNT_MAX) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
     jobHost.answer(job, this.database, stop.words, (reply) => {
+      // Such an error says that nothing was changed. If the script raised it, its earlier writes would stay.
+      const given = programReply(reply)
+      if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
       job.answers = [...answers, { command: stop.words, reply }]
       this.resume()
     })
