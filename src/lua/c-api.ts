@@ -6,6 +6,7 @@ export type Pointer = number
 export const TYPE = { none: -1, nil: 0, boolean: 1, pointer: 2, number: 3, string: 4, table: 5, function: 6 } as const
 export const REGISTRY = -10_000
 export const GLOBALS = -10_002
+export const GC = { collect: 2, countKib: 3 } as const
 /** The size of a `lua_Debug`, and the offsets of its fields. */
 export const DEBUG = { bytes: 128, source: 16, currentLine: 20 } as const
 
@@ -30,6 +31,7 @@ export interface CApi {
   luaL_checklstring(state: Pointer, index: number, length: Pointer): Pointer
   lua_call(state: Pointer, argCount: number, resultCount: number): void
   lua_pcall(state: Pointer, argCount: number, resultCount: number, handler: number): number
+  lua_gc(state: Pointer, what: number, data: number): number
   lua_error(state: Pointer): never
   lua_getstack(state: Pointer, level: number, debug: Pointer): number
   lua_getinfo(state: Pointer, what: Pointer, debug: Pointer): number

@@ -90,8 +90,8 @@ export class LuaEngine implements ScriptEngine {
     try {
       const budget = new Budget(work, this.#stopwatch)
       const result = act(interpreter, budget)
+      if (interpreter.tidy()) this.#interpreter = interpreter
       budget.chargeTime()
-      if (!interpreter.isWorn) this.#interpreter = interpreter
       return result
     } catch (error) {
       // The stack of the process is full, or Lua has left its memory.

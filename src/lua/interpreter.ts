@@ -2,7 +2,7 @@ import { errorReply } from '../core/programs/index.js'
 import type { Reply } from '../core/programs/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import type { Budget } from './budget.js'
-import { REGISTRY, TYPE } from './c-api.js'
+import { GC, REGISTRY, TYPE } from './c-api.js'
 import { Machine } from './machine.js'
 import { asLine, pushList, replyAt, textField } from './replies.js'
 import type { Run } from './run.js'
@@ -11,6 +11,8 @@ import { Stack } from './stack.js'
 
 /** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
 const WORN_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
+/** What earlier scripts may take of the next one's memory. */
+const LEFT_BYTES_MAX = 8 * 2 ** 20
 /** What a compiled script counts as besides its text. */
 const SCRIPT_OVERHEAD_BYTES = 512
 const SOURCE = '@user_script'
@@ -32,8 +34,26 @@ export class Interpreter {
     this.#lua.pushFunction((lua) => noteError(lua, this.#run as Run))
   }
 
-  get isWorn(): boolean {
-    return this.#compiledBytes > WORN_BYTES.compiled || this.#lua.machine.memoryBytes > WORN_BYTES.memory
+  /**
+   * Frees what scripts have left, if that is much. Lua by itself waits until its memory has doubled.
+   * @returns false if the interpreter has to be replaced instead
+   */
+  tidy(): boolean {
+    const lua = this.#lua
+    const { c, state, machine } = lua
+    if (this.#compiledBytes > WORN_BYTES.compiled || machine.memoryBytes > WORN_BYTES.memory) return false
+    machine.budget = undefined
+    if (this.#usedBytes <= LEFT_BYTES_MAX) return true
+    // `KEYS` and `ARGV` may hold anything.
+    lua.pushCopy(PREPARE)
+    c.lua_call(state, 0, 0)
+    c.lua_gc(state, GC.collect, 0)
+    // With more, it would soon have to be done again.
+    return this.#usedBytes <= LEFT_BYTES_MAX / 2
+  }
+
+  get #usedBytes(): number {
+    return 1024 * this.#lua.c.lua_gc(this.#lua.state, GC.countKib, 0)
   }
 
   /** @returns the error, if the text does not compile */

@@ -59,6 +59,17 @@ suite('the limits of a Lua script', ({ test }) => {
     expect.equal(scripts.run(holding(40)), [1])
   })
 
+  test('leave the next one its memory, whatever it has left behind', () => {
+    const filling = (table: string, count: number, kib: number): string =>
+      `local t, s = ${table}, ('x'):rep(1024):rep(${kib}) for i = 1, ${count} do t[i] = s .. i end`
+    for (const table of ['{}', 'ARGV']) {
+      const fresh = new Scripts()
+      // After this collection, Lua's next one is due at twice as much.
+      fresh.run(`${filling(table, 400, 64)} collectgarbage()`)
+      expect.is(fresh.run(`${filling('{}', 40, 1024)} return 1`), 1, table)
+    }
+  })
+
   test('keep its settings from stopping the collector for the next one', () => {
     scripts.run("collectgarbage('stop')")
     expect.is(scripts.run("local s = ('x'):rep(1024):rep(256) for i = 1, 400 do local _ = s .. i end return 1"), 1)
