@@ -12,7 +12,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'expiry of single fields': 'hexpire hpexpire hexpireat hpexpireat httl hpttl hpersist hgetex hsetex',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
   'digests of values; SET and DELEX compare the value itself with IFEQ or IFNE': 'digest',
-  'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
+  'dumps; copy keys with "gokeydb export" and "gokeydb import"': 'dump restore migrate sync psync',
   'command that is atomic over two databases; use a prefix and RENAME': 'move',
   'users or passwords': 'acl',
   'cluster mode, and needs none: connect to any node as to a single Redis, or to a Sentinel':
