@@ -17,7 +17,8 @@ export type Element = Words
 const PART_MAX = { count: 512, bytes: 128 * 1024 } as const
 const LONG = 0xff
 
-const sizeText = (size: number): ByteString =>
+/** What stands before a word of this size. */
+export const sizeText = (size: number): ByteString =>
   size < LONG ? String.fromCharCode(size) : String.fromCharCode(LONG, size >> 16, (size >> 8) & 0xff, size & 0xff)
 
 export function encodeElement(element: Element): ByteString {

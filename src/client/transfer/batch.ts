@@ -3,6 +3,7 @@ import {
   DATABASE_MAX,
   encodeElement,
   KEY_SIZE_BYTES_MAX,
+  sizeText,
   TIME_MS_MAX,
   TREE_RECORD_SIZE_BYTES_MAX,
   VALUE_SIZE_BYTES_MAX
@@ -101,11 +102,11 @@ export class Batch {
   addElements(given: Elements, line?: number): boolean {
     const { key, type, history, isFirst, isLast } = given
     if (!this.admits(given, 0, line)) return false
-    const encoded = given.elements.map(encodeElement)
-    if (encoded.some(({ length }) => length > TREE_RECORD_SIZE_BYTES_MAX)) {
+    if (given.elements.some((element) => STORED_BYTES[type](element) > TREE_RECORD_SIZE_BYTES_MAX)) {
       this.refuse({ line, database: given.database, key }, 'value_too_large', 'an element has more than 1 MiB')
       return false
     }
+    const encoded = given.elements.map(encodeElement)
     const { database = given.database } = this.#selection
     const expiresAtMs = given.expiresAtMs && Math.min(given.expiresAtMs, TIME_MS_MAX)
     for (let at = 0, hasPart = encoded.length > 0 || isLast; hasPart; hasPart = at < encoded.length) {
@@ -132,6 +133,17 @@ export class Batch {
     const key = place.key && { key: Buffer.from(place.key.subarray(0, KEY_SIZE_BYTES_MAX)) }
     this.refusals.push({ ...place, ...key, reason, problem })
   }
+}
+
+const sizedBytes = ({ length }: string): number => sizeText(length).length + length
+
+/** The bytes of an element in its tree (`src/core/programs/types`). A score takes 8, and an id is not counted. */
+const STORED_BYTES: Readonly<Record<CollectionType, (element: Element) => number>> = {
+  list: ([value = '']) => value.length,
+  set: ([member = '']) => sizedBytes(member),
+  hash: ([field = '', value = '']) => sizedBytes(field) + value.length,
+  zset: ([member = '']) => sizedBytes(member) + 8,
+  stream: ([, ...words]) => words.reduce((sum, word) => sum + sizedBytes(word), 0)
 }
 
 function faultOf(database: number, keyBytes: number, valueBytes: number): readonly [Reason, string] | undefined {

@@ -6,7 +6,13 @@ import type { NewKey } from '../../../src/client/backup/index.js'
 import { exportKeys } from '../../../src/client/transfer/index.js'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { RunningNode } from '../../../src/program/start-node.js'
-import { decodeSavedKeys, encodeElement, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import {
+  decodeSavedKeys,
+  encodeElement,
+  encodeSavedKeys,
+  TREE_RECORD_SIZE_BYTES_MAX,
+  VALUE_SIZE_BYTES_MAX
+} from '../../../protocols/kv/index.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -161,6 +167,16 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     await saved('later', passed, ['full'])
     await restored('later')
     expect.equal(await readCollections(to.redis, COUNT), await readCollections(from.redis, COUNT))
+  })
+
+  test('the largest elements are exported and imported again, and one byte more is named', async () => {
+    const value = 'v'.repeat(VALUE_SIZE_BYTES_MAX)
+    const field = (sizeCount: number): string => 'f'.repeat(TREE_RECORD_SIZE_BYTES_MAX - value.length - 4 * sizeCount)
+    await from.redis.pipeline(['SELECT 6', ['HSET', 'h', field(1), value], ['XADD', 's', '1-1', field(2), value]])
+    const lines = await run(from, 'export --db 6')
+    await from.redis.pipeline(['FLUSHDB', 'SELECT 0'])
+    expect.match(await run(to, 'import -', lines), 'imported 2 keys')
+    expect.match(await run(to, 'import -', lines.replaceAll('"ff', '"fff'), 6), '2 cannot be taken')
   })
 
   test('the cluster refuses a part without its earlier ones, and elements that do not fit their type', async () => {
