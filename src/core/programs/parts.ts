@@ -94,6 +94,8 @@ function setHistory(collection: Collection, [last, deleted, added]: Element): vo
   const history = { lastId: idOf(last), maxDeletedId: idOf(deleted), addedCount: integer(added) }
   if (history.lastId < stream.history.lastId || history.addedCount < stream.entries.size)
     throw new CommandError('its last id, or its number of added entries, is below that of its entries')
+  // `XADD` stops counting there. A count from 2^56 on would be stored as a small one, which no restore takes.
+  if (history.addedCount > 2 ** 53) throw new CommandError('its number of added entries is above 2^53')
   stream.history = history
 }
 

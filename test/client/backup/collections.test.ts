@@ -195,6 +195,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     const entry = ['2-0', 'f', 'v']
     expect.match(await refusal({ type: 'stream', ...whole }, entry, entry, ['2-0', '0-0', '2']), 'is not above')
     expect.match(await refusal({ type: 'stream', ...whole }, entry, ['1-0', '0-0', '1']), 'its last id')
+    expect.match(await refusal({ type: 'stream', ...whole }, entry, ['2-0', '0-0', String(2n ** 56n)]), 'above 2^53')
     expect.is(await to.redis.ask('HLEN hash'), '3')
   })
 })

@@ -228,6 +228,7 @@ function historyOf(key: Buffer, info: Replies, entryCount: number, { database, o
     options.note(
       `the consumer groups of the stream ${keyName({ database, key })} are left out, with their pending entries: GoKeyDB has none`
     )
-  const addedCount = Math.max(entryCount, Number(field('entries-added') ?? 0))
+  // `XSETID` of Redis takes counts up to 2^63, and that of GoKeyDB only safe integers.
+  const addedCount = Math.min(Number.MAX_SAFE_INTEGER, Math.max(entryCount, Number(field('entries-added') ?? 0)))
   return [textOf(field('last-generated-id')), textOf(field('max-deleted-entry-id') ?? '0-0'), String(addedCount)]
 }
