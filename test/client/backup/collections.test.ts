@@ -1,9 +1,11 @@
 /** Collections in backups and exports, between two whole nodes in this process. */
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
 import { backUp, BlockWriter, restore } from '../../../src/client/backup/index.js'
 import type { NewKey } from '../../../src/client/backup/index.js'
-import { exportKeys } from '../../../src/client/transfer/index.js'
+import { exportKeys, parseSource } from '../../../src/client/transfer/index.js'
+import type { Source } from '../../../src/client/transfer/index.js'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { RunningNode } from '../../../src/program/start-node.js'
 import {
@@ -177,6 +179,21 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     await from.redis.pipeline(['FLUSHDB', 'SELECT 0'])
     expect.match(await run(to, 'import -', lines), 'imported 2 keys')
     expect.match(await run(to, 'import -', lines.replaceAll('"ff', '"fff'), 6), '2 cannot be taken')
+  })
+
+  test('a stream that is made anew with lower ids while it is imported is named, and gets no last part', async () => {
+    await from.redis.pipeline(Array.from({ length: 1025 }, (_, at) => `XADD anew ${at + 1}-1 f v`))
+    const source = parseSource(`redis://${new URL(from.node.http).host}/0`) as Source
+    const options = { prefix: Buffer.from('anew'), database: undefined, timeoutMs: 10_000, note() {} }
+    const found: unknown[] = []
+    for await (const { entries, refusals } of source.read({ ...options, stdin: Readable.from([]) })) {
+      found.push(
+        ...entries.filter(({ part }) => part?.isLast).map(() => 'last'),
+        ...refusals.map(({ reason }) => reason)
+      )
+      if (entries.length > 0) await from.redis.pipeline(['DEL anew', 'XADD anew 999-1 f v'])
+    }
+    expect.equal(found, ['changed'])
   })
 
   test('the cluster refuses a part without its earlier ones, and elements that do not fit their type', async () => {

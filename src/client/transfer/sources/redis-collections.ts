@@ -39,10 +39,14 @@ const scanned = (name: string): Pick<Way, 'page' | 'turn'> => ({
   turn: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
 })
 
+function idNumber(id: string): bigint {
+  const [ms = 0n, sequence = 0n] = id.split('-').map(BigInt)
+  return (ms << 64n) + sequence
+}
+
 /** Redis before 6.2 has no open ranges. Undefined after the highest id. */
 function idAfter(id: string): string | undefined {
-  const [ms = 0n, sequence = 0n] = id.split('-').map(BigInt)
-  const next = (ms << 64n) + sequence + 1n
+  const next = idNumber(id) + 1n
   return next >> 128n === 0n ? `${next >> 64n}-${BigInt.asUintN(64, next)}` : undefined
 }
 
@@ -149,6 +153,7 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
   const [way, word] = [WAYS[found.type], wordOf(found.key)]
   const isWatched = found.type === 'list' && !((await connection.ask('WATCH', word)) instanceof Refused)
   let takenCount = 0
+  let lastTaken: Element | undefined
   for (let cursor: string | undefined, isGoing = true; isGoing;) {
     const batch = new Batch(options)
     const command = way.page(word, count, cursor)
@@ -170,8 +175,10 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
         reading,
         'the list has changed while it was read; stop its writers, and repeat the import'
       )
-    else isGoing = addPage(found, items, { takenCount, closing }, batch, reading) && next !== undefined
-    takenCount += way.elements(items ?? []).length
+    else isGoing = addPage(found, items, { takenCount, lastTaken, closing }, batch, reading) && next !== undefined
+    const elements = way.elements(items ?? [])
+    takenCount += elements.length
+    lastTaken = elements.at(-1) ?? lastTaken
     batch.inside = {
       name: keyName({ database: reading.database, key: found.key }),
       doneCount: takenCount,
@@ -186,14 +193,19 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
 const hasChanged = async ({ connection }: Reading): Promise<boolean> =>
   accepted((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
 
-/**
- * @param page `closing` has the replies to `closingOf`, if this is the last page
- * @returns false if the collection cannot be taken
- */
+interface Page {
+  /** The number of elements in the pages before, and the last of them. */
+  readonly takenCount: number
+  readonly lastTaken?: Element | undefined
+  /** The replies to `closingOf`, if this is the last page. */
+  readonly closing: Replies | undefined
+}
+
+/** @returns false if the collection cannot be taken */
 function addPage(
   { key, type }: Found,
   items: Replies,
-  { takenCount, closing }: { readonly takenCount: number; readonly closing: Replies | undefined },
+  { takenCount, lastTaken, closing }: Page,
   batch: Batch,
   reading: Reading
 ): boolean {
@@ -218,6 +230,11 @@ function addPage(
     info === undefined
       ? undefined
       : historyOf(key, accepted(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
+  const [newestId = '0-0'] = elements.at(-1) ?? lastTaken ?? []
+  if (history !== undefined && idNumber(history[0] as string) < idNumber(newestId)) {
+    refuseChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; repeat the import')
+    return false
+  }
   return batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })
 }
 
