@@ -59,7 +59,7 @@ export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' 
   /** Both are absent for a record outside the buckets. `partition` is its position in the key space. */
   readonly bucket?: number
   readonly partition?: number
-  /** Both are present if a client's key is concerned. */
+  /** Both are present if a client's key is concerned, and `database` alone for a piece of a collection. */
   readonly database?: number
   readonly key?: Uint8Array
 }

@@ -47,6 +47,13 @@ suite('gokeydb scrub', ({ test }) => {
     expect.is(resultLines(result)[0], 'lost: database 3, key a\\nb')
   })
 
+  test('says how to learn the key of a collection that has lost a piece', async () => {
+    const findings = [{ kind: 'damaged', state: 'lost', reason: '', db: 3, bucket: 7 }] as const
+    const lines = resultLines(await scrubbed({ findings, damagedCount: 1 }))
+    expect.is(lines[0], 'lost: database 3, a piece of a collection in bucket 7')
+    expect.match(lines.join('\n'), 'gokeydb export --skip-lost')
+  })
+
   test('gives up members that do not finish, and says why', async () => {
     const result = await scrubbed({}, 'absent', 'silent', { leftCount: 2, waitingCount: 2 }, { uncomparedCount: 1 })
     expect.is(result.outcome, 'incomplete')

@@ -65,6 +65,7 @@ export function progressText(
 
 function placeText({ partition, bucket, db, key, keyEncoding }: ScrubResult['lost'][number]): string {
   if (key !== undefined) return `database ${db}, key ${escapedText(Buffer.from(key, keyEncoding ?? 'utf8'))}`
+  if (db !== undefined) return `database ${db}, a piece of a collection in bucket ${bucket}`
   return bucket === undefined ? "a record of the node's own" : `partition ${partition}, bucket ${bucket}`
 }
 
@@ -95,6 +96,8 @@ export function resultLines(result: ScrubResult): string[] {
     ),
     ...members.flatMap(({ name, problem }) => (problem === null ? [] : `not scrubbed: ${name} ${problem}`)),
     lost.length > 0 && 'No replica has a good copy of what is lost. Set those keys again, or delete them.',
+    lost.some(({ db, key }) => db !== undefined && key === undefined) &&
+      'To learn the keys of those collections, run: gokeydb export --skip-lost > /dev/null',
     lost.length === 0 &&
       having('damagedBuckets') !== '' &&
       `Damage remains on ${having('damagedBuckets')}. Its repair goes on, and needs the other replicas to be running.`,

@@ -68,7 +68,7 @@ const NOTHING: Written = { sections: [], first: 0 }
 
 export const valueLost = (saved: SavedKey): BackupError =>
   new BackupError(
-    `no replica has a good copy of the key ${keyName(saved)}; set or delete it ("gokeydb scrub" lists all such keys), or add --skip-lost to save all other keys`
+    `no replica has a good copy of the key ${keyName(saved)}; set or delete it, or add --skip-lost to save all other keys and list all such ones`
   )
 
 const mayBeLostOrMark = ({ isDeleted, database }: SavedKeyCursor): boolean =>

@@ -82,10 +82,11 @@ function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFin
   return { ...finding, bucket, partition: partitionAt(map, bucket).position, ...keyOf(record) }
 }
 
-/** The client's key that a record belongs to, if any. */
+/** The client's key that a record belongs to, if any. A record of a tree knows only its database. */
 function keyOf(record: Uint8Array | undefined): Pick<ScrubFindingReport, 'database' | 'key'> {
   try {
     const parsed = record === undefined ? undefined : parseRecordKey(record)
+    if (parsed?.kind === 'tree') return { database: parsed.database }
     return parsed?.kind === 'value' ? { database: parsed.database, key: parsed.key } : {}
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error

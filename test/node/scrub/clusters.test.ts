@@ -65,6 +65,21 @@ suite('a scrub that is asked for', ({ test }) => {
     })
   }
 
+  test('tells the database of a collection that has lost a record, and a delete heals that', async () => {
+    const world = await filled('a')
+    await run(world, 'a', 'rpush', 'q', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
+    await world.run(3000)
+    const leaf = recordsOn(world, 'a').find(({ key, value }) => isDataKey(key) && keyText(value).includes('doomed'))
+    world.node('a').disk.corrupt(leaf!.key, 700)
+    world.crash('a')
+    world.start('a')
+    await isReady(world, 'a')
+    const [finding] = (await scrub(world))[0]?.progress?.findings ?? []
+    expect.equal([finding?.state, finding?.database, finding?.key], ['lost', 1, undefined])
+    await run(world, 'a', 'del', 'q')
+    expect.ok(await world.until(() => integrityOf(world, 'a').lostValues === 0, 60_000))
+  })
+
   for (const [role, value] of [
     ['slave', 'evil'],
     ['master', 'evil'],

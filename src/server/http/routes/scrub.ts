@@ -9,7 +9,7 @@ const finding = s.object({
   reason: s.text(),
   partition: s.optional(s.whole("Absent for a record of the node's own, such as a vote.")),
   bucket: s.optional(s.whole()),
-  db: s.optional(s.whole()),
+  db: s.optional(s.whole('Without `key` for a piece of a collection, which does not know its key.')),
   key: s.optional(s.text("Present if a client's key is concerned.")),
   keyEncoding: s.optional(s.text('`base64` if the key is not UTF-8.'))
 })
@@ -65,7 +65,7 @@ const shownMember = ({ progress: given, ...member }: ScrubbedMember): object =>
   given === undefined ? member : { ...member, progress: { ...given, findings: given.findings.map(shownFinding) } }
 
 function shownFinding({ database, key, ...rest }: ScrubFindingReport): object {
-  if (key === undefined) return rest
+  if (key === undefined) return database === undefined ? rest : { ...rest, db: database }
   const bytes = Buffer.from(key)
   const text = isUtf8(bytes) ? { key: bytes.toString() } : { key: bytes.toString('base64'), keyEncoding: 'base64' }
   return { ...rest, db: database, ...text }
