@@ -181,6 +181,16 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     expect.match(await run(to, 'import -', lines.replaceAll('"ff', '"fff'), 6), '2 cannot be taken')
   })
 
+  test('a sorted set arrives whose members begin alike, with one score, after a large one', async () => {
+    const member = (rest: string): string => 'p'.repeat(200) + rest
+    const later = Array.from({ length: 600 }, (_, at) => ['ZADD', 'z', 0, member(`b${at}`)])
+    await from.redis.pipeline(['SELECT 7', ...later, ['ZADD', 'z', 0, member('a'.repeat(200_000))]])
+    const lines = await run(from, 'export --db 7')
+    await from.redis.pipeline(['FLUSHDB', 'SELECT 0'])
+    await run(to, 'import -', lines)
+    expect.is(await run(to, 'export --db 7'), lines)
+  })
+
   test('a stream that is made anew with lower ids while it is imported is named, and gets no last part', async () => {
     await from.redis.pipeline(Array.from({ length: 1025 }, (_, at) => `XADD anew ${at + 1}-1 f v`))
     const source = parseSource(`redis://${new URL(from.node.http).host}/0`) as Source

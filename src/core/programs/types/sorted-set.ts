@@ -73,13 +73,16 @@ export class SortedSet {
     return this.#rankOf(itemOf(encodeScore(score), member))
   }
 
-  #rankOf({ key, value }: Item): number {
+  /** @param seen the values at some ranks, which searches in an unchanged tree share, so that each costs work once */
+  #rankOf({ key, value }: Item, seen?: Map<number, ByteString>): number {
     const order = this.#order
     let low = order.rankOf(key)
     if (value === '') return low
     for (let high = order.rankOf(`${key}\0`); low < high;) {
       const middle = Math.floor((low + high) / 2)
-      if (order.valueAt(middle) < value) low = middle + 1
+      const other = seen?.get(middle) ?? order.valueAt(middle)
+      seen?.set(middle, other)
+      if (other < value) low = middle + 1
       else high = middle
     }
     return low
@@ -98,7 +101,8 @@ export class SortedSet {
     }
     this.#table.setAll(encoded)
     items.sort((left, right) => byKey(left, right) || (left.value < right.value ? -1 : 1))
-    this.#order.insertAll(items.map((item) => ({ key: item.key, value: item.value, rank: this.#rankOf(item) })))
+    const seen = new Map<number, ByteString>()
+    this.#order.insertAll(items.map((item) => ({ key: item.key, value: item.value, rank: this.#rankOf(item, seen) })))
   }
 
   /** @returns whether the member existed */
