@@ -2,16 +2,29 @@ import type { World } from '../../sim/world/world.js'
 import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
 import type { Reply } from '../../src/core/programs/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
+import { ownHolder } from '../../src/ports/index.js'
+import type { StoreOptions } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { OPTIONS, replyOf, run, stepOf } from './program-world.js'
 import { ask, grown, isReady, mapOn } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
-/** Begins a `BLPOP`, and waits until it has reached the master. */
-async function pop(world: World, at: string, waitMs = Infinity): Promise<{ reply?: Reply; cancel(): void }> {
-  const request = { database: 1, protocol: 2, step: stepOf(['blpop', 'q', '0']), keys: ['q'], type: 'list' } as const
+interface Pop {
+  readonly waitMs?: number
+  readonly keys?: string[]
+  readonly words?: string[]
+  readonly options?: StoreOptions
+}
+
+/** Begins a `BLPOP`, or another command on lists, and waits until it has reached the master. */
+async function pop(
+  world: World,
+  at: string,
+  { waitMs = Infinity, keys = ['q'], words = ['blpop', ...keys, '0'], options = OPTIONS }: Pop = {}
+): Promise<{ reply?: Reply; cancel(): void }> {
+  const request = { database: 1, protocol: 2, step: stepOf(words), keys, type: 'list', waitMs } as const
   const blocked: { reply?: Reply; cancel(): void } = {
-    cancel: world.node(at).driver!.store.runBlocking({ ...request, waitMs }, OPTIONS, (answer) => {
+    cancel: world.node(at).driver!.store.runBlocking(request, options, (answer) => {
       blocked.reply = replyOf(answer)
     })
   }
@@ -107,6 +120,27 @@ suite('programs in a cluster', ({ test }) => {
     expect.equal(await run(world, second, 'lrange', 'q', '0', '-1'), ['left'])
   })
 
+  test('a blocked command whose rights have ended passes its offer on to the next', async () => {
+    const world = await grown('lapsed', 'abc', 1)
+    let isRevoked = false
+    const requester = {
+      client: ownHolder(),
+      lapse: () => (isRevoked ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
+    }
+    const waiters = [
+      await pop(world, 'b', { options: { ...OPTIONS, requester } }),
+      await pop(world, 'b'),
+      await pop(world, 'c')
+    ]
+    isRevoked = true
+    await run(world, 'a', 'rpush', 'q', 'x')
+    await world.run(1000)
+    expect.equal(
+      waiters.map(({ reply }) => reply),
+      ['unauthorized', ['q', 'x'], undefined]
+    )
+  })
+
   test('a wait ends in time without a log entry, and one of a dead node takes nothing', async () => {
     const world = await grown('waits', 'abc', 1)
     const master = masterOf(world)
@@ -114,7 +148,7 @@ suite('programs in a cluster', ({ test }) => {
     await world.run(2000)
     const lastIndex = (): number => [...queuesOf(world, master).all()][0]!.replica.group.lastIndex
     const before = lastIndex()
-    const timed = await pop(world, other, 500)
+    const timed = await pop(world, other, { waitMs: 500 })
     await world.run(400)
     expect.is(timed.reply, undefined)
     await world.run(100)

@@ -3,7 +3,7 @@ import { bytesOf, encodeReply, NO_ARRAY } from '../../core/programs/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
 import { keyProblem } from '../../ports/index.js'
-import type { BlockingRequest, ProgramAnswer, StoreOptions } from '../../ports/index.js'
+import type { BlockingRequest, Failed, ProgramAnswer, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest } from '../requests/client-request.js'
 import { failure } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
@@ -88,11 +88,7 @@ export class BlockedCommands {
     const blocked = this.#all.get(request)
     if (blocked === undefined || blocked.isCancelled) return
     blocked.isCancelled = true
-    if (blocked.waiting === undefined) return
-    const { gateway, turn } = this.#node
-    gateway.withdraw(blocked.waiting, STOPPED)
-    const query = { ...this.#query(blocked, 0, 0), keys: [] }
-    gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
+    if (blocked.waiting !== undefined) this.#node.gateway.withdraw(blocked.waiting, STOPPED)
   }
 
   /** Before the node stops. */
@@ -131,7 +127,7 @@ export class BlockedCommands {
       { timeoutMs, requester: options.requester },
       (found) => {
         blocked.waiting = undefined
-        if (found.kind === 'failed') this.#end(blocked, found)
+        if (found.kind === 'failed') this.#fail(blocked, found)
         else if (found.result.isReady) this.#try(blocked)
         else this.#goOn(blocked)
       },
@@ -143,7 +139,8 @@ export class BlockedCommands {
     const { request, options, step, ticket } = blocked
     const { database, protocol } = request
     const tried = (answer: ProgramAnswer): void => {
-      if (answer.kind === 'failed' || answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
+      if (answer.kind === 'failed') return this.#fail(blocked, answer)
+      if (answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
       blocked.step = { ...step, commands: [answer.stop.words] }
       if (request.type === 'stream') blocked.after = answer.revision
       this.#goOn(blocked)
@@ -153,7 +150,7 @@ export class BlockedCommands {
 
   /** The command has found nothing. */
   #goOn(blocked: Blocked): void {
-    if (blocked.isCancelled) return this.#end(blocked, failure(STOPPED))
+    if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
     if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
     const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
     this.#end(blocked, {
@@ -164,6 +161,18 @@ export class BlockedCommands {
       messages: [],
       stop: undefined
     })
+  }
+
+  #fail(blocked: Blocked, given: Failed): void {
+    this.#leaveLine(blocked)
+    this.#end(blocked, given)
+  }
+
+  /** Otherwise the master would wait for this command, and then take this whole node for stalled. */
+  #leaveLine(blocked: Blocked): void {
+    const { gateway, turn } = this.#node
+    const query = { ...this.#query(blocked, 0, 0), keys: [] }
+    gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
   }
 
   #end({ request, answer }: Blocked, given: ProgramAnswer): void {
