@@ -141,6 +141,26 @@ suite('programs in a cluster', ({ test }) => {
     )
   })
 
+  test('a command that waits for two keys does not take the element of an earlier one', async () => {
+    const world = await grown('two keys', 'a', 1)
+    const waiters = [await pop(world, 'a'), await pop(world, 'a', { keys: ['q', 'r'] })]
+    await world.run(1000) // a new master wakes nobody at first
+    const commands = [
+      ['rpush', 'r', 'y'],
+      ['rpush', 'q', 'x']
+    ]
+    const steps = [{ ...stepOf([]), commands, isTransaction: true }]
+    await called(world, 'a', (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
+    await world.run(1000)
+    expect.equal(
+      waiters.map(({ reply }) => reply),
+      [
+        ['q', 'x'],
+        ['r', 'y']
+      ]
+    )
+  })
+
   test('a wait ends in time without a log entry, and one of a dead node takes nothing', async () => {
     const world = await grown('waits', 'abc', 1)
     const master = masterOf(world)

@@ -43,6 +43,14 @@ interface Offer {
   claim: PendingWrite | undefined
 }
 
+/** What the key of a line has. */
+interface Stock {
+  readonly line: Line
+  readonly entry: NonNullable<ReturnType<Keyspace['peek']>>
+  /** How many of its elements are not offered yet. */
+  left: number
+}
+
 const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
 const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
 const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor(ticket / IDS_PER_GENERATION)}`
@@ -50,6 +58,26 @@ const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor
 /** The clocks of different nodes need not agree, but the arrival times here are only exact to a message's delay. */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
+
+const suits = ({ query }: Waiter, { entry }: Stock): boolean =>
+  typeOfTag(query.typeTag) === entry.type && entry.revision > (query.after ?? 0)
+
+/** The commands for which these keys may have something, each after those that it must not pass. */
+function candidatesOf(stocks: readonly Stock[]): Waiter[] {
+  const total = stocks.reduce((sum, { left }) => sum + left, 0)
+  const found = new Set<Waiter>()
+  for (const stock of stocks) {
+    let takerCount = 0
+    for (const waiter of stock.line.waiters) {
+      if (!suits(waiter, stock)) continue
+      found.add(waiter)
+      if (waiter.query.after === undefined && ++takerCount >= total) break
+    }
+  }
+  const waiters = [...found]
+  if (waiters.every(({ lines }) => lines.length === 1)) return waiters
+  return waiters.sort((left, right) => Number(isBefore(right, left)) - Number(isBefore(left, right)))
+}
 
 /**
  * The blocked commands that wait at one partition's master (`DESIGN.md`, "Blocking commands"). None of this is
@@ -145,35 +173,36 @@ export class Waiters {
     isUnreadable: (error: unknown) => boolean,
     nowMs: number
   ): void {
+    const stocks = new Map<Line, Stock>()
     for (const line of this.#due) {
       if (isSkipped(line.bucket)) continue
       this.#due.delete(line)
       try {
-        this.#serve(line, keyspaceOf(line.bucket, line.database), nowMs)
+        const keys = keyspaceOf(line.bucket, line.database)
+        const entry = keys.peek(line.key)
+        if (entry !== undefined && entry.type !== 'string') stocks.set(line, { line, entry, left: keys.sizeOf(entry) })
       } catch (error) {
         if (!isUnreadable(error)) throw error
         for (const waiter of line.waiters.slice()) this.#end(waiter, READY)
       }
     }
+    if (stocks.size > 0) this.#serve(stocks, nowMs)
   }
 
-  #serve(line: Line, keys: Keyspace, nowMs: number): void {
-    const entry = keys.peek(line.key)
-    if (entry === undefined || entry.type === 'string') return
-    let left = keys.sizeOf(entry)
-    for (let at = 0; at < line.waiters.length && left > 0;) {
-      const waiter = line.waiters[at] as Waiter
+  /** Serves all lines together, because a command takes from the first of its keys that has something. */
+  #serve(stocks: ReadonlyMap<Line, Stock>, nowMs: number): void {
+    for (const waiter of candidatesOf([...stocks.values()])) {
+      const stock = waiter.lines
+        .map((line) => stocks.get(line))
+        .find((each) => each !== undefined && each.left > 0 && suits(waiter, each))
+      if (stock === undefined) continue
       const { query } = waiter
-      const { typeTag, after, peer, ticket } = query
-      if (typeOfTag(typeTag) !== entry.type || entry.revision <= (after ?? 0)) {
-        at++
-        continue
-      }
       this.#end(waiter, READY)
-      if (after !== undefined) continue
-      left--
-      this.#offers.set(ticketOf(peer, ticket), { query, line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined })
-      this.nextDeadlineMs = Math.min(this.nextDeadlineMs, nowMs + OFFER_MS_MAX)
+      if (query.after !== undefined) continue
+      stock.left--
+      const offer = { query, line: stock.line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined }
+      this.#offers.set(ticketOf(query.peer, query.ticket), offer)
+      this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
     }
   }
 
