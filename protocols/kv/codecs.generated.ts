@@ -239,7 +239,8 @@ export const waitQueryCodec = message<WaitQuery>('wait query', {
     { number: 5, name: 'peer', codec: text(FORMATS.PeerId) },
     { number: 6, name: 'ticket', codec: uint() },
     { number: 7, name: 'arrivedBeforeMs', codec: uint() },
-    { number: 8, name: 'endsBeforeMs', codec: uint() }
+    { number: 8, name: 'endsBeforeMs', codec: uint() },
+    { number: 9, name: 'isRenewed', codec: bool }
   ]
 })
 

@@ -223,6 +223,8 @@ export interface WaitQuery {
    */
   readonly arrivedBeforeMs: number
   readonly endsBeforeMs: number
+  /** Whether the command waits again when this wait has ended. */
+  readonly isRenewed: boolean
 }
 
 /** Some kinds of `Query`. */

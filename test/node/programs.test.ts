@@ -161,6 +161,44 @@ suite('programs in a cluster', ({ test }) => {
     )
   })
 
+  test('a command keeps its place when an earlier one has taken what it was offered', async () => {
+    const world = await grown('count', 'abc', 1)
+    const master = masterOf(world)
+    const other = master === 'a' ? 'b' : 'a'
+    await world.run(1000)
+    await pop(world, master, { words: ['blmpop', '0', '1', 'q', 'left', 'count', '2'] })
+    const waiters = [await pop(world, other), await pop(world, master)]
+    await run(world, master, 'rpush', 'q', 'x', 'y')
+    await run(world, master, 'rpush', 'q', 'z')
+    await world.run(1000)
+    expect.equal(
+      waiters.map(({ reply }) => reply),
+      [['q', 'z'], undefined]
+    )
+  })
+
+  test('a command keeps its place while its wait is renewed', async () => {
+    const world = await grown('renewal', 'abc', 1)
+    const master = masterOf(world)
+    const waiters = [await pop(world, master === 'a' ? 'b' : 'a'), await pop(world, master)]
+    const { replica } = [...queuesOf(world, master).all()][0]!
+    await world.run(59_000)
+    // The master asks for a read index when a wait has ended.
+    let hasEnded = false
+    const read = replica.read.bind(replica)
+    replica.read = (...args) => {
+      hasEnded = true
+      read(...args)
+    }
+    while (!hasEnded) await world.run(1)
+    await run(world, master, 'rpush', 'q', 'x')
+    await world.run(2000)
+    expect.equal(
+      waiters.map(({ reply }) => reply),
+      [['q', 'x'], undefined]
+    )
+  })
+
   test('a wait ends in time without a log entry, and one of a dead node takes nothing', async () => {
     const world = await grown('waits', 'abc', 1)
     const master = masterOf(world)

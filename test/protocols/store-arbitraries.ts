@@ -195,7 +195,8 @@ export const query: fc.Arbitrary<Query> = oneof(
     peer: constant(toPeerId('12D3KooWGRYWM3hGW6ePsZvzVfhEjLbNHRrSzkkYqSGcLTYnD1Qs')),
     ticket: revision,
     arrivedBeforeMs: fc.nat(),
-    endsBeforeMs: fc.nat()
+    endsBeforeMs: fc.nat(),
+    isRenewed: fc.boolean()
   }),
   record({
     kind: constant('held'),

@@ -111,7 +111,8 @@ export class BlockedCommands {
       peer: this.#node.gateway.self,
       ticket,
       arrivedBeforeMs: Math.round(this.#node.turn.nowMs - arrivedMs) + timeoutMs,
-      endsBeforeMs: timeoutMs - waitMs
+      endsBeforeMs: timeoutMs - waitMs,
+      isRenewed: waitMs < this.#leftMs(blocked)
     }
   }
 
@@ -121,15 +122,16 @@ export class BlockedCommands {
     const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
     // In whole seconds, because the gateway keeps one list for each timeout in use.
     const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
+    const query = this.#query(blocked, waitMs, timeoutMs)
     blocked.waiting = gateway.query(
       bucket,
-      this.#query(blocked, waitMs, timeoutMs),
+      query,
       { timeoutMs, requester: options.requester },
       (found) => {
         blocked.waiting = undefined
         if (found.kind === 'failed') this.#fail(blocked, found)
         else if (found.result.isReady) this.#try(blocked)
-        else this.#goOn(blocked)
+        else this.#goOn(blocked, query.isRenewed)
       },
       turn.nowMs
     )
@@ -143,15 +145,16 @@ export class BlockedCommands {
       if (answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
       blocked.step = { ...step, commands: [answer.stop.words] }
       if (request.type === 'stream') blocked.after = answer.revision
-      this.#goOn(blocked)
+      this.#goOn(blocked, true)
     }
     this.#programs.run({ database, protocol, steps: [step] }, options, tried, ticket)
   }
 
-  /** The command has found nothing. */
-  #goOn(blocked: Blocked): void {
+  /** The command has found nothing. @param isExpected whether the master may keep its place in the line */
+  #goOn(blocked: Blocked, isExpected: boolean): void {
     if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
     if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
+    if (isExpected) this.#leaveLine(blocked)
     const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
     this.#end(blocked, {
       kind: 'ran',

@@ -190,6 +190,7 @@ export class ProgramQueue {
       else if (this.#runOne(wave, work, nowMs) && hasTicket) chained.add(work.bucket)
       if (mustWait && hasTicket) claimed.add(work.bucket)
     }
+    for (const work of wave.unserved) waiters.foundNothing(work)
     if (nowMs >= this.#reign.gathersUntilMs)
       waiters.offer(
         wave.keyspaceOf,

@@ -27,7 +27,9 @@ interface Line {
 }
 
 interface Waiter {
-  readonly work: PendingRead
+  /** Undefined while the command is away: it has found nothing, and will ask again or withdraw. */
+  readonly work: PendingRead | undefined
+  readonly bucket: Bucket
   readonly query: WaitQuery
   readonly arrivedMs: number
   readonly endMs: number
@@ -36,7 +38,7 @@ interface Waiter {
 
 /** A blocked command was told that its key has an element for it. */
 interface Offer {
-  readonly query: WaitQuery
+  readonly waiter: Waiter
   readonly line: Line
   readonly untilMs: number
   /** The program with which it takes the element, once that has arrived. */
@@ -92,6 +94,8 @@ export class Waiters {
   readonly #offers = new Map<string, Offer>()
   /** The lines whose keys may have something for them. */
   readonly #due = new Set<Line>()
+  /** Whose claim each of these programs is. */
+  readonly #claimants = new WeakMap<PendingWrite, Waiter>()
 
   get count(): number {
     return this.#waiters.size + this.#offers.size
@@ -107,9 +111,25 @@ export class Waiters {
 
   add(work: PendingRead, query: WaitQuery): void {
     const { bucket, deadlineMs } = work
-    const { database } = query
     const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
-    const waiter: Waiter = { work, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, lines: [] }
+    this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, lines: [] })
+  }
+
+  /** A claim has found nothing: an earlier one took several elements, or the key was deleted. */
+  foundNothing(claim: PendingWrite): void {
+    const waiter = this.#claimants.get(claim)
+    if (waiter !== undefined) this.#keepPlace(waiter, claim.deadlineMs)
+  }
+
+  #keepPlace(waiter: Waiter, untilMs: number): void {
+    const { peer, ticket, after } = waiter.query
+    if (after !== undefined || this.#waiters.has(ticketOf(peer, ticket))) return
+    this.#enter({ ...waiter, work: undefined, endMs: untilMs, lines: [] })
+  }
+
+  #enter(waiter: Waiter): void {
+    const { bucket, query, endMs } = waiter
+    const { database } = query
     this.#waiters.set(ticketOf(query.peer, query.ticket), waiter)
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, endMs)
     for (const key of new Set(query.keys.map((each) => keyText(each.key)))) {
@@ -124,9 +144,13 @@ export class Waiters {
 
   /** @returns whether the program follows an offer. It is then kept here until `takeClaims` */
   claim(work: PendingWrite, ticket: number): boolean {
-    const offer = this.#offers.get(ticketOf(work.peer, ticket))
+    const name = ticketOf(work.peer, ticket)
+    const offer = this.#offers.get(name)
+    const waiter = this.#waiters.get(name)
+    if (waiter !== undefined && waiter.work === undefined) this.#end(waiter, undefined)
     if (offer === undefined || offer.claim !== undefined) return false
     offer.claim = work
+    this.#claimants.set(work, offer.waiter)
     return true
   }
 
@@ -191,16 +215,23 @@ export class Waiters {
 
   /** Serves all lines together, because a command takes from the first of its keys that has something. */
   #serve(stocks: ReadonlyMap<Line, Stock>, nowMs: number): void {
+    // Where a command that is away has its turn. It cannot claim before those behind it would.
+    const paused = new Set<Bucket>()
     for (const waiter of candidatesOf([...stocks.values()])) {
       const stock = waiter.lines
         .map((line) => stocks.get(line))
         .find((each) => each !== undefined && each.left > 0 && suits(waiter, each))
       if (stock === undefined) continue
-      const { query } = waiter
+      const { query, bucket, work } = waiter
+      if (paused.has(bucket)) {
+        for (const line of waiter.lines) this.#due.add(line)
+        continue
+      }
+      if (work === undefined) paused.add(bucket)
       this.#end(waiter, READY)
       if (query.after !== undefined) continue
       stock.left--
-      const offer = { query, line: stock.line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined }
+      const offer = { waiter, line: stock.line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined }
       this.#offers.set(ticketOf(query.peer, query.ticket), offer)
       this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
     }
@@ -216,11 +247,11 @@ export class Waiters {
     if (nowMs < this.nextDeadlineMs) return
     let nextMs = Infinity
     const silent = new Set<string>()
-    for (const [name, { query, untilMs, claim }] of this.#offers) {
+    for (const [name, { waiter, untilMs, claim }] of this.#offers) {
       if (claim !== undefined) continue
       if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs)
       else {
-        silent.add(processOf(query))
+        silent.add(processOf(waiter.query))
         this.#endOffer(name)
       }
     }
@@ -228,8 +259,11 @@ export class Waiters {
       if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, ASK_AGAIN)
       else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
       else {
+        const { work, query } = waiter
         this.#end(waiter, undefined)
-        timedOut(waiter.work)
+        if (work === undefined) continue
+        if (query.isRenewed) this.#keepPlace(waiter, work.deadlineMs)
+        timedOut(work)
       }
     }
     this.nextDeadlineMs = nextMs
@@ -237,7 +271,7 @@ export class Waiters {
 
   /** Gives this answer to all that wait in some buckets, and to their claims. */
   refuse(isRefused: (bucket: Bucket) => boolean, answer: RequestResult): void {
-    for (const waiter of this.#waiters.values()) if (isRefused(waiter.work.bucket)) this.#end(waiter, answer)
+    for (const waiter of this.#waiters.values()) if (isRefused(waiter.bucket)) this.#end(waiter, answer)
     for (const [name, { line, claim }] of this.#offers) {
       if (!isRefused(line.bucket)) continue
       this.#endOffer(name)
@@ -254,7 +288,7 @@ export class Waiters {
       this.#lines.delete(line.name)
       this.#due.delete(line)
     }
-    if (answer !== undefined) waiter.work.settle(answer)
+    if (answer !== undefined) waiter.work?.settle(answer)
   }
 
   /** The element may be left for the next command. */

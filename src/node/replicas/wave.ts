@@ -40,6 +40,8 @@ const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyT
  */
 export class Wave {
   readonly work = new Work()
+  /** The blocking commands that have found nothing. */
+  readonly unserved = new Set<PendingWrite>()
   readonly #machine: KvMachine
   readonly #host: Host
   readonly #freeSpace: FreeSpace
@@ -124,6 +126,7 @@ export class Wave {
     this.#revision = changes.revision
     this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
     this.#ran.push({ work, program, changes, output, slot })
+    if (outcome.stop?.kind === 'blocked') this.unserved.add(work)
     if (slot !== undefined) this.#slots.add(slotText(program.bucket, slot.name))
     const origin = this.#origins.get(work.peer) ?? { generation: work.generation, sequences: new Set() }
     this.#origins.set(work.peer, origin)
