@@ -63,7 +63,7 @@ export interface PresentDamage {
  * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
  * - `ahead`: that may be so once this replica has caught up.
  * - `later`: the member may get the record from the log, or has a newer one.
- * - `unclear`: it has a record, in another partition: a split or merge is under way.
+ * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is under way.
  * - `none`: it has no good copy.
  */
 export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
@@ -79,10 +79,10 @@ export function meaningOf(
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
   const hasRecord = record !== undefined && isWhole(storageKey, record)
+  // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
+  const wasLost = older !== undefined && isHole(older)
   if (position?.partition === replica.partition) {
     const isInLog = group.termAt(position.index) === position.term
-    // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
-    const wasLost = older !== undefined && isHole(older)
     if (sinceIndex === undefined) return (hasRecord || isAbsent) && !wasLost ? 'later' : 'none'
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
@@ -90,7 +90,7 @@ export function meaningOf(
     // That is not so if it waits for this master's snapshot, which waits for this repair.
     const isStuck = !hasRecord && group.followers.some((each) => each.member === member && each.isBeingFilled)
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
-  }
+  } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'
   if (!hasRecord) return 'none'
   if (remains.head !== undefined)
     return (headOf(storageKey, record)?.revision ?? 0) > remains.head.revision && position !== undefined
