@@ -8,6 +8,8 @@ import type { PendingRead, PendingWrite, RequestResult } from './pending-request
 
 /** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
 const OFFER_MS_MAX = 250
+/** A command whose wait has ended keeps its place for this many ms. Its node may have gone long ago. */
+const RENEWAL_MS_MAX = 1000
 /** Waits end at multiples of this many ms, so that many end together. */
 const END_STEP_MS = 10
 
@@ -262,7 +264,7 @@ export class Waiters {
         const { work, query } = waiter
         this.#end(waiter, undefined)
         if (work === undefined) continue
-        if (query.isRenewed) this.#keepPlace(waiter, work.deadlineMs)
+        if (query.isRenewed) this.#keepPlace(waiter, nowMs + RENEWAL_MS_MAX)
         timedOut(work)
       }
     }
