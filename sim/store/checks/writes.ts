@@ -183,8 +183,10 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
   )
+  // The logs do not tell which of a node's equal calls has counted the keys.
+  const alike = new Set<ClearCall>()
   for (const clear of model.clears) {
-    const owner = [...parts].findLast(
+    const owners = [...parts].filter(
       ([call, others]) =>
         call.peer === clear.peer &&
         call.request.database === clear.database &&
@@ -193,6 +195,8 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
         (outcomeOf(call) === 'unknown' || call.returnedUs >= clear.loggedUs) &&
         others.every(({ first, last }) => last < clear.first || first > clear.last)
     )
+    const owner = owners.at(-1)
+    if (owners.length > 1) for (const [call] of owners) alike.add(call)
     if (owner === undefined) report('store-answers', clear.loggedUs, `${show(clear)} was applied, which no call allows`)
     else owner[1].push(clear)
   }
@@ -213,7 +217,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
         call.returnedUs,
         `no log clears bucket ${missed.bucket} between call and answer: ${describeCall(call)}`
       )
-    else if (keyCount !== call.answer.keyCount)
+    else if (keyCount !== call.answer.keyCount && !alike.has(call))
       report('store-answers', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
     placed.set(call, steps)
     totals.add(database === 'all' || database === 0 ? 'clears: of all partitions' : 'clears: of a database')
