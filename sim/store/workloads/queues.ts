@@ -39,7 +39,10 @@ const SILENCE_MS = 1500
 const NOTICE_MS = 1500
 
 export class QueueClients extends Actor {
-  /** The blocking commands, oldest first. Members without copies are left out, because they pause and are cut off. */
+  /**
+   * The blocking commands, oldest first. Members without copies are left out, because they pause and are cut off. So is
+   * a node that misses a master which others know, as it may for an election timeout after its start.
+   */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
   readonly #blocked = new Map<ProgramCall, () => void>()
@@ -161,7 +164,8 @@ export class QueueClients extends Actor {
       this.#checkKept(node, over)
     })
     this.#arrivedUs = call.calledUs
-    if (!world.withoutCopies.has(node)) this.pops.push(call)
+    const knowsMasters = node.driver?.partitions().every(({ master }) => master !== undefined) === true
+    if (knowsMasters && !world.withoutCopies.has(node)) this.pops.push(call)
     this.#blocked.set(call, cancel)
   }
 
