@@ -43,7 +43,7 @@ function copy(from: ByteString, args: Args, { keys, program }: Context): Reply {
   }
   if (target !== program.database)
     throw new CommandError(
-      "CROSSSLOT Keys in request don't hash to the same slot: no command is atomic over two databases; use GET, SELECT and SET"
+      "CROSSSLOT Keys in request don't hash to the same slot: no command is atomic over two databases; read the key, SELECT, and write it"
     )
   if (from === to) throw new CommandError('ERR source and destination objects are the same')
   const entry = keys.find(from)
