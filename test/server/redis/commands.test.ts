@@ -354,7 +354,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['NOSUCH a', "-ERR unknown command 'NOSUCH', with args beginning with: 'a' "],
     [['NOSUCH', 'a', 'x'.repeat(200), 'b'], /with: 'a' 'x{124}' $/],
     ['DIGEST a', /^-ERR unknown command 'DIGEST', .*no digests.*IFEQ or IFNE/],
-    ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with SCAN/],
+    ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with "gokeydb export"/],
     ['GET', "-ERR wrong number of arguments for 'get' command"],
     ['GET a b', /wrong number/],
     ['SET a', /wrong number/]
