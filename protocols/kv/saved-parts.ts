@@ -17,13 +17,13 @@ export type Element = Words
 const PART_MAX = { count: 512, bytes: 128 * 1024 } as const
 const LONG = 0xff
 
-/** What stands before a word of this size. */
-export const sizeText = (size: number): ByteString =>
+/** Encodes a length: in one byte if it is below 255, and otherwise as FF and three bytes, big-endian. */
+export const lengthPrefix = (size: number): ByteString =>
   size < LONG ? String.fromCharCode(size) : String.fromCharCode(LONG, size >> 16, (size >> 8) & 0xff, size & 0xff)
 
 export function encodeElement(element: Element): ByteString {
-  let text = sizeText(element.length)
-  for (const word of element) text += sizeText(word.length) + word
+  let text = lengthPrefix(element.length)
+  for (const word of element) text += lengthPrefix(word.length) + word
   return text
 }
 

@@ -144,7 +144,7 @@ suite('programs in a cluster', ({ test }) => {
   test('a command that waits for two keys does not take the element of an earlier one', async () => {
     const world = await grown('two keys', 'a', 1)
     const waiters = [await pop(world, 'a'), await pop(world, 'a', { keys: ['q', 'r'] })]
-    await world.run(1000) // a new master wakes nobody at first
+    await world.run(1000) // a new master makes no offers in its first 300 ms
     const commands = [
       ['rpush', 'r', 'y'],
       ['rpush', 'q', 'x']

@@ -41,7 +41,7 @@ const NOTICE_MS = 1500
 export class QueueClients extends Actor {
   /**
    * The blocking commands, oldest first. Members without copies are left out, because they pause and are cut off. So is
-   * a node that misses a master which others know, as it may for an election timeout after its start.
+   * a node that does not know the master of one of its replicas, as during an election or just after its start.
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean

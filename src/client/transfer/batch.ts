@@ -3,7 +3,7 @@ import {
   DATABASE_MAX,
   encodeElement,
   KEY_SIZE_BYTES_MAX,
-  sizeText,
+  lengthPrefix,
   TIME_MS_MAX,
   TREE_RECORD_SIZE_BYTES_MAX,
   VALUE_SIZE_BYTES_MAX
@@ -135,7 +135,7 @@ export class Batch {
   }
 }
 
-const sizedBytes = ({ length }: string): number => sizeText(length).length + length
+const sizedBytes = ({ length }: string): number => lengthPrefix(length).length + length
 
 /** The bytes of an element in its tree (`src/core/programs/types`). A score takes 8, and an id is not counted. */
 const STORED_BYTES: Readonly<Record<CollectionType, (element: Element) => number>> = {
