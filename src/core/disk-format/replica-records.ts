@@ -24,6 +24,7 @@ import {
 } from '../../base/index.js'
 import { installingKey, logStartKey, replicaStateKey, retiredKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum, readMemberId, required } from './record-codec.js'
+import { bucketFrom } from './side-records.js'
 
 /** A position in a log with the term of its entry. */
 export interface LogPosition {
@@ -252,7 +253,7 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       if (field <= 8 || field === 10 || field === 12 || field === 13) numbers[field] = reader.uint()
       else if (field === 14) members.voters.push(readMemberId(reader))
       else if (field === 15) members.learners.push(readMemberId(reader))
-      else if (field === 16) (leftOutBuckets ??= []).push(readBucket(reader))
+      else if (field === 16) (leftOutBuckets ??= []).push(bucketFrom(reader.uint()))
       else if (field === 9) keyCounts = readKeyCounts(reader.message())
       else if (field === 11) catalog = readCatalog(reader.message())
       else reader.skip()
@@ -285,12 +286,6 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       throw new DecodeError(`the key counts of the buckets do not add up to ${state.keyCount}`)
     return { ...state, slice: catalog === undefined ? slice : { ...slice, catalog } }
   })
-}
-
-function readBucket(reader: Reader): Bucket {
-  const bucket = reader.uint()
-  if (bucket >= BUCKET_COUNT) throw new DecodeError(`an invalid bucket: ${bucket}`)
-  return toBucket(bucket)
 }
 
 function readKeyCounts(reader: Reader): number[] {

@@ -90,7 +90,8 @@ export function decodeDraft(partition: PartitionId, record: Uint8Array): DraftRe
   })
 }
 
-function bucketFrom(number: number): Bucket {
+/** @throws {DecodeError} */
+export function bucketFrom(number: number): Bucket {
   if (number >= BUCKET_COUNT) throw new DecodeError(`there is no bucket ${number}`)
   return toBucket(number)
 }

@@ -1,3 +1,4 @@
+import { lengthPrefix } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
 export const bytesOf = (text: ByteString): Buffer => Buffer.from(text, 'latin1')
@@ -20,8 +21,7 @@ export function fixedAt(text: ByteString, start: number, width: number): number 
 const LONG = 255
 
 /** A string with its length before it, so that several can follow each other. */
-export const sized = (text: ByteString): ByteString =>
-  (text.length < LONG ? String.fromCharCode(text.length) : String.fromCharCode(LONG) + fixed(text.length, 3)) + text
+export const sized = (text: ByteString): ByteString => lengthPrefix(text.length) + text
 
 /**
  * The first `count` strings of a text that begins with `sized` ones, and then all that follows them, if `count` is
