@@ -68,7 +68,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'ci',
     15,
     acceptance('redis/main'),
-    "Redis' own tests, its clients and tools, and our examples (needs redis-tools, tcl)"
+    "Redis' own tests, its clients and tools, and our examples (needs redis-tools, tcl, php-cli, php-redis)"
   ),
   queues: row(
     'ci',

@@ -19,7 +19,7 @@ suite('EVAL', ({ test, before, after }) => {
       [script("redis.call('SET', 'a', 'x') redis.call('INCR', 'a')"), /^-ERR value is not an integer.* @user_script:1/],
       [
         script("local s = ('x'):rep(1024):rep(1024) for i = 1, 5 do redis.call('SET', 'a' .. i, s) end"),
-        /^-ERR .*4 MiB/
+        /^-LIMIT .*4 MiB/
       ],
       ['MGET a a1', '["x", nil]']
     ]))
@@ -37,11 +37,11 @@ suite('EVAL', ({ test, before, after }) => {
       [['EVAL_RO', "redis.call('PUBLISH', 'c', 1)", 0], /^-ERR Write commands are not allowed/],
       [script("#!lua flags=no-writes\nredis.call('DEL', 'a')"), /^-ERR Write commands are not allowed/],
       [script("redis.call('EVAL', 'return 1', 0)"), /^-ERR This Redis command is not allowed/],
-      [script("redis.call('PUBLISH', ('c'):rep(1025), 1)"), /^-ERR a channel's name may have at most/],
-      [script("for i = 0, 1e4 do redis.call('PUBLISH', 'c', i) end"), /^-ERR .* more than 10000 messages/],
-      [script("redis.call('FLUSHALL')"), /^-ERR This Redis command is not allowed/],
+      [script("redis.call('PUBLISH', ('c'):rep(1025), 1)"), /^-LIMIT a channel's name may have at most/],
+      [script("for i = 0, 1e4 do redis.call('PUBLISH', 'c', i) end"), /^-LIMIT .* more than 10000 messages/],
+      [script("redis.call('FLUSHALL')"), /^-UNSUPPORTED This Redis command is not allowed/],
       [script("redis.call('NOTHING')"), /^-ERR Unknown Redis command/],
-      [script("redis.call('ECHO', ('x'):rep(1e5))"), /^-ERR in a script, 'echo' may have at most/],
+      [script("redis.call('ECHO', ('x'):rep(1e5))"), /^-LIMIT in a script, 'echo' may have at most/],
       [['EVAL', 'return 1', 1], /^-ERR Number of keys/]
     ]))
 
@@ -58,7 +58,7 @@ suite('EVAL', ({ test, before, after }) => {
     const [subscriber, client] = [fixture.connect(), fixture.connect()]
     await subscriber.ask('SUBSCRIBE c')
     await converse(client, [
-      [script("redis.call('PUBLISH', 'c', 'undone') return ('x'):rep(1024):rep(3000)"), /^-ERR the reply would/],
+      [script("redis.call('PUBLISH', 'c', 'undone') return ('x'):rep(1024):rep(3000)"), /^-LIMIT the reply would/],
       [script("return redis.call('PUBLISH', 'c', 'kept')"), '0']
     ])
     expect.is(await subscriber.reply(), '["message", "c", "kept"]')

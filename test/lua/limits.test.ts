@@ -24,7 +24,7 @@ suite('the limits of a Lua script', ({ test }) => {
       scripts.run('return 1')
       expect.match(
         String(scripts.run(text, {}, WORK_LEFT)),
-        /^!ERR the script runs too long; nothing was changed/,
+        /^!LIMIT the script runs too long; nothing was changed/,
         text
       )
       expect.ok(scripts.work.left > -WORK_LEFT / 2, text)
@@ -54,7 +54,7 @@ suite('the limits of a Lua script', ({ test }) => {
   test('stop it when it needs too much memory, and the next one has all of it', () => {
     const holding = (mib: number): string =>
       `local t, s = {}, ('x'):rep(1024):rep(1024) return {pcall(function() for i = 1, ${mib} do t[i] = s .. i end end)}`
-    expect.match(String(scripts.run(holding(80))), /^!ERR the script needs more than 64 MiB of memory/)
+    expect.match(String(scripts.run(holding(80))), /^!LIMIT the script needs more than 64 MiB of memory/)
     expect.equal(scripts.run(holding(40)), [1])
     expect.equal(scripts.run(holding(40)), [1])
   })

@@ -41,7 +41,7 @@ function around(thrown: Error): { readonly replies: readonly string[]; readonly 
 suite('an exception in a step of a program', ({ test }) => {
   test('fails only that step, and is logged', () => {
     const { replies, log } = around(new TypeError('a bug'))
-    expect.match(replies.join(''), /^:1\r\n-ERR .* bug .*; nothing was changed; .*\r\n:2\r\n$/)
+    expect.match(replies.join(''), /^:1\r\n-INTERNAL .* bug .*; nothing was changed; .*\r\n:2\r\n$/)
     expect.is(log.length, 1)
   })
 

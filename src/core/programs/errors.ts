@@ -1,4 +1,7 @@
-/** The ways in which a command ends without a reply. Messages are byte strings, and begin with their code. */
+/**
+ * The ways in which a command ends without a reply. Messages are byte strings, and begin with their code. `ERR` is only
+ * for what Redis rejects too, because phpredis raises no exception for it (`docs/reference/redis.md`, "Errors").
+ */
 import type { ProgramStop } from '../../../protocols/kv/index.js'
 
 /** The command fails, and has changed nothing. The `MULTI` or script around it keeps its earlier writes. */
@@ -16,7 +19,7 @@ export class LimitError extends Error {
   readonly limit: Limit
 
   constructor(what: string, remedy: string, limit: Limit = 'size') {
-    super(`ERR ${what}; nothing was changed; ${remedy}`)
+    super(`LIMIT ${what}; nothing was changed; ${remedy}`)
     this.what = what
     this.limit = limit
   }

@@ -155,7 +155,7 @@ export function writeParts(
   } catch (error) {
     keys.undoStep()
     if (!(error instanceof CommandError || error instanceof LimitError)) throw error
-    return { key, problem: error.message.replace(/^ERR /, '') }
+    return { key, problem: error.message.replace(/^(?:ERR|LIMIT) /, '') }
   } finally {
     keys.work.endStep()
   }

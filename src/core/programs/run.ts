@@ -33,7 +33,7 @@ export const LOGGED_READ_BYTES_MAX = 16 * 1024
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 
 const DEFECT =
-  'ERR the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
+  'INTERNAL the command has met a bug in GoKeyDB; nothing was changed; please report it, with the log of the node that ran it'
 
 /** How a program runs. */
 export interface Conditions {

@@ -59,7 +59,7 @@ function replyOf(json: ReplyJson): Reply {
   if (json === null || typeof json === 'number') return json
   if (typeof json === 'string') return fromText(json)
   if (Array.isArray(json)) return json.map(replyOf)
-  if ('error' in json) throw new Error(json.error.replace(/^ERR /, ''))
+  if ('error' in json) throw new Error(json.error.replace(/^(?:ERR|LIMIT) /, ''))
   return fromJson(json.base64, 'base64')
 }
 

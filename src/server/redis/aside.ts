@@ -3,7 +3,7 @@ import { bytesOf, errorReply, fitsArity } from '../../core/programs/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { Exclusive } from './commands/command.js'
-import { missingFeature } from './commands/missing.js'
+import { missingFeature, unknownCommandPrefix } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
 
@@ -24,7 +24,11 @@ export function runForScript(words: Words, context: Exclusive): void {
   const command = COMMANDS.get(word(name))
   const refuse = (text: string): void => context.done(errorReply(text))
   if (command === undefined)
-    return refuse(`ERR Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
+    return refuse(
+      `${unknownCommandPrefix(name)} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd()
+    )
+  if (command.kind === 'exclusive' && command.isWrite)
+    return refuse('UNSUPPORTED This Redis command is not allowed from script; send it from the client')
   if ((command.kind !== 'local' && command.kind !== 'exclusive') || !FOR_SCRIPTS.has(command.name))
     return refuse('ERR This Redis command is not allowed from script')
   if (!fitsArity(command.arity, words.length))

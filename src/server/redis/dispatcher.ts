@@ -48,13 +48,13 @@ import type { Queued, Session } from './session.js'
 /** These read many buckets, so in a transaction they run after its commit. */
 const LISTINGS: ReadonlySet<string> = new Set(['keys', 'scan'])
 const NO_REPLY = new EncodedReply('')
-const ANSWER_TOO_LARGE = errorReply('ERR the reply is too large for a script; use SCAN instead of KEYS')
+const ANSWER_TOO_LARGE = errorReply('LIMIT the reply is too large for a script; use SCAN instead of KEYS')
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
 const QUEUED = status('QUEUED')
 /** Like an unknown command, or one with too few arguments, these errors abort a transaction. */
 const WRONG_SUBCOMMAND = /^ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/
-const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
+const NOT_IN_TRANSACTION = 'UNSUPPORTED Command not allowed inside a transaction'
 /**
  * The memory of a transaction's commands. A short argument takes several times as much here as in a step, whose size
  * the store checks.
@@ -64,9 +64,9 @@ const QUEUED_BYTES_MAX = 4 * STEP_SIZE_BYTES_MAX
 const LOCAL_COUNT_MAX = 128
 
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
-  argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
-  too_many_arguments: `ERR a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
-  command_too_large: 'ERR the command is too large for this node; send fewer keys or values at once',
+  argument_too_large: `LIMIT string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
+  too_many_arguments: `LIMIT a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
+  command_too_large: 'LIMIT the command is too large for this node; send fewer keys or values at once',
   over_budget: failureReply({
     code: 'overloaded',
     reason: 'it is receiving too many large commands',
@@ -399,9 +399,9 @@ export class Dispatcher implements Context, JobHost {
     }
     if (queued.isAborted) return pending.done(QUEUED)
     if (command.kind !== 'keyed' && ++queued.localCount > LOCAL_COUNT_MAX)
-      return this.#refuse(pending, `ERR a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
+      return this.#refuse(pending, `LIMIT a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX)
-      return this.#refuse(pending, `ERR a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
+      return this.#refuse(pending, `LIMIT a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))

@@ -1,7 +1,7 @@
 /** The errors that more than one command gives. `docs/reference/redis.md`, "Errors", lists the codes. */
 import { NO_CONNECTIONS_LEFT } from '../access/index.js'
-import { describeKvError, outcomeByCode } from '../../base/index.js'
-import type { KvErrorCode, KvErrorDetail } from '../../base/index.js'
+import { describeKvError } from '../../base/index.js'
+import type { KvErrorCode, KvErrorDetail, outcomeByCode } from '../../base/index.js'
 import { CommandError, errorReply, WRONG_TYPE } from '../../core/programs/index.js'
 import type { ErrorReply } from '../../core/programs/index.js'
 import { readableKey } from '../../ports/index.js'
@@ -30,14 +30,14 @@ export const ANSWER_LOST = errorReply(
 export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
 export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
 export const REPLY_TOO_LARGE = errorReply(
-  'ERR the reply does not fit into the memory that this node has for replies; ask for fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
+  'LIMIT the reply does not fit into the memory that this node has for replies; ask for fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
 )
 
 /** Whether an error leaves open that a command has changed something. */
 export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
 
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
-export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|UNKNOWN)/.test(error.text)
+export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MISCONF|UNKNOWN)/.test(error.text)
 
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
@@ -50,15 +50,73 @@ export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): s
     )
   )
 
-const described = (detail: KvErrorDetail): string => utf8(describeKvError(detail))
+/** Begins with Redis' words where clients look for them. */
+function describeFailure(detail: KvErrorDetail): string {
+  if (detail.code === 'unauthorized') return `Authentication required: ${detail.reason}`
+  if (detail.code === 'disk_full') return `command not allowed when storage is full: ${describeKvError(detail)}`
+  if (detail.code === 'batch_too_large')
+    return `the command or transaction has ${detail.count} ${detail.what}, but at most ${detail.countMax} are atomic; nothing was changed, divide it`
+  return describeKvError(detail)
+}
 
-const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
-  'no_quorum',
-  'not_ready',
-  'stopping',
-  'read_timeout',
-  'storage_failed'
-])
+/** These say that nothing was changed. `ERR` is left out, because phpredis raises no exception for it. */
+type RejectionPrefix =
+  | 'TRYAGAIN'
+  | 'BUSY'
+  | 'OOM'
+  | 'MISCONF'
+  | 'DAMAGED'
+  | 'LIMIT'
+  | 'UNSUPPORTED'
+  | 'CROSSSLOT'
+  | 'WRONGTYPE'
+  | 'NOAUTH'
+  | 'NOPERM'
+  | 'INTERNAL'
+
+/** The first word of each failure's reply. Clients retry after some prefixes, so an unknown outcome has its own. */
+const PREFIXES: {
+  readonly [Code in KvErrorCode]: (typeof outcomeByCode)[Code] extends 'unknown' ? 'UNKNOWN' : RejectionPrefix
+} = {
+  write_unknown: 'UNKNOWN',
+  change_unknown: 'UNKNOWN',
+  revocation_unconfirmed: 'UNKNOWN',
+  internal: 'UNKNOWN',
+  no_quorum: 'TRYAGAIN',
+  not_ready: 'TRYAGAIN',
+  stopping: 'TRYAGAIN',
+  read_timeout: 'TRYAGAIN',
+  overloaded: 'BUSY',
+  client_limited: 'BUSY',
+  disk_full: 'OOM',
+  storage_failed: 'MISCONF',
+  value_lost: 'DAMAGED',
+  bad_request: 'LIMIT',
+  key_too_large: 'LIMIT',
+  value_too_large: 'LIMIT',
+  body_too_large: 'LIMIT',
+  batch_too_large: 'LIMIT',
+  reader_too_slow: 'LIMIT',
+  not_implemented: 'UNSUPPORTED',
+  keys_apart: 'CROSSSLOT',
+  wrong_type: 'WRONGTYPE',
+  unauthorized: 'NOAUTH',
+  forbidden: 'NOPERM',
+  // No Redis command should cause these.
+  key_missing: 'INTERNAL',
+  unsupported_media_type: 'INTERNAL',
+  route_unknown: 'INTERNAL',
+  method_not_allowed: 'INTERNAL',
+  idempotency_key_reused: 'INTERNAL',
+  condition_failed: 'INTERNAL',
+  operation_invalid: 'INTERNAL',
+  member_unknown: 'INTERNAL',
+  change_refused: 'INTERNAL',
+  origin_refused: 'INTERNAL',
+  host_unknown: 'INTERNAL',
+  token_unknown: 'INTERNAL',
+  export_gone: 'INTERNAL'
+}
 
 /** The failure of a write that is not sent to the store, because its client has left (`Presence`). */
 export const CLIENT_LEFT: KvErrorDetail = { code: 'stopping' }
@@ -67,20 +125,9 @@ const DROPPED = tryAgain('the client closed its side of the connection while the
 /** Redis' own words, which clients know. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
-/**
- * The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if
- * nothing was written.
- */
+/** The reply to a failure of the store. */
 export function failureReply(detail: KvErrorDetail): ErrorReply {
-  if (outcomeByCode[detail.code] === 'unknown') return errorReply(`UNKNOWN ${described(detail)}`)
   if (detail === CLIENT_LEFT) return DROPPED
   if (detail === NO_CONNECTIONS_LEFT) return errorReply(TOO_MANY_CLIENTS)
-  if (detail.code === 'unauthorized') return errorReply(`NOAUTH Authentication required: ${utf8(detail.reason)}`)
-  if (detail.code === 'forbidden') return errorReply(`NOPERM ${described(detail)}`)
-  if (detail.code === 'overloaded' || detail.code === 'client_limited') return errorReply(`BUSY ${described(detail)}`)
-  if (detail.code === 'batch_too_large')
-    return errorReply(
-      `ERR the command or transaction has ${detail.count} ${detail.what}, but at most ${detail.countMax} are atomic; nothing was changed, divide it`
-    )
-  return errorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${described(detail)}`)
+  return errorReply(`${PREFIXES[detail.code]} ${utf8(describeFailure(detail))}`)
 }

@@ -106,7 +106,7 @@ export class RedisServer implements OtherProtocol {
   }
 
   plainRefusal(): string {
-    return '-ERR this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
+    return '-DENIED this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
   }
 
   /**

@@ -10,13 +10,14 @@ import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
 import { GUIDE_CHECKS } from './guide.js'
 import { LIMITER_CHECKS } from './limiters.js'
 import { LOCK_CHECKS } from './locks.js'
+import { PHPREDIS_CHECK } from './phpredis.js'
 import { ALL_REDIS_TESTS, PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
-const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
+const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [phpredis] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
   Without a name: all of these. The part all-redis-tests adds Redis' tests of collections, and its slow ones.
-  It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
+  It needs Debian's redis-tools, tcl, php-cli and php-redis, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
   --kills 3             of masters, in the part "failover"
   --address HOST:PORT   uses this server, such as a Redis, and EMPTIES it; not for "scaling" and "failover"`
@@ -32,6 +33,7 @@ function readChecks(options: Options, hasCluster: boolean): Check[] {
     ['keyv', [KEYV_CHECK]],
     ['sessions', [SESSION_CHECK]],
     ['clients', CLIENT_CHECKS],
+    ['phpredis', [PHPREDIS_CHECK]],
     ['cli', CLI_CHECKS],
     ['benchmark', [benchmarkCheck(options.number('--requests', 10_000))]],
     ['limiters', LIMITER_CHECKS],
@@ -42,7 +44,7 @@ function readChecks(options: Options, hasCluster: boolean): Check[] {
   ])
   const names = options.words()
   const all = [...parts.keys()].filter(
-    (name) => name !== 'all-redis-tests' && (hasCluster || !['scaling', 'failover'].includes(name))
+    (name) => name !== 'all-redis-tests' && (hasCluster || !['phpredis', 'scaling', 'failover'].includes(name))
   )
   return (names.length > 0 ? names : all).flatMap((name) => {
     const checks = parts.get(name)

@@ -7,6 +7,7 @@ import { endWithTests } from '../../process/processes.js'
 const DEBIAN_PACKAGES: Readonly<Record<string, string>> = {
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
+  php: 'php-cli php-redis',
   'redis-server': 'redis-server',
   'redis-cli': 'redis-tools',
   'redis-benchmark': 'redis-tools',

@@ -108,7 +108,7 @@ suite('the cost of commands', ({ test }) => {
     ] as const) {
       expect.match(
         records.ask(wordsOf(command)).slice(0, 300),
-        new RegExp(`^-ERR .*; nothing was changed; .*${remedy}`)
+        new RegExp(`^-LIMIT .*; nothing was changed; .*${remedy}`)
       )
       expect.is(records.changedCount, 0)
     }

@@ -27,7 +27,7 @@ suite('scripts on three real nodes', ({ test }) => {
       ]
       const replies = Array.from({ length: 16 }, (_, at) => connect(at).ask(long[at % 2]!))
       await converse(client, [[counting, '2']])
-      for (const reply of await Promise.all(replies)) expect.match(reply, /^-ERR the script runs too long/, reply)
+      for (const reply of await Promise.all(replies)) expect.match(reply, /^-LIMIT the script runs too long/, reply)
       expect.equal(await terms(), before)
 
       for (const at of [1, 2]) {

@@ -14,7 +14,7 @@ const [OK, QUEUED, SYNTAX, NO_INTEGER] = [
 const [CROSSSLOT, EXECABORT, TOO_LONG, BAD_TIME] = [
   /^-CROSSSLOT /,
   /^-EXECABORT /,
-  /^-ERR string exceeds maximum allowed size/,
+  /^-LIMIT string exceeds maximum allowed size/,
   /^-ERR invalid expire time in/
 ]
 /** What is left of 100 s, in ms. The simulated clock moves a little with each command. */
@@ -57,8 +57,8 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['TTL a', '100'],
     ['SET a 4 XX IFNE 1', SYNTAX],
     ['SET a 4 IFEQ 3 IFNE 1', SYNTAX],
-    ['SET a 4 IFDEQ 0123456789abcdef', /^-ERR .*no digests.*IFDEQ.*IFEQ or IFNE/],
-    ['DELEX a IFDNE 0123456789abcdef', /^-ERR .*no digests.*IFDNE/],
+    ['SET a 4 IFDEQ 0123456789abcdef', /^-UNSUPPORTED .*no digests.*IFDEQ.*IFEQ or IFNE/],
+    ['DELEX a IFDNE 0123456789abcdef', /^-UNSUPPORTED .*no digests.*IFDNE/],
     ['DELEX a IFEQ', /wrong number of arguments for 'delex'/],
     ['DELEX a IF 3', /^-ERR Invalid condition/],
     ['DELEX b IF 3', '0'],
@@ -284,8 +284,8 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['DEL a b c {a}b', '3']
   ],
   'limits are errors that change nothing': [
-    [['GET', ''], /^-ERR key/],
-    [['SET', 'k'.repeat(1025), 1], /^-ERR the key has 1025 bytes/],
+    [['GET', ''], /^-LIMIT key/],
+    [['SET', 'k'.repeat(1025), 1], /^-LIMIT the key has 1025 bytes/],
     [['SET', 'k'.repeat(1024), 1], OK],
     [['SET', 'a', `${MIB}v`], TOO_LONG],
     [['SET', 'a', MIB], OK],
@@ -293,11 +293,11 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['SETRANGE a 1048576 v', TOO_LONG],
     ['SETRANGE a 1048575 v', '1048576'],
     ['MGET a a a a a', `[${Array.from({ length: 5 }, () => `"${MIB}"`).join(', ')}]`],
-    [['MSET', ...numbered(5).flatMap((key) => [key, MIB])], /^-ERR .*are atomic; nothing was changed/],
+    [['MSET', ...numbered(5).flatMap((key) => [key, MIB])], /^-LIMIT .*are atomic; nothing was changed/],
     ['EXISTS k0', '0'],
     [['MSET', ...numbered(2200)], OK],
     [['DEL', ...numbered(2300)], '1100'],
-    [['WATCH', ...numbered(129)], /^-ERR at most 128/],
+    [['WATCH', ...numbered(129)], /^-LIMIT at most 128/],
     ['UNWATCH', OK],
     ['SELECT 0', OK],
     [['MSET', ...numbered(258, '{t}')], OK],
@@ -354,7 +354,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['NOSUCH a', "-ERR unknown command 'NOSUCH', with args beginning with: 'a' "],
     [['NOSUCH', 'a', 'x'.repeat(200), 'b'], /with: 'a' 'x{124}' $/],
     ['DIGEST a', /^-ERR unknown command 'DIGEST', .*no digests.*IFEQ or IFNE/],
-    ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with "gokeydb export"/],
+    ['RESTORE a 0 b', /^-UNSUPPORTED unknown command 'RESTORE', .*copy keys with "gokeydb export"/],
     ['GET', "-ERR wrong number of arguments for 'get' command"],
     ['GET a b', /wrong number/],
     ['SET a', /wrong number/]
@@ -391,7 +391,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     (refused): Dialogue => [
       ['MULTI', OK],
       ['SET a 1', QUEUED],
-      [refused, /^-ERR/],
+      [refused, /^-(ERR|LIMIT|UNSUPPORTED) /],
       ['SET a 2', QUEUED],
       ['EXEC', EXECABORT],
       ['MULTI', OK],
@@ -423,7 +423,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['EXEC', '[["z"], 1, ["0", ["z"]], -ERR invalid cursor, ["m", "1"]]']
   ],
   'what GoKeyDB lacks is refused by its name': [
-    ['XREADGROUP GROUP g c STREAMS s >', /^-ERR unknown command 'XREADGROUP', .*no consumer groups/],
+    ['XREADGROUP GROUP g c STREAMS s >', /^-UNSUPPORTED unknown command 'XREADGROUP', .*no consumer groups/],
     ['FCALL f 0', /no functions/],
     ['FUNCTION LOAD f', /no functions/],
     ['GEOADD a 1 2 m', /no geospatial/],

@@ -169,7 +169,7 @@ suite('pipelines and their memory', ({ test }) => {
         times(30, () => '+OK')
       )
       await converse(client, [
-        [['MSET', 'a', 'v'.repeat(MIB), 'b', 'v'], /^-ERR the command is too large/],
+        [['MSET', 'a', 'v'.repeat(MIB), 'b', 'v'], /^-LIMIT the command is too large/],
         ['EXISTS a b', '0']
       ])
     }))
@@ -252,7 +252,7 @@ suite('pipelines and their memory', ({ test }) => {
       const keys = times(8, (at) => `k${at}`)
       await converse(connect(), [
         [['MSET', ...keys.flatMap((key) => [key, 'v'.repeat(100 * KIB)])], '+OK'],
-        [['MGET', ...keys], /^-ERR the reply does not fit/],
+        [['MGET', ...keys], /^-LIMIT the reply does not fit/],
         ['STRLEN k0', '102400']
       ])
     }))
@@ -265,7 +265,7 @@ suite('pipelines and their memory', ({ test }) => {
       await fill('a')
       expect.is((await client.ask('KEYS *')).match(/"a/g)?.length, 2000)
       await fill('b')
-      expect.match(await client.ask('KEYS *'), /^-ERR the reply does not fit.*use SCAN/)
+      expect.match(await client.ask('KEYS *'), /^-LIMIT the reply does not fit.*use SCAN/)
     }))
 
   test('clients that neither read nor finish a large command are disconnected, and idle ones are not', () =>

@@ -70,7 +70,9 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         [{ code: 'read_timeout', reason: '' }, /^-TRYAGAIN /],
         [{ code: 'not_ready', reason: '' }, /^-TRYAGAIN /],
         [OVERLOADED, /^-BUSY /],
-        [{ code: 'disk_full', reason: '' }, /^-ERR .*nearly full/]
+        [{ code: 'disk_full', reason: '' }, /^-OOM command not allowed .*nearly full/],
+        [{ code: 'storage_failed', reason: '' }, /^-MISCONF /],
+        [{ code: 'value_lost', key: 'a' }, /^-DAMAGED /]
       ]
       for (const [detail, reply] of table) {
         node.onCall = (call) => {
@@ -168,7 +170,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
           call.fail({ code: 'disk_full', reason: '' })
         else call.pass()
       }
-      expect.match((await connect().pipeline(['SET a 1', 'DEL a'])).join('\n'), /^-ERR .*\n0$/)
+      expect.match((await connect().pipeline(['SET a 1', 'DEL a'])).join('\n'), /^-OOM .*\n0$/)
     }))
 })
 

@@ -66,7 +66,7 @@ suite('Redis clients while others hold the budget for commands', ({ test }) => {
         await connect(ownPort)
           .write(`MGET${' a'.repeat(1000)}\r\n`)
           .reply(),
-        /^-ERR the command is too large/
+        /^-LIMIT the command is too large/
       )
     }))
 
@@ -158,7 +158,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
         'EXEC',
         'EXISTS {a}0'
       ])
-      expect.match(replies.slice(-2).join(), /^-ERR .*nothing was changed.*,0$/)
+      expect.match(replies.slice(-2).join(), /^-LIMIT .*nothing was changed.*,0$/)
     }))
 
   test('a command on many keys does a part of them at a time, and none overtakes it', () =>
@@ -189,7 +189,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
   test('a command with too many arguments is passed over', () =>
     withRedis({}, async ({ connect }) => {
       await converse(connect(), [
-        [['MGET', ...times(100_001, () => 'a')], /^-ERR a command may have at most 100000 arguments/],
+        [['MGET', ...times(100_001, () => 'a')], /^-LIMIT a command may have at most 100000 arguments/],
         ['PING', '+PONG']
       ])
     }))

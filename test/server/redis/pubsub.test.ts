@@ -80,7 +80,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
         ['PUBSUB SHARDNUMSUB b', '["b", 0]'],
         ['INFO clients stats', /pubsub_clients:1\r.*pubsub_channels:2\r\npubsub_patterns:1\r/s],
         ['CLIENT LIST', /flags=P db=0 sub=2 psub=1 ssub=1 /],
-        [['SUBSCRIBE', 'c', 'x'.repeat(5000)], /^-ERR .*at most/],
+        [['SUBSCRIBE', 'c', 'x'.repeat(5000)], /^-LIMIT .*at most/],
         ['PING', '+PONG']
       ])
       expect.equal(await reader.replies(3), [
@@ -110,7 +110,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
         .send(['SUBSCRIBE', ...names])
         .replies(names.length)
       await converse(connect(), [
-        [`PUBSUB CHANNELS *${'b'.repeat(900)}*`, /^-ERR the pattern would take too long/],
+        [`PUBSUB CHANNELS *${'b'.repeat(900)}*`, /^-LIMIT the pattern would take too long/],
         ['PUBSUB CHANNELS *b*', '[]']
       ])
     }))

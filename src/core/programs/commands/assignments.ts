@@ -25,7 +25,7 @@ interface SetOptions {
 export function refuseDigest(option: string): void {
   if (option === 'ifdeq' || option === 'ifdne')
     throw new CommandError(
-      `ERR GoKeyDB has no digests of values, which ${option.toUpperCase()} needs; compare the value itself with IFEQ or IFNE`
+      `UNSUPPORTED GoKeyDB has no digests of values, which ${option.toUpperCase()} needs; compare the value itself with IFEQ or IFNE`
     )
 }
 

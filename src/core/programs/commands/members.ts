@@ -32,7 +32,7 @@ function scanArguments(
   count = Math.min(count, SCAN_COUNT_MAX)
   if (pattern === '*') return { count, matches: () => true }
   if (pattern.length > PATTERN_BYTES_MAX)
-    throw new CommandError(`ERR the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
+    throw new CommandError(`LIMIT the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
   work.spend(COST.item * pattern.length)
   const glob = new Glob(bytesOf(pattern))
   const matches = (member: ByteString): boolean => {

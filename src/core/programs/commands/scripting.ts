@@ -75,7 +75,7 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
 function publish([name, channel = '', payload = '']: Words, { keys, messages }: Context): Reply {
   if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)
     return errorReply(
-      `ERR a channel's name may have at most ${KEY_SIZE_BYTES_MAX} bytes, and a message ${VALUE_SIZE_BYTES_MAX}`
+      `LIMIT a channel's name may have at most ${KEY_SIZE_BYTES_MAX} bytes, and a message ${VALUE_SIZE_BYTES_MAX}`
     )
   if (messages.length === MESSAGE_COUNT_MAX)
     throw new LimitError(`the script publishes more than ${MESSAGE_COUNT_MAX} messages`, 'let it do less in one call')
@@ -103,7 +103,7 @@ function select(words: Words, { program: { database } }: Context): Reply {
 /** Any other command is the origin's business. It answers, and the script runs again. */
 function ask(words: Words, { keys, step }: Context): Reply {
   if (wordsBytes(words) > ASKED_BYTES_MAX)
-    return errorReply(`ERR in a script, '${words[0]}' may have at most ${ASKED_BYTES_MAX} bytes of arguments`)
+    return errorReply(`LIMIT in a script, '${words[0]}' may have at most ${ASKED_BYTES_MAX} bytes of arguments`)
   const isSame = (other: Words): boolean =>
     other.length === words.length && other.every((each, at) => each === words[at])
   const answer = step.answers.find(({ command }) => isSame(command))
@@ -118,7 +118,7 @@ const evaluate =
   (isReadOnly: boolean) =>
   (sum: ByteString, args: Args, outer: Context): Reply => {
     const { host, keys, program, commands } = outer
-    if (host.scripts === undefined) throw new CommandError('ERR this node runs no scripts')
+    if (host.scripts === undefined) throw new CommandError('UNSUPPORTED this node runs no scripts')
     const declared = keysOf(args)
     let context: Context = { ...outer, mayBlock: false }
     return host.scripts.run({

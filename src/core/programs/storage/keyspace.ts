@@ -105,7 +105,7 @@ export class Keyspace {
   /** Undefined if the key is absent or has expired. */
   find(key: ByteString): Entry | undefined {
     if (key.length === 0 || key.length > KEY_SIZE_BYTES_MAX)
-      throw new CommandError(`ERR a key must have 1 to ${KEY_SIZE_BYTES_MAX} bytes; this one has ${key.length}`)
+      throw new CommandError(`LIMIT a key must have 1 to ${KEY_SIZE_BYTES_MAX} bytes; this one has ${key.length}`)
     if (
       this.#source.database === 0 &&
       this.#tag !== ANY_TAG &&
@@ -165,7 +165,7 @@ export class Keyspace {
   /** Throws what `setString` would throw for a value of this length. */
   checkString(key: ByteString, length: number): void {
     if (length > VALUE_SIZE_BYTES_MAX)
-      throw new CommandError(`ERR string exceeds maximum allowed size (${VALUE_SIZE_BYTES_MAX} bytes)`)
+      throw new CommandError(`LIMIT string exceeds maximum allowed size (${VALUE_SIZE_BYTES_MAX} bytes)`)
     this.find(key)
   }
 

@@ -105,7 +105,7 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
       const replies = decodeReply(answer.replies[0])
       if (replies === NO_ARRAY) return explainConflict(exchange, commands, timeoutMs)
       if (isError(replies))
-        return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^ERR /, '')}`).detail)
+        return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^LIMIT /, '')}`).detail)
       const body = Buffer.from(JSON.stringify({ revision: answer.revision, replies: jsonOf(replies) }))
       exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200, isWrite)
     })

@@ -60,7 +60,7 @@ export const isSignIn = (name: string, args: Args | undefined): boolean =>
 function label(arg: Buffer | undefined, what: string): string {
   const text = required(arg).toString('latin1')
   if (text.length > LABEL_BYTES_MAX)
-    throw new CommandError(`ERR ${what} cannot be longer than ${LABEL_BYTES_MAX} bytes.`)
+    throw new CommandError(`LIMIT ${what} cannot be longer than ${LABEL_BYTES_MAX} bytes.`)
   if (/[^!-~]/.test(text)) throw new CommandError(`ERR ${what} cannot contain spaces, newlines or special characters.`)
   return text
 }

@@ -8,6 +8,6 @@ const PATTERN_BYTES_MAX = 4 * KEY_BYTES_MAX
 /** @throws {CommandError} if the pattern is too long */
 export function globOf(pattern: Uint8Array): Glob {
   if (pattern.length > PATTERN_BYTES_MAX)
-    throw new CommandError(`ERR the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
+    throw new CommandError(`LIMIT the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
   return new Glob(pattern, KEY_BYTES_MAX)
 }

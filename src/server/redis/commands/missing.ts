@@ -25,6 +25,16 @@ const featureByName: ReadonlyMap<string, string> = new Map(
   Object.entries(NAMES).flatMap(([feature, names]) => names.split(' ').map((name) => [name, feature]))
 )
 
+/** The missing commands with which Redis 7.0 writes data. */
+const MISSING_WRITES: ReadonlySet<string> = new Set(
+  `xgroup xreadgroup xack xclaim xautoclaim fcall setbit bitop bitfield pfadd pfmerge geoadd geosearchstore georadius
+  georadiusbymember restore migrate move swapdb`.split(/\s+/)
+)
+
+/** Clients detect features by `ERR unknown command`, but a write that Redis would execute has to raise in phpredis. */
+export const unknownCommandPrefix = (name: Buffer | undefined): string =>
+  MISSING_WRITES.has(word(name)) ? 'UNSUPPORTED' : 'ERR'
+
 export const isMissingCommand = (name: string): boolean => featureByName.has(name)
 
 /** What to say after the error for an unknown command. Empty if Redis does not have it either. */
@@ -33,7 +43,7 @@ export function missingFeature(name: Buffer | undefined): string {
   return feature === undefined ? '' : `(GoKeyDB has no ${feature})`
 }
 
-/** The error begins as Redis' does, because clients look for these words. */
+/** The error has Redis' words, because clients look for them. */
 export function unknownCommand([name, ...args]: Args, isInTransaction: boolean): string {
   if (isInTransaction && ['save', 'shutdown'].includes(word(name)))
     return 'ERR Command not allowed inside a transaction'
@@ -43,5 +53,5 @@ export function unknownCommand([name, ...args]: Args, isInTransaction: boolean):
     if (restBytes <= 0) break
     beginning += `'${shown(arg.subarray(0, restBytes))}' `
   }
-  return `ERR unknown command '${shown(name)}', with args beginning with: ${beginning}${missingFeature(name)}`
+  return `${unknownCommandPrefix(name)} unknown command '${shown(name)}', with args beginning with: ${beginning}${missingFeature(name)}`
 }

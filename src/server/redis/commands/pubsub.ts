@@ -77,7 +77,7 @@ const listing = (kind: Publication['kind']): Subcommands[string] => [
     const names = server.node.pubsub.topics(kind).map(({ name }) => name)
     if (glob.searchedLength * names.reduce((sum, { length }) => sum + length, 0) > LISTING_STEPS_MAX)
       throw new CommandError(
-        'ERR the pattern would take too long to match with all channels; use less text between two *'
+        'LIMIT the pattern would take too long to match with all channels; use less text between two *'
       )
     const list = new EncodedList()
     list.add(names.filter((name) => glob.matches(name)))

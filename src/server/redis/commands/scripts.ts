@@ -11,7 +11,7 @@ import { anyToken, mayRunScripts } from './needs.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
 
-const NO_FUNCTIONS = 'ERR GoKeyDB has no functions; send the script with EVAL'
+const NO_FUNCTIONS = 'UNSUPPORTED GoKeyDB has no functions; send the script with EVAL'
 const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
 /** All four commands become `EVALSHA` or `EVALSHA_RO`, so that the text is sent only to a master that lacks it. */

@@ -32,7 +32,7 @@ function watch(args: Args, command: Exclusive): void {
     ([text]) => !watched.checks.has(text)
   )
   if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX)
-    throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
+    throw new CommandError(`LIMIT at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
   for (const [, key] of keys) {
     const problem = keyProblem(key)
     if (problem !== undefined) throw new CommandError(failureReply(problem).text)

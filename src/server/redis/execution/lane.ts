@@ -21,7 +21,7 @@ const SMALL_REPLIES_BYTES = 8 * 1024
 const ANSWER_COUNT_MAX = 64
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
 const TOO_MANY_ANSWERS = errorReply(
-  `ERR a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
+  `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
 )
 
 /** What jobs need of their connection. */

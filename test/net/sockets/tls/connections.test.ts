@@ -55,7 +55,7 @@ suite('a port with TLS', ({ test }) => {
         [plain(ownPort), get('/')]
       ] as const) {
         socket.write(bytes)
-        expect.match(await readAll(socket), /^-ERR this port speaks TLS[^\n]*\r\n$/)
+        expect.match(await readAll(socket), /^-DENIED this port speaks TLS[^\n]*\r\n$/)
       }
     }))
 

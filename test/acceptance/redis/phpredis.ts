@@ -1,0 +1,53 @@
+import { expect } from '../../harness.js'
+import { hostAndPort } from './checks.js'
+import type { Check } from './checks.js'
+import { run } from './programs.js'
+
+/** Calls that Redis executes and GoKeyDB rejects, with the prefix of the error. */
+const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
+  [`set('a', str_repeat('x', 2 << 20))`, 'LIMIT'],
+  [`set(str_repeat('k', 2000), 1)`, 'LIMIT'],
+  [`set('', 1)`, 'LIMIT'],
+  [`setRange('a', 2 << 20, 'x')`, 'LIMIT'],
+  [`rPush('a', ...array_fill(0, 5, str_repeat('x', 1000000)))`, 'LIMIT'],
+  [`sAdd('a', ...range(0, 100000))`, 'LIMIT'],
+  [`publish(str_repeat('c', 2000), 'x')`, 'LIMIT'],
+  [`eval("redis.call('SET', 'a', ('x'):rep(2e6))")`, 'LIMIT'],
+  [`eval("for i = 1, 1e6 do redis.call('INCR', 'a') end")`, 'LIMIT'],
+  [`eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`, 'LIMIT'],
+  [`eval("redis.call('FLUSHDB')")`, 'UNSUPPORTED'],
+  [`eval("redis.call('SETBIT', 'a', 1, 1)")`, 'UNSUPPORTED'],
+  [`pfAdd('a', ['x'])`, 'UNSUPPORTED'],
+  [`msetnx(['a' => 1, 'b' => 2])`, 'CROSSSLOT']
+]
+
+/** Makes a call on a new connection. @returns `raised` and the exception's message, or `returned` and the result */
+async function callPhpredis(address: string, call: string): Promise<string> {
+  const [host, port] = hostAndPort(address)
+  const input = `<?php
+    $redis = new Redis();
+    $redis->connect('${host}', ${port});
+    try { echo 'returned ' . json_encode($redis->${call}); }
+    catch (RedisException $error) { echo 'raised ' . $error->getMessage(); }`
+  return (await run('php', [], { input })).out
+}
+
+export const PHPREDIS_CHECK: Check = {
+  claim: 'phpredis raises an exception for writes that only GoKeyDB rejects',
+  async run({ addresses: [address] }) {
+    const check = async (call: string, start: string): Promise<void> => {
+      const result = await callPhpredis(address, call)
+      expect.ok(result.startsWith(start), `${call}: ${result}`)
+    }
+    await check(`del('a')`, 'returned')
+    await check(`setex('a', 0, 'x')`, 'returned false')
+    for (const [call, prefix] of REJECTED) {
+      await check(call, `raised ${prefix} `)
+      await check(`pipeline()->${call}->exec()`, `raised ${prefix} `)
+      // If EXEC itself fails, phpredis raises with a message of its own.
+      await check(`multi()->${call}->exec()`, 'raised ')
+    }
+    await check(`exists('a')`, 'returned 0')
+    return `${REJECTED.length} writes, each alone, in a pipeline and in a transaction`
+  }
+}

@@ -1,0 +1,26 @@
+import { expect, suite } from '../harness.js'
+import { readTexts } from './sources.js'
+
+/** Words that mark an error as one that Redis does not have. */
+const OWN_WORDS =
+  /_MAX|Max\b|at most|too (?:large|long|many|much)|exceed|this (?:node|port)|GoKeyDB|nothing was changed/
+/** These have such words, but reject no write that Redis would execute. */
+const ALLOWED = /unknown subcommand|CONFIG SET|no eviction|sentinel|value must between/i
+
+const findSilentErrors = (source: string): string[] =>
+  (source.match(/['"`]-?ERR .*/g) ?? []).filter((text) => OWN_WORDS.test(text) && !ALLOWED.test(text))
+
+suite('the prefix ERR, for which phpredis raises no exception', ({ test }) => {
+  test('is not used for a limit or condition that Redis lacks: use LIMIT or UNSUPPORTED', () => {
+    const sources = [...readTexts()].filter(([path]) => /^src\/.*\.ts$/.test(path))
+    expect.ok(sources.length > 100)
+    expect.equal(
+      sources.flatMap(([path, source]) => findSilentErrors(source).map((text) => `${path}: ${text}`)),
+      []
+    )
+  })
+
+  test('is found in a planted limit', () => {
+    expect.is(findSilentErrors("fail('ERR syntax error')\nfail('ERR a set may have at most 9 members')").length, 1)
+  })
+})
