@@ -22,6 +22,7 @@ suite('a node in a thread', ({ test }) => {
       socket.write('GET greeting\r\n')
       expect.is(String(await once(socket, 'data')), '$5\r\nhello\r\n')
       socket.destroy()
+      expect.is(db.database(1).json().redisUrl, `${db.redisUrl}/1`)
       expect.equal(db.multiaddrs, [])
       await rejects(
         open({ port: Number(new URL(db.url ?? '').port) }),
@@ -37,7 +38,7 @@ suite('a node in a thread', ({ test }) => {
   test('fails pending and later calls and watches when it crashes', async () => {
     const thread = await startThread({ path: temporaryDirectory(), partitions: 1 })
     const db = databaseOf(thread)
-    expect.equal([db.url, db.redisUrl, (await db.members())[0]?.url], [undefined, undefined, undefined])
+    expect.equal([db.url, db.database(1).redisUrl, (await db.members())[0]?.url], [undefined, undefined, undefined])
     const watched = rejects(db.watch()[Symbol.asyncIterator]().next(), 'crashed')
     await db.count()
     const written = rejects(db.set('a', '1'), 'crashed', /may or may not/, 'unknown')

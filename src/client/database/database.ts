@@ -89,9 +89,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.#view.handle.backend.addresses?.url
   }
 
-  /** The same for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`. */
+  /**
+   * The same for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`, with `/N` in a view of a database above 0.
+   * Without that, a connection begins in `redisDatabase`.
+   */
   get redisUrl(): string | undefined {
-    return this.#view.handle.backend.addresses?.redisUrl
+    const { handle, database } = this.#view
+    const url = handle.backend.addresses?.redisUrl
+    return url === undefined || database === 0 ? url : `${url}/${database}`
   }
 
   /**

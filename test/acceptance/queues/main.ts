@@ -19,7 +19,7 @@ const application = (name: string, urls: readonly string[], environment = {}): P
 async function inMemory(): Promise<string> {
   const db = await open({ port: 0 })
   try {
-    return await application('bullmq', [`${db.redisUrl}/1`])
+    return await application('bullmq', [db.database(1).redisUrl ?? ''])
   } finally {
     await db.close()
   }
