@@ -1,5 +1,6 @@
 import {
   checkFunction,
+  checkNotUndefined,
   checkOptions,
   checkSignal,
   checkMs,
@@ -73,11 +74,12 @@ export interface TuningOptions {
 
 /**
  * The settings of `config.yaml`, and a few for the thread. No environment variable is read. Paths are relative to the
- * working directory.
+ * working directory. `path`, `secret`, `secretFile` and `requireToken` may be omitted, but not undefined, so that an
+ * unset variable cannot turn off durability or authentication.
  */
 export interface OpenOptions {
   /** The data directory, which is created if it is missing. Without it, the data is in memory until `close`. */
-  readonly path?: string | undefined
+  readonly path?: string
   /** This node's name in its cluster. Default: the one it had, or `node-` and the end of its peer id. */
   readonly name?: string | undefined
   /**
@@ -120,9 +122,9 @@ export interface OpenOptions {
   /** Keeps the masters in this zone, as far as it has copies. The zone that most members name counts. Default: none. */
   readonly preferZone?: string | undefined
   /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */
-  readonly secret?: string | undefined
+  readonly secret?: string
   /** Instead of `secret`: a file that holds it. */
-  readonly secretFile?: string | undefined
+  readonly secretFile?: string
   /** For nodes that refuse `secret`, while you change it. */
   readonly fallbackSecret?: string | undefined
   /** Instead of `fallbackSecret`: a file that holds it. */
@@ -156,7 +158,7 @@ export interface OpenOptions {
   /** The origins of web pages that may use `port`, such as `https://shop.example`. */
   readonly origins?: string | readonly string[] | undefined
   /** Whether clients on this machine need a token at the ports too. Others always do. */
-  readonly requireToken?: boolean | undefined
+  readonly requireToken?: boolean
   /** Lets ANYONE who reaches the ports read, write and administer without a token. */
   readonly insecure?: boolean | undefined
   /** Logs each request at the ports, without keys and values. */
@@ -211,6 +213,11 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
     given,
     Object.keys(given ?? {}) as Array<keyof OpenOptions>
   )
+  checkNotUndefined(settings, 'path', 'give a directory, or omit the option to store nothing on disk')
+  checkNotUndefined(settings, 'requireToken', 'give true or false')
+  if (settings.secret === undefined && settings.secretFile === undefined)
+    for (const option of ['secret', 'secretFile'] as const)
+      checkNotUndefined(settings, option, 'give one, or omit the option to let any node connect')
   if (logger !== undefined)
     for (const level of ['debug', 'info', 'warn', 'error'] as const)
       checkFunction(`options.logger.${level}`, (Object(logger) as Logger)[level])

@@ -50,7 +50,7 @@ suite('the options of open', ({ test }) => {
   })
 
   test('ask for no file and no port by default', () => {
-    const { isInMemory, hasNoHttpPort, redisPort, listen, partitions } = openSettings({ path: undefined, join: [] })
+    const { isInMemory, hasNoHttpPort, redisPort, listen, partitions } = openSettings({ join: [] })
     expect.equal([isInMemory, hasNoHttpPort, redisPort, listen, partitions], [true, true, undefined, [], 1])
   })
 
@@ -87,6 +87,8 @@ suite('the options of open', ({ test }) => {
       rejects(open(options as OpenOptions), 'invalid_argument', message)
     await refuses('./data', /^options must be an object.*\{ path \}/)
     await refuses({ logger: { info() {} } }, /^options\.logger\.debug must be a function/)
+    for (const name of ['path', 'secret', 'secretFile', 'requireToken'])
+      await refuses({ [name]: undefined }, new RegExp(`^options.${name} is undefined`))
     await refuses({ timeout: '1s' }, /^options\.timeout/)
     await refuses({ resourceLimits: { stackSizeMb: 0 } }, /^options\.resourceLimits\.stackSizeMb/)
     await refuses({ secret: () => 'hidden' }, /^options\.secret must be plain data/)

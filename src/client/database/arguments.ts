@@ -128,6 +128,19 @@ export function checkOptions<Options extends object>(
   return given
 }
 
+/**
+ * For an option that protects data: a missing entry or an unset variable must not turn it off.
+ * @param advice what to give instead
+ */
+export function checkNotUndefined<Options extends object>(
+  given: Options,
+  option: keyof Options & string,
+  advice: string
+): void {
+  if (option in given && given[option] === undefined)
+    throw invalidArgument(`options.${option}`, `is undefined; ${advice}`)
+}
+
 export function checkSignal(given: unknown): AbortSignal | undefined {
   if (given !== undefined && tagOf(given) !== 'AbortSignal') throw mustBe('options.signal', 'an AbortSignal', given)
   return given as AbortSignal | undefined

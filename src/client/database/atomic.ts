@@ -115,7 +115,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     return handle.call(async () => {
       if (this.#mistake !== undefined) throw this.#mistake.error
       const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
-      const fences = fenceChecks(database, given.fence)
+      const fences = fenceChecks(database, given)
       const transaction = { database, checks: [...fences, ...this.#checks], operations: [...this.#operations] }
       if (transaction.checks.length + transaction.operations.length === 0)
         return { ok: true, revision: 0, results: [] as unknown[] as Results }
@@ -154,7 +154,11 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       name
     )
     const key = checkKey(`${name}.key`, given['key'])
-    if (given['revision'] !== undefined) return { key, revision: checkWhole(`${name}.revision`, given['revision'], 0) }
+    // An entry has both a revision and a value, and the revision implies the value.
+    const kinds = ['revision' in given || 'value' in given, given['absent'] === true, given['present'] === true]
+    if (kinds.filter(Boolean).length > 1)
+      throw invalidArgument(name, 'has several conditions; give each as an object of its own')
+    if ('revision' in given) return { key, revision: checkWhole(`${name}.revision`, given['revision'], 0) }
     if (given['absent'] === true) return { key, absent: true }
     if (given['present'] === true) return { key, present: true }
     if (given['value'] !== undefined) return { key, value: this.#view.encoding.encode(`${name}.value`, given['value']) }

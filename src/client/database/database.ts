@@ -8,6 +8,7 @@ import {
   checkFunction,
   checkKey,
   checkList,
+  checkNotUndefined,
   checkOptions,
   checkPrefix,
   checkWhole,
@@ -467,8 +468,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
     const { handle, database } = this.#view
     const { key } = operation
-    const checks = fenceChecks(database, given.fence)
+    const checks = fenceChecks(database, given)
     const [fence] = checks
+    checkNotUndefined(given, 'ifAbsent', 'give true or false')
+    checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
     if (checkFlag('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
     if (given.ifRevision !== undefined)
       checks.push({ key, revision: checkWhole('options.ifRevision', given.ifRevision, 0) })
@@ -491,7 +494,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     given: FenceOptions & SetExpiryOptions
   ): Promise<Next> {
     const { encoding, handle } = this.#view
-    const { fence, signal, timeout } = given
+    const { signal, timeout } = given
     const options = requestOptionsOf(given)
     const expiry = setExpiryOf(given) ?? 'keep'
     const { timeoutMs = TIMEOUT_MS_DEFAULT } = options
@@ -504,7 +507,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       if (value !== undefined) await encoding.verify?.('the result of change', value)
       try {
         await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {
-          fence,
+          ...('fence' in given && { fence: given.fence }),
           signal,
           timeout,
           ifRevision: found?.revision ?? 0

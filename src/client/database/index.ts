@@ -5,6 +5,7 @@ export {
   checkFunction,
   checkList,
   checkMs,
+  checkNotUndefined,
   checkOptions,
   checkSignal,
   checkTimeout,

@@ -46,17 +46,20 @@ export interface ReadOptions extends CallOptions {
 export interface FenceOptions extends CallOptions {
   /**
    * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must lie with the key: in the same
-   * database above 0, or under the same `{tag}`. The lock `report` lies with `{report}:text`.
+   * database above 0, or under the same `{tag}`. The lock `report` lies with `{report}:text`. Undefined is an error.
    */
-  readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number } | undefined
+  readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number }
 }
 
-/** Conditions of a write. If one does not hold, the write rejects with `condition_failed`. */
+/**
+ * Conditions of a write. If one does not hold, the write rejects with `condition_failed`. If one is given as undefined,
+ * it rejects with `invalid_argument`.
+ */
 export interface WriteOptions extends FenceOptions {
   /** Only if the key does not exist. */
-  readonly ifAbsent?: boolean | undefined
+  readonly ifAbsent?: boolean
   /** Only if the key is still at this revision. 0 means that it does not exist. */
-  readonly ifRevision?: number | undefined
+  readonly ifRevision?: number
 }
 
 /** When a key expires. Give at most one. */

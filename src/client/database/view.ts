@@ -1,4 +1,4 @@
-import { invalidArgument, checkKey, checkWhole, mustBe } from './arguments.js'
+import { invalidArgument, checkKey, checkNotUndefined, checkWhole, mustBe } from './arguments.js'
 import type { Check, OperationResult, StoredEntry } from './backend.js'
 import { quoted } from './bytes.js'
 import type { Bytes } from './bytes.js'
@@ -30,7 +30,9 @@ export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
   )
 
 /** The check that makes a write depend on a lock, if it has one. It comes before all others. */
-export function fenceChecks(database: number, fence: FenceOptions['fence']): Check[] {
+export function fenceChecks(database: number, given: FenceOptions): Check[] {
+  checkNotUndefined(given, 'fence', 'give a lock, or omit the option to write without one')
+  const { fence } = given
   if (fence === undefined) return []
   if (typeof fence !== 'object' || (fence as unknown) === null) throw mustBe('options.fence', 'a lock', fence)
   const key = checkKey('options.fence.key', fence.key)

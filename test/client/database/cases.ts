@@ -44,6 +44,35 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     await db.set('if', 'c', { ifRevision: 0 })
   },
 
+  async 'rejects a condition that is undefined or would be skipped'(db) {
+    await db.set('unset', '1')
+    const entry = await db.getEntry('unset')
+    for (const name of ['ifRevision', 'ifAbsent', 'fence']) {
+      const options = { [name]: undefined }
+      const calls: Array<Promise<unknown>> = [
+        db.set('unset', '2', options),
+        db.delete('unset', options),
+        db.incr('unset', 1, options),
+        db.expire('unset', 1, options),
+        db.persist('unset', options)
+      ]
+      if (name === 'fence')
+        calls.push(
+          db.update('unset', () => '2', options),
+          db.atomic().delete('unset').commit(options)
+        )
+      await Promise.all(calls.map((call) => rejects(call, 'invalid_argument', new RegExp(`${name} is undefined`))))
+    }
+    for (const condition of [
+      { revision: undefined, value: '1' },
+      { present: true, value: '2' }
+    ]) {
+      const checked = db.atomic().check(wrong({ key: 'unset', ...condition }))
+      await rejects(checked.delete('unset').commit(), 'invalid_argument', /^conditions\[0\]/)
+    }
+    equal(await db.getEntry('unset'), entry)
+  },
+
   async 'lets keys expire'(db) {
     const expiryOf = async (): Promise<number | undefined> => (await db.getEntry('ttl'))?.expiresAt
     const { revision } = await db.set('ttl', 'a', { ttl: 600_000 })
@@ -324,7 +353,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
   },
 
   async 'holds a lock, and fences writes by it'(db) {
-    let old: Lock | undefined
+    let old!: Lock
     const result = await db.lock(
       'report',
       async (lock) => {
@@ -344,9 +373,9 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       },
       { holder: 'me' }
     )
-    equal([result, await db.has('report'), old?.signal.aborted], ['done', false, false])
+    equal([result, await db.has('report'), old.signal.aborted], ['done', false, false])
     await db.lock('report', async ({ token }) => {
-      ok(token > (old?.token ?? NaN), 'the token grows')
+      ok(token > old.token, 'the token grows')
       await rejects(db.set('{report}:text', 'late', { fence: old }), 'lock_lost')
       await rejects(db.atomic().delete('{report}:text').commit({ fence: old }), 'lock_lost')
       await rejects(
