@@ -372,7 +372,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * Runs `work` while no other client has the lock with this key. Waiters are served in order. The lock is renewed
    * while `work` runs, and released afterwards; `lock.signal` tells `work` when it must stop.
    * @returns what `work` returns. What it throws, this throws
-   * @throws {GoKeyDbError} `lock_lost` if the lock was lost before `work` was done; `lock_busy` after `wait`
+   * @throws {GoKeyDbError} `lock_lost` if the lock was lost before `work` was done; `lock_busy` after `wait`;
+   * `wrong_type` if the key holds data: a collection, or a value without an expiry
    */
   async lock<Result>(
     key: KeyInput,

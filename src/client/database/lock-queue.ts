@@ -1,8 +1,9 @@
 /** Waiting for a lock, in order (`DESIGN.md`, "Locks"). The order is a courtesy: only the lock's own key is safe. */
 import type { Backend, StoredEntry } from './backend.js'
-import { bytesOf } from './bytes.js'
+import { bytesOf, quoted } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { followChanges } from './changes.js'
+import { refusal } from './errors.js'
 import { Lease, RENEW_SHARE, takeLease } from './lease.js'
 import type { LeaseRequest } from './lease.js'
 import { after, following, sleep } from './time.js'
@@ -27,7 +28,7 @@ export interface LockRequest extends LeaseRequest {
 export async function takeInTurn(request: LockRequest): Promise<Lease | undefined> {
   const prefix = queuePrefixOf(request.key)
   if ((await waitersOf(request, prefix, 1)).length === 0 && !request.signal.aborted) {
-    const taken = await takeLease(request)
+    const taken = await takeLock(request)
     if (taken instanceof Lease) return taken
   }
   if (request.waitMs === 0) return undefined
@@ -59,6 +60,20 @@ export async function takeInTurn(request: LockRequest): Promise<Lease | undefine
   }
 }
 
+/** Like `takeLease`, but rejects if the key in the way is no lock, because nobody would ever release it. */
+async function takeLock(request: LockRequest): Promise<Lease | number> {
+  const taken = await takeLease(request)
+  if (taken instanceof Lease) return taken
+  const { backend, database, key } = request
+  const response = await backend.transact({ database, checks: [], operations: [{ op: 'get', key }] }, {})
+  const found = response.kind === 'committed' ? response.results?.[0] : undefined
+  if (found?.revision === undefined || (found.type === undefined && found.expiresAtMs !== undefined)) return taken
+  throw refusal(
+    'wrong_type',
+    `the key ${quoted(key)} holds a ${found.type ?? 'value without an expiry'}, not a lock; give the lock a key of its own`
+  )
+}
+
 /** Each waiter watches only the one before it, and the first watches the lock. */
 async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: number): Promise<Lease | undefined> {
   const isOver = (): boolean => request.signal.aborted
@@ -71,7 +86,7 @@ async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: numbe
     await awaitChange(request, before.key, before.revision)
   }
   while (!isOver()) {
-    const taken = await takeLease(request)
+    const taken = await takeLock(request)
     if (taken instanceof Lease) return taken
     if (taken !== 0) await awaitChange(request, request.key, taken)
   }

@@ -392,6 +392,18 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     equal(await take(db.keys({ prefix: 'report' })), [])
   },
 
+  async 'does not take data for a lock'(db) {
+    await db.set('data', 'held by another client', { ttl: 600_000 })
+    await rejects(db.acquire('data', { wait: 0 }), 'lock_busy')
+    const queued = gate()
+    const waiter = rejects(db.acquire('data', { onWaiting: queued.open }), 'wrong_type')
+    await queued.opened
+    await db.set('data', 'kept')
+    await waiter
+    await rejects(db.acquire('data', { wait: 0 }), 'wrong_type', /"data" holds a value.*not a lock/)
+    equal([await db.get('data'), await take(db.keys({ prefix: 'data:' }))], ['kept', []])
+  },
+
   async 'tells the holder of a lock that it is lost'(db) {
     const work = async ({ signal }: Lock): Promise<void> => {
       await db.delete('lost')
