@@ -63,6 +63,9 @@ const conflictPauses = doubling(2, 64)
 /** How often `watchMembers` asks, in ms. Gossip is no faster. */
 const MEMBERS_POLL_MS = 500
 
+/** What the function of `update` returns to delete the key. */
+export const DELETE: unique symbol = Symbol.for('gokeydb.delete')
+
 /**
  * A key-value store, as `open` and `connect` return it. Every call rejects with a `GoKeyDbError` if it fails. Writes
  * are repeated through failures until their timeout, and applied at most once. Calls that you do not await one after
@@ -268,16 +271,17 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Replaces a value by what `change` makes of it, by compare-and-set. If another client writes the key meanwhile,
-   * `change` is called again. It gets undefined for a missing key, and returns undefined to delete the key. What it
+   * `change` is called again. It gets undefined for a missing key, and returns `DELETE` to delete the key. What it
    * throws, `update` throws. By default the key keeps its expiry.
-   * @returns what was written
-   * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout
+   * @returns the new value as `get` would return it
+   * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout; `invalid_argument` if
+   * `change` returns undefined
    */
-  update<Next extends Input | undefined>(
+  update<Next extends Input | typeof DELETE>(
     key: KeyInput,
     change: (value: Value | undefined) => Next | Promise<Next>,
     options?: FenceOptions & SetExpiryOptions
-  ): Promise<Next> {
+  ): Promise<Next extends typeof DELETE ? undefined : Value> {
     const { handle, database } = this.#view
     return this.#call(async () => {
       const checked = checkKey('key', key)
@@ -296,7 +300,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         .catch(() => false)
         .then(() => handle.updates.get(name) === done && handle.updates.delete(name))
       handle.updates.set(name, done)
-      return updated
+      return updated as Promise<Next extends typeof DELETE ? undefined : Value>
     })
   }
 
@@ -489,11 +493,11 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return result
   }
 
-  async #update<Next>(
+  async #update(
     key: Bytes,
-    change: (value: Value | undefined) => Next | Promise<Next>,
+    change: (value: Value | undefined) => unknown,
     given: FenceOptions & SetExpiryOptions
-  ): Promise<Next> {
+  ): Promise<Value | undefined> {
     const { encoding, handle } = this.#view
     const { signal, timeout } = given
     const options = requestOptionsOf(given)
@@ -504,8 +508,11 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const found = await this.#read(key, options)
       // `close` waits for this call, and `change` may be waiting for `close`.
       const next = await within(change(await this.#valueOf(found)), timeoutMs, closedError, handle.closing)
-      const value = next === undefined ? undefined : encoding.encode('the result of change', next)
+      if (next === undefined)
+        throw invalidArgument('change', 'returned undefined; return the new value, or DELETE to delete the key')
+      const value = next === DELETE ? undefined : encoding.encode('the result of change', next)
       if (value !== undefined) await encoding.verify?.('the result of change', value)
+      const result = value === undefined ? undefined : await encoding.decode(value, key)
       try {
         await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {
           ...('fence' in given && { fence: given.fence }),
@@ -513,7 +520,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
           timeout,
           ifRevision: found?.revision ?? 0
         })
-        return next
+        return result
       } catch (error) {
         if (!(error instanceof GoKeyDbError) || error.code !== 'condition_failed') throw error
         if (nowMs() > endMs)

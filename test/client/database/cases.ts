@@ -3,6 +3,7 @@
  * Each has keys or a database of its own, and runs once on a store.
  */
 import * as v from 'valibot'
+import { DELETE } from '../../../src/client/database/public.js'
 import type { Database, Lock, WatchEvent } from '../../../src/client/database/index.js'
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
 
@@ -181,7 +182,13 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       (await db.update('update', () => Promise.reject(mine)).catch((error: unknown) => error)) === mine,
       'its error is passed on'
     )
-    await db.update('update', () => undefined)
+    await rejects(
+      db.update('update', () => wrong(undefined)),
+      'invalid_argument',
+      /returned undefined.*DELETE/
+    )
+    equal(await db.get('update'), written satisfies string)
+    equal(await db.update('update', async (value) => (value === written ? DELETE : 'kept')), undefined)
     equal(await db.has('update'), false)
   },
 
