@@ -16,9 +16,9 @@ import { refusal } from './errors.js'
 import type { GoKeyDbError } from './errors.js'
 
 /** Unlike `instanceof`, this also knows objects of another realm, such as those of a test runner's sandbox. */
-const tagOf = (given: unknown): string => Object.prototype.toString.call(given).slice(8, -1)
+export const tagOf = (given: unknown): string => Object.prototype.toString.call(given).slice(8, -1)
 
-function describe(given: unknown): string {
+export function describe(given: unknown): string {
   if (typeof given === 'string') return quoted(given)
   if (typeof given === 'number' || typeof given === 'boolean' || typeof given === 'bigint') return String(given)
   if (given === undefined || given === null) return String(given)

@@ -12,6 +12,8 @@ import { isWrite } from './backend.js'
 import type { Check, Operation, OperationResult } from './backend.js'
 import type { Bytes } from './bytes.js'
 import { messageOf } from './errors.js'
+import { andThen, resolveAll } from './maybe-promise.js'
+import type { MaybePromise } from './maybe-promise.js'
 import type {
   CollectionEntry,
   CommitResult,
@@ -33,8 +35,8 @@ import type { View } from './view.js'
  */
 export class Atomic<Value = string, Input = Value, Key = string, Results extends unknown[] = []> {
   readonly #view: View<Value, Key>
-  readonly #checks: Check[] = []
-  readonly #operations: Operation[] = []
+  readonly #checks: Array<MaybePromise<Check>> = []
+  readonly #operations: Array<MaybePromise<Operation>> = []
   readonly #decoders: Array<(result: OperationResult) => unknown> = []
   #mistake: { readonly error: unknown } | undefined
 
@@ -61,12 +63,15 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
 
   /** Sets a key. The result is undefined. */
   set(key: KeyInput, value: Input, options?: SetExpiryOptions): Atomic<Value, Input, Key, [...Results, undefined]> {
-    return this.#add(key, (checked) => ({
-      op: 'set',
-      key: checked,
-      value: this.#view.encoding.encode('value', value),
-      expiry: setExpiryOf(checkOptions(options, ['ttl', 'expiresAt']))
-    }))
+    return this.#add(key, (checked) => {
+      const expiry = setExpiryOf(checkOptions(options, ['ttl', 'expiresAt']))
+      return andThen(this.#view.encoding.encode('value', value), (encoded): Operation => ({
+        op: 'set',
+        key: checked,
+        value: encoded,
+        expiry
+      }))
+    })
   }
 
   /** Deletes a key. The result is whether it existed. */
@@ -111,17 +116,18 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
    * @throws {GoKeyDbError} `keys_apart` if the keys do not lie together; `operation_invalid` if `incr` meets a text
    */
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
-    const { handle, database, encoding } = this.#view
+    const { handle, database } = this.#view
     return handle.call(async () => {
       if (this.#mistake !== undefined) throw this.#mistake.error
       const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
       const fences = fenceChecks(database, given)
-      const transaction = { database, checks: [...fences, ...this.#checks], operations: [...this.#operations] }
+      const added = [...this.#operations]
+      const encoded = andThen(resolveAll([...fences, ...this.#checks]), (checks) =>
+        andThen(resolveAll(added), (operations) => ({ database, checks, operations }))
+      )
+      const transaction = encoded instanceof Promise ? await encoded : encoded
       if (transaction.checks.length + transaction.operations.length === 0)
         return { ok: true, revision: 0, results: [] as unknown[] as Results }
-      if (encoding.verify !== undefined) {
-        for (const each of transaction.operations) if (each.op === 'set') await encoding.verify('value', each.value)
-      }
       const answer = await handle.transact(transaction, requestOptionsOf(given))
       const { revision } = answer
       if (answer.kind === 'conflict') {
@@ -146,7 +152,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     })
   }
 
-  #checkOf(condition: Condition<Input>): Check {
+  #checkOf(condition: Condition<Input>): MaybePromise<Check> {
     const name = `conditions[${this.#checks.length}]`
     const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
       condition,
@@ -161,13 +167,14 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     if ('revision' in given) return { key, revision: checkWhole(`${name}.revision`, given['revision'], 0) }
     if (given['absent'] === true) return { key, absent: true }
     if (given['present'] === true) return { key, present: true }
-    if (given['value'] !== undefined) return { key, value: this.#view.encoding.encode(`${name}.value`, given['value']) }
+    if (given['value'] !== undefined)
+      return andThen(this.#view.encoding.encode(`${name}.value`, given['value']), (value) => ({ key, value }))
     throw invalidArgument(name, 'needs a revision, a value, absent: true or present: true')
   }
 
   #add<Next>(
     key: KeyInput,
-    operationOf: (key: Bytes) => Operation,
+    operationOf: (key: Bytes) => MaybePromise<Operation>,
     decode: (result: OperationResult, key: Bytes) => unknown = () => undefined
   ): Next {
     return this.#build(() => {

@@ -29,6 +29,7 @@ import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, refusal 
 import { Handle } from './handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
+import { andThen, resolveAll } from './maybe-promise.js'
 import { Subscription } from './subscription.js'
 import { abortable, following, nowMs, sleep, within } from './time.js'
 import type {
@@ -122,11 +123,17 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, decodeKey: bytesOf })
   }
 
-  /** A view whose values are stored as JSON. Nothing checks that they are of this type. */
+  /**
+   * A view whose values are stored as JSON. Nothing checks that they are of this type. A write rejects with
+   * `invalid_argument` if JSON would change the value, such as a Date, a Map, NaN or an instance of a class.
+   */
   json<Json = unknown>(): Database<Json, Json, Key>
   /**
    * A view whose values are stored as JSON, and checked by a schema. A write that does not fit rejects with
    * `invalid_argument`, and a read with `invalid_value`. The `cause` has the schema's issues.
+   *
+   * The schema's output is stored, and parsed again at each read. A write also rejects if that would not give an equal
+   * value, as with a transform that multiplies. `incr` does not use the schema.
    */
   json<JsonInput, Json>(schema: Schema<JsonInput, Json>): Database<Json, JsonInput, Key>
   json<JsonInput, Json>(schema?: Schema<JsonInput, Json>): Database<Json, JsonInput, Key> {
@@ -177,13 +184,15 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { encoding } = this.#view
     return this.#call(async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
+      const checked = checkKey('key', key)
+      const expiry = setExpiryOf(given)
+      const encoded = encoding.encode('value', value)
       const operation = {
         op: 'set',
-        key: checkKey('key', key),
-        value: encoding.encode('value', value),
-        expiry: setExpiryOf(given)
+        key: checked,
+        value: encoded instanceof Promise ? await encoded : encoded,
+        expiry
       } as const
-      if (encoding.verify !== undefined) await encoding.verify('value', operation.value)
       return { revision: (await this.#write(operation, given)).revision }
     })
   }
@@ -200,14 +209,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const pairs = checkList('entries', entries).map((pair, index) => {
         const name = `entries[${index}]`
         if (!Array.isArray(pair)) throw mustBe(name, 'a pair of key and value', pair)
-        return {
-          name: `${name}[1]`,
-          key: checkKey(`${name}[0]`, pair[0]),
-          value: encoding.encode(`${name}[1]`, pair[1])
-        }
+        const key = checkKey(`${name}[0]`, pair[0])
+        return andThen(encoding.encode(`${name}[1]`, pair[1]), (value) => ({ key, value }))
       })
-      if (encoding.verify !== undefined) for (const { name, value } of pairs) await encoding.verify(name, value)
-      const lastOfEach = new Map(pairs.map((pair) => [identityOf(pair.key), pair]))
+      const lastOfEach = new Map((await resolveAll(pairs)).map((pair) => [identityOf(pair.key), pair]))
       await inRounds([...lastOfEach.values()], true, ({ key, value }) =>
         this.#write({ op: 'set', key, value, expiry }, given)
       )
@@ -272,10 +277,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /**
    * Replaces a value by what `change` makes of it, by compare-and-set. If another client writes the key meanwhile,
    * `change` is called again. It gets undefined for a missing key, and returns `DELETE` to delete the key. What it
-   * throws, `update` throws. By default the key keeps its expiry.
+   * throws, `update` throws. By default the key keeps its expiry. Stored fields that the view's schema strips are kept.
    * @returns the new value as `get` would return it
    * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout; `invalid_argument` if
-   * `change` returns undefined
+   * `change` returns undefined, or changes, moves or removes an array element that has such fields
    */
   update<Next extends Input | typeof DELETE>(
     key: KeyInput,
@@ -362,8 +367,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { encoding, handle } = this.#view
     return this.#call(() => {
       const checked = requestOptionsOf(checkOptions(options, CALL))
-      const message = { channel: checkKey('channel', channel), value: encoding.encode('value', value) }
-      return handle.publisher.publish(message, checked, encoding.verify?.('value', message.value))
+      const name = checkKey('channel', channel)
+      const message = andThen(encoding.encode('value', value), (encoded) => ({ channel: name, value: encoded }))
+      return handle.publisher.publish(message, checked)
     })
   }
 
@@ -510,8 +516,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const next = await within(change(await this.#valueOf(found)), timeoutMs, closedError, handle.closing)
       if (next === undefined)
         throw invalidArgument('change', 'returned undefined; return the new value, or DELETE to delete the key')
-      const value = next === DELETE ? undefined : encoding.encode('the result of change', next)
-      if (value !== undefined) await encoding.verify?.('the result of change', value)
+      const value = next === DELETE ? undefined : await encoding.encode('the result of change', next, found?.value)
       const result = value === undefined ? undefined : await encoding.decode(value, key)
       try {
         await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {

@@ -1,8 +1,12 @@
 /** How a view turns its values into bytes and back. */
-import { checkValue, invalidArgument, isBytes, mustBe } from './arguments.js'
+import { checkValue, describe, invalidArgument, isBytes, mustBe } from './arguments.js'
 import { bytesOf, quoted, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { messageOf, refusal } from './errors.js'
+import { findDifference, formatPath, keepUnknownFields } from './json-values.js'
+import type { Difference } from './json-values.js'
+import { andThen } from './maybe-promise.js'
+import type { MaybePromise } from './maybe-promise.js'
 
 /** A schema of any library that follows https://standardschema.dev, version 1, such as valibot or zod. */
 export interface Schema<Input = unknown, Output = Input> {
@@ -23,12 +27,13 @@ export type SchemaResult<Output> =
     }
 
 export interface Encoding<Value> {
-  /** @throws {GoKeyDbError} `invalid_argument` */
-  encode(name: string, given: unknown): Bytes
-  /** Rejects with `invalid_argument` if `decode` would refuse these bytes. Absent if it never would. */
-  verify?(name: string, encoded: Bytes): Promise<void>
+  /**
+   * @param replaced in an update, the stored value. What `decode` hides of it is kept
+   * @throws {GoKeyDbError} `invalid_argument`, also if `decode` would not return an equal value
+   */
+  encode(name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes>
   /** @throws {GoKeyDbError} `invalid_value` */
-  decode(stored: Bytes, key: Bytes): Value | Promise<Value>
+  decode(stored: Bytes, key: Bytes): MaybePromise<Value>
 }
 
 const invalidValue = (key: Bytes, problem: string, cause?: unknown): Error =>
@@ -40,8 +45,8 @@ function decodeText(stored: Bytes, key: Bytes): string {
   return text
 }
 
-export const TEXT: Encoding<string> = {
-  encode(name, given) {
+export const TEXT = {
+  encode(name: string, given: unknown): Bytes {
     if (typeof given === 'string') return checkValue(name, given)
     throw mustBe(
       name,
@@ -51,7 +56,7 @@ export const TEXT: Encoding<string> = {
     )
   },
   decode: decodeText
-}
+} satisfies Encoding<string>
 
 export const BYTES: Encoding<Uint8Array> = { encode: checkValue, decode: bytesOf }
 
@@ -82,31 +87,89 @@ function decodeJson(stored: Bytes, key: Bytes): unknown {
   }
 }
 
-/**
- * The schema's input is stored, and its output is read. A write is checked as it will be read, after its way through
- * JSON, so that nothing is stored that cannot be read: a Date, for one, comes back as a string.
- */
-export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined): Encoding<Value> {
-  if (schema === undefined) return { encode: encodeJson, decode: (stored, key) => decodeJson(stored, key) as Value }
-  if (typeof (schema as Partial<Schema> | null)?.['~standard']?.validate !== 'function')
-    throw mustBe('schema', 'a Standard Schema, such as one of valibot or zod', schema)
-  const parse = async (json: unknown, errorOf: (problem: string, cause: unknown) => Error): Promise<Value> => {
-    let result: SchemaResult<Value>
-    try {
-      result = await schema['~standard'].validate(json)
-    } catch (error) {
-      throw errorOf(`made the schema throw: ${messageOf(error)}`, error)
-    }
+const JSON_ADVICE = 'JSON holds only plain objects, arrays, strings, finite numbers, booleans and null'
+const SCHEMA_ADVICE = `the schema must accept its own output unchanged, and ${JSON_ADVICE}`
+const STRIPPED_ADVICE = 'update keeps the stored fields that the schema strips; to drop them, use set with ifRevision'
+
+function checkReadsBack(
+  name: string,
+  values: { readonly written: unknown; readonly read: unknown },
+  advice: string
+): void {
+  let difference: Difference | undefined
+  try {
+    difference = findDifference(values.written, values.read)
+  } catch (error) {
+    throw invalidArgument(name, `cannot be compared with its JSON: ${messageOf(error)}`, error)
+  }
+  if (difference === undefined) return
+  const [written, read] = [describe(difference.written), describe(difference.read)]
+  const change = `${written} becomes ${read === written ? 'one of another class or content' : read}`
+  throw invalidArgument(name, `would not read back equal${formatPath(difference.path)}: ${change}; ${advice}`)
+}
+
+const PLAIN_JSON: Encoding<unknown> = {
+  encode(name, given) {
+    const encoded = encodeJson(name, given)
+    checkReadsBack(name, { written: given, read: decodeJson(encoded, '') }, JSON_ADVICE)
+    return encoded
+  },
+  decode: decodeJson
+}
+
+/** Returns the schema's output. */
+function parse<Value>(
+  schema: Schema<unknown, Value>,
+  input: unknown,
+  createError: (reason: string, cause: unknown) => Error
+): MaybePromise<Value> {
+  const fail = (error: unknown): never => {
+    throw createError(`made the schema throw: ${messageOf(error)}`, error)
+  }
+  let validated: MaybePromise<SchemaResult<Value>>
+  try {
+    validated = schema['~standard'].validate(input)
+  } catch (error) {
+    return fail(error)
+  }
+  return andThen('then' in validated ? Promise.resolve(validated).catch(fail) : validated, (result) => {
     if (result.issues === undefined) return result.value
     const { message = '', path = [] } = result.issues[0] ?? {}
-    const place = path.map((step) => String(typeof step === 'object' ? step.key : step)).join('.')
-    throw errorOf(`does not fit the schema${place === '' ? '' : ` at ${place}`}: ${message}`, result.issues)
+    const place = formatPath(path.map((step) => (typeof step === 'object' ? step.key : step)))
+    throw createError(`does not fit the schema${place}: ${message}`, result.issues)
+  })
+}
+
+/** Stores the schema's output, and only if a read would return an equal value (`DESIGN.md`, "JSON views"). */
+export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined): Encoding<Value> {
+  if (schema === undefined) return PLAIN_JSON as Encoding<Value>
+  if (typeof (schema as Partial<Schema> | null)?.['~standard']?.validate !== 'function')
+    throw mustBe('schema', 'a Standard Schema, such as one of valibot or zod', schema)
+  const encode = (name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes> => {
+    const invalid = (reason: string, cause: unknown): Error => invalidArgument(name, reason, cause)
+    return andThen(parse(schema, given, invalid), (output) => {
+      const encodeChecked = (json: unknown, advice: string): MaybePromise<Bytes> => {
+        const encoded = encodeJson(name, json)
+        const parsed = parse(schema, decodeJson(encoded, ''), (reason, cause) =>
+          invalid(`would not read back: its JSON ${reason}; ${advice}`, cause)
+        )
+        return andThen(parsed, (read) => {
+          checkReadsBack(name, { written: output, read }, advice)
+          return encoded
+        })
+      }
+      return andThen(encodeChecked(output, SCHEMA_ADVICE), (encoded) => {
+        if (replaced === undefined) return encoded
+        // The stored value is decoded anew, twice: the caller and the schema may both change objects in place.
+        return andThen(parse(schema, decodeJson(replaced, ''), invalid), (read) => {
+          const merged = keepUnknownFields(name, { stored: decodeJson(replaced, ''), read, next: output })
+          return merged === output ? encoded : encodeChecked(merged, STRIPPED_ADVICE)
+        })
+      })
+    })
   }
   return {
-    encode: encodeJson,
-    async verify(name, encoded) {
-      await parse(decodeJson(encoded, ''), (problem, cause) => invalidArgument(name, problem, cause))
-    },
-    decode: (stored, key) => parse(decodeJson(stored, key), (problem, cause) => invalidValue(key, problem, cause))
+    encode,
+    decode: (stored, key) => parse(schema, decodeJson(stored, key), (reason, cause) => invalidValue(key, reason, cause))
   }
 }

@@ -1,5 +1,6 @@
 import type { Backend, Message, PublishResult, RequestOptions } from './backend.js'
 import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
+import type { MaybePromise } from './maybe-promise.js'
 import { afterInput, onAbort } from './time.js'
 
 /** What a node takes in one request. */
@@ -10,12 +11,15 @@ const BATCH_LENGTH_MAX = 256 * 1024
 const FAILURE_COUNT_MAX = 2
 
 interface Pending {
-  readonly message: Message
+  /** Until the message is encoded, a promise of that, which never rejects. */
+  message: Message | Promise<void>
   readonly timeoutMs: number | undefined
-  /** Never rejects. */
-  readonly verified: Promise<void> | undefined
   readonly settle: (result: number | Error) => void
 }
+
+type Encoded = Pending & { readonly message: Message }
+
+const isEncoded = (pending: Pending): pending is Encoded => !(pending.message instanceof Promise)
 
 /**
  * The messages of one `Handle` on their way to its backend. One batch is sent at a time, which keeps their order
@@ -35,10 +39,10 @@ export class Publisher {
   }
 
   /**
-   * @param verifying the message keeps its place until this settles, and is not sent if it rejects
+   * @param message a promise keeps its place until it settles, and is not sent if it rejects
    * @returns the number of receivers
    */
-  publish(message: Message, { signal, timeoutMs }: RequestOptions, verifying?: Promise<void>): Promise<number> {
+  publish(message: MaybePromise<Message>, { signal, timeoutMs }: RequestOptions): Promise<number> {
     return new Promise((resolve, reject) => {
       let stopListening = (): void => {}
       const stopTimer = afterInput(timeoutMs ?? Infinity, () => {
@@ -52,7 +56,14 @@ export class Publisher {
         if (typeof result === 'number') resolve(result)
         else reject(result)
       }
-      const pending: Pending = { message, timeoutMs, verified: verifying?.catch(settle), settle }
+      const onEncoded = (encoded: Message): void => {
+        pending.message = encoded
+      }
+      const pending: Pending = {
+        message: message instanceof Promise ? message.then(onEncoded, settle) : message,
+        timeoutMs,
+        settle
+      }
       this.#waiting.add(pending)
       stopListening = onAbort(signal, () => {
         settle(abortError(signal as AbortSignal, this.#waiting.has(pending) ? 'unchanged' : 'unknown'))
@@ -66,9 +77,10 @@ export class Publisher {
     this.#isSending = true
     await Promise.resolve() // the calls of one tick share a request
     for (let failureCount = 0; this.#waiting.size > 0;) {
-      const next = this.#nextBatch()
-      for (const { verified } of next) if (verified !== undefined) await verified
-      const batch = next.filter((pending) => this.#waiting.delete(pending))
+      const [first] = this.#waiting
+      if (first?.message instanceof Promise) await first.message
+      const batch = this.#nextBatch()
+      for (const pending of batch) this.#waiting.delete(pending)
       if (batch.length === 0) continue
       this.#sent = new Set(batch)
       const { signal } = (this.#unwanted = new AbortController())
@@ -92,10 +104,11 @@ export class Publisher {
   }
 
   /** A request has one timeout. */
-  #nextBatch(): Pending[] {
-    const batch: Pending[] = []
+  #nextBatch(): Encoded[] {
+    const batch: Encoded[] = []
     let length = 0
     for (const pending of this.#waiting) {
+      if (!isEncoded(pending)) break
       length += pending.message.channel.length + pending.message.value.length
       const fits = batch.length < BATCH_COUNT_MAX && length <= BATCH_LENGTH_MAX
       if (batch.length > 0 && (!fits || pending.timeoutMs !== batch[0]?.timeoutMs)) break

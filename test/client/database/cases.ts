@@ -240,18 +240,10 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
   async 'stores JSON, checked by a schema'(db) {
     await db.json().set('json', { a: [1, null] })
     equal([await db.get('json'), await db.json().get('json')], ['{"a":[1,null]}', { a: [1, null] }])
-    const users = db.json(
-      v.object({
-        name: v.string(),
-        tags: v.pipe(
-          v.string(),
-          v.transform((tags) => tags.split(','))
-        )
-      })
-    )
+    const users = db.json(v.object({ name: v.pipe(v.string(), v.trim()), tags: v.optional(v.array(v.string()), []) }))
     await rejects(users.get('json'), 'invalid_value', /"json" does not fit the schema at name/)
     const error = await rejects(
-      users.set('json', { name: wrong(7), tags: '' }),
+      users.set('json', { name: wrong(7) }),
       'invalid_argument',
       /value does not fit the schema at name/
     )
@@ -261,8 +253,9 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       users.update('json:none', () => wrong({})),
       'invalid_argument'
     )
-    await users.set('json', { name: 'ada', tags: 'a,b' })
-    equal(await users.get('json'), { name: 'ada', tags: ['a', 'b'] })
+    await users.set('json', { name: ' ada ' })
+    equal(await db.get('json'), '{"name":"ada","tags":[]}')
+    equal(await users.get('json'), { name: 'ada', tags: [] })
     await db.json().set('json', null)
     equal(await db.json().get('json'), null)
     await db.set('json', '{')
