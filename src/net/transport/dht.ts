@@ -1,7 +1,6 @@
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import { DHT_PROTOCOL } from './channel-table.js'
 import type * as Packages from './libp2p-packages.js'
-import { limitRecords } from './stored-records.js'
 
 /**
  * Lengthens the interval of a periodic search by up to a half, at random. Nodes that were started together would
@@ -20,7 +19,6 @@ export function createDht(
   components: KadDHTComponents,
   intervalMs: number
 ): KadDHT {
-  limitRecords(components.datastore)
   return kadDHT({
     protocol: DHT_PROTOCOL,
     clientMode: false,

@@ -14,9 +14,11 @@ import { HandshakeGuard } from './handshake-guard.js'
 import { muxer } from './muxer.js'
 import { sharedLookup } from './names.js'
 import type { TransportLimits } from './options.js'
+import { limitRecords } from './stored-records.js'
+import type { StoredRecords } from './stored-records.js'
 
 /** The libp2p node underneath a transport. */
-export type Node = Libp2p<{ dht: KadDHT; relay: CircuitRelay }>
+export type Node = Libp2p<{ dht: KadDHT; relay: CircuitRelay; records: StoredRecords }>
 
 export interface NodeOptions {
   readonly privateKey: PrivateKey
@@ -80,6 +82,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
       identify: identify(),
       ping: ping(),
       relay: (components: RelayComponents) => new CircuitRelay(packages, components, limits, memberConnection),
+      records: ({ datastore }: Pick<KadDHTComponents, 'datastore'>) => limitRecords(datastore),
       dht: (components: KadDHTComponents) => createDht(packages, components, limits.discoveryIntervalMs)
     }
   })

@@ -178,6 +178,8 @@ export class PeerLinks implements LinkHost {
    */
   async #deleteStored(peer: PeerId): Promise<void> {
     try {
+      // kad-dht 16 fails a whole GET_PROVIDERS request if one provider is missing from the peer store.
+      await this.#node.services.records.deleteProvider(peer)
       await this.#node.peerStore.delete(peerIdFromString(peer))
     } catch (error) {
       this.log.debug('the peer store does not forget a peer', { peer, reason: messageOf(error) })

@@ -1,12 +1,28 @@
 import type { KadDHTComponents } from '@libp2p/kad-dht'
+import { multiaddr } from '@multiformats/multiaddr'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { sha256 } from 'multiformats/hashes/sha2'
 import { createIdentity, transportLimits } from '../../../src/net/transport/index.js'
 import { createNode } from '../../../src/net/transport/libp2p-node.js'
+import type { Node } from '../../../src/net/transport/libp2p-node.js'
 import { DHT_RECORDS_MAX } from '../../../src/net/transport/stored-records.js'
 import type { Multiaddr, PeerId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
+import { eventually } from '../../process/processes.js'
 import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
 const STRANGERS = 40
+
+/** It announces an address, as a provider must, but cannot be dialled. */
+const createDhtNode = async (): Promise<Node> =>
+  createNode({
+    privateKey: (await createIdentity()).privateKey,
+    listen: [],
+    prologues: { own: new Uint8Array(0), fallback: undefined },
+    limits: transportLimits,
+    announceFilter: () => [multiaddr('/ip4/127.0.0.1/tcp/9')]
+  })
 
 suite('the data that a transport keeps about disconnected peers', ({ test, afterEach }) => {
   afterEach(async () => {
@@ -58,6 +74,38 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
     { limitMs: 60_000 }
   )
 
+  test(
+    'include their provider records, so that other providers are still found',
+    async () => {
+      const node = await startTestNode()
+      const cid = CID.createV1(raw.code, await sha256.digest(Buffer.from('a cluster')))
+      const peers = await Promise.all([createDhtNode(), createDhtNode(), createDhtNode()])
+      const [leaving, staying, searching] = peers
+      const findProviders = async (): Promise<string[]> => {
+        const found = []
+        for await (const event of searching.services.dht.findProviders(cid))
+          if (event.name === 'PROVIDER') found.push(...event.providers.map(({ id }) => id.toString()))
+        return found
+      }
+      try {
+        for (const peer of peers) {
+          await peer.start()
+          await peer.dial(multiaddr(addressOf(node)))
+        }
+        await eventually('the node has both records', async () => {
+          await Promise.all([leaving, staying].map((peer) => peer.contentRouting.provide(cid)))
+          return (await findProviders()).length === 2
+        })
+        await leaving.stop()
+        await eventually('one peer is forgotten', async () => (await node.transport.remembered()).stored === 2, 30_000)
+        expect.equal(await findProviders(), [staying.peerId.toString()])
+      } finally {
+        for (const peer of peers) await peer.stop()
+      }
+    },
+    { limitMs: 60_000 }
+  )
+
   test('are replaced by those of a new peer if there are too many', async () => {
     const node = await startTestNode({ limits: { peersMax: 8 } })
     for (let count = 0; count < 20; count++)
@@ -70,14 +118,7 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
 
 suite("the records that other nodes store in a node's part of the DHT", ({ test }) => {
   test('are limited in number and size', async () => {
-    const { privateKey } = await createIdentity()
-    const node = await createNode({
-      privateKey,
-      listen: [],
-      prologues: { own: new Uint8Array(0), fallback: undefined },
-      limits: transportLimits,
-      announceFilter: () => []
-    })
+    const node = await createDhtNode()
     const { datastore } = (node as unknown as { readonly components: KadDHTComponents }).components
     const keyOf = (name: string | number) =>
       ({ toString: () => `/dht/provider/${name}` }) as Parameters<typeof datastore.put>[0]
