@@ -10,12 +10,13 @@ import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
 import { GUIDE_CHECKS } from './guide.js'
 import { LIMITER_CHECKS } from './limiters.js'
 import { LOCK_CHECKS } from './locks.js'
+import { LOST_WATCH_CHECKS } from './lost-watch.js'
 import { PHPREDIS_CHECK } from './phpredis.js'
 import { ALL_REDIS_TESTS, PUBSUB_TESTS, REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
-const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [phpredis] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
+const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessions] [clients] [phpredis] [cli] [benchmark] [limiters] [locks] [guide] [lost-watch] [scaling] [failover]
   Without a name: all of these. The part all-redis-tests adds Redis' tests of collections, and its slow ones.
   It needs Debian's redis-tools, tcl, php-cli and php-redis, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
@@ -39,6 +40,7 @@ function readChecks(options: Options, hasCluster: boolean): Check[] {
     ['limiters', LIMITER_CHECKS],
     ['locks', LOCK_CHECKS],
     ['guide', GUIDE_CHECKS],
+    ['lost-watch', LOST_WATCH_CHECKS],
     ['scaling', [SCALING_CHECK]],
     ['failover', [failoverCheck(options.number('--kills', 3))]]
   ])
