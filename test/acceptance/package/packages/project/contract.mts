@@ -1,7 +1,7 @@
 /** What the README promises, as a user writes it. The lines that are marked as errors must not compile. */
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
-import { connect, GoKeyDbError, open } from 'gokeydb'
+import { connect, DELETE, GoKeyDbError, open } from 'gokeydb'
 import type { Database } from 'gokeydb'
 import * as client from 'gokeydb/client'
 import { GoKeyDbLevel } from 'gokeydb/level'
@@ -50,6 +50,13 @@ async function use(db: Database): Promise<void> {
   await assert.rejects(byValibot.set('a', { name: 1 }), invalid)
   // @ts-expect-error a name is needed
   await assert.rejects(byZod.set('a', { age: 1 }), invalid)
+  await assert.rejects(
+    // @ts-expect-error the function must return a value
+    byZod.update('json', () => {}),
+    invalid
+  )
+  assert.equal((await byZod.update('json', () => ({ name: 'Bo' }))).age, 0)
+  await byZod.update('json', () => DELETE)
   // @ts-expect-error a key may be missing
   void ((await db.get('a')) satisfies string)
 }
