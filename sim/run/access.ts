@@ -275,7 +275,9 @@ export class Access {
   #needsInvite(node: VirtualNode): boolean {
     const { driver, fatal, invite, name } = node
     if (this.#lost.has(name) || this.#isListed(node)) return false
-    if (invite === undefined) return driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true
+    // A node exits only if a member named in its invite rejects it. After any other rejection it keeps running.
+    if (driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true) return true
+    if (invite === undefined) return false
     return (
       fatal?.includes(NEW_INVITE_ADVICE) === true ||
       ![...this.#context.world.nodes.values()].some(
