@@ -1,3 +1,5 @@
+import { CI_SEED_COUNT } from '../sim/nemesis/index.js'
+
 /** Everything that can be run by name: `npm run suite -- NAME` (`suite.ts`). A new suite is a row here. */
 export interface SuiteRow {
   /** `ci` is in the list of `.ci/run`, `rest` runs with `npm run suite -- rest`, and `tool` only by its name. */
@@ -23,34 +25,12 @@ const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about:
 const background = (suite: SuiteRow): SuiteRow => ({ ...suite, isBackground: true })
 const acceptance = (path: string): string => `node dist/test/acceptance/${path}.js`
 
-/** Fresh seeds come half from the commit and half from the day. */
-const freshSeeds = (kinds: Readonly<Record<string, number>>, oneDiskCount: number): string =>
-  [
-    ...Object.entries(kinds).map(([kind, count]) => `${kind} --fresh ${count} --time 5s --jobs 2 --no-progress`),
-    `segment-log --from $(date +%Y%m%d)000 --seeds ${oneDiskCount}`
-  ]
+/** Runs clusters, whose seeds each draw a combination of profiles, and then single disks. */
+const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
+  [`${clusterSeeds} --time 5s --jobs 2 --no-progress`, `segment-log --from $(date +%Y%m%d)000 --seeds ${oneDiskCount}`]
     .map((flags) => `node --max-semi-space-size=32 dist/sim/main.js ${flags}`)
     .join(' && ')
 
-const SEED_COUNTS = {
-  '': 40,
-  '--scaling': 20,
-  '--losses': 20,
-  '--names': 6,
-  '--zones': 8,
-  '--edits': 8,
-  '--expect': 10,
-  '--no-copies': 8,
-  '--damage': 8,
-  '--blocks': 8,
-  '--collections': 8,
-  '--pubsub': 8,
-  '--store': 10,
-  '--revocations': 8,
-  '--relays': 8,
-  '--segments': 4
-}
-const MANY_SEED_COUNTS = Object.fromEntries(Object.entries(SEED_COUNTS).map(([kind, count]) => [kind, 10 * count]))
 /** What differs between versions of Node.js: the native module, sockets, libp2p, child processes. */
 const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport/conformance http/data sockets/tls/'
 
@@ -63,7 +43,9 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'test files that take many seconds: real processes, floods, fuzzing'
   ),
   lint: background(row('ci', 20, 'npm run lint --silent', 'the formatter, the types and the linter')),
-  seeds: background(row('ci', 25, freshSeeds(SEED_COUNTS, 150), 'fresh seeds of each kind in the simulator')),
+  seeds: background(
+    row('ci', 25, simulate(`--seeds ${CI_SEED_COUNT}`, 150), "combinations of the simulator's profiles")
+  ),
   redis: row(
     'ci',
     15,
@@ -91,7 +73,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'node dist/test/run.js --long',
     'test files that take minutes: all scenarios, kept seeds, lost machines'
   ),
-  'many-seeds': row('rest', 90, freshSeeds(MANY_SEED_COUNTS, 1500), 'ten times the fresh seeds'),
+  'many-seeds': row('rest', 90, simulate(`--fresh ${5 * CI_SEED_COUNT}`, 1500), 'ten times as many seeds, all fresh'),
   mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
   soak: row('rest', 20, acceptance('soak/main'), 'ten minutes in which nodes are lost and replaced under load'),
   network: row(

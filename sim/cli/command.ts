@@ -1,9 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TraceHash } from '../kernel/trace-hash.js'
+import { drawProfiles } from '../nemesis/index.js'
 import { segmentsProblem } from '../scenario/index.js'
 import { Totals } from '../store/index.js'
-import { parseArguments, USAGE } from './arguments.js'
+import { formatUsage, parseArguments } from './arguments.js'
 import type { SimArguments } from './arguments.js'
 import { commitOf, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.js'
 import { keepFailure, shrinkFailure, writeReport } from './failures.js'
@@ -21,7 +22,7 @@ const SEEDS_DEFAULT = 20
 /** Runs the command `npm run sim` (or `gokeydb sim`). @returns the exit code */
 export async function runCommand(args: readonly string[]): Promise<number> {
   if (args.includes('--help')) {
-    process.stdout.write(USAGE)
+    process.stdout.write(formatUsage())
     return OK
   }
   if (args.length === 1 && args[0] === WORKER) {
@@ -30,7 +31,7 @@ export async function runCommand(args: readonly string[]): Promise<number> {
   }
   const parsed = parseArguments(args)
   if ('problem' in parsed) {
-    process.stderr.write(`${parsed.problem}\n\n${USAGE}`)
+    process.stderr.write(`${parsed.problem}\n--help lists the options.\n`)
     return BAD_USAGE
   }
   if (parsed.list) return list(parsed.json)
@@ -64,31 +65,35 @@ export function jobsOf(
     timeUs: args.timeUs,
     operationsPerSecond: args.operationsPerSecond,
     nodes: args.nodes,
-    segments: args.segments
+    workload: args.workload,
+    profiles: args.profiles
   }
+  const drawJob = (seed: string): Job => ({
+    ...options,
+    seed,
+    file: undefined,
+    profiles: args.only ? args.profiles : drawProfiles(seed, args.profiles, args)
+  })
   const jobs: Job[] = []
   if (args.scenario !== undefined) {
     const loaded = loadScenario(args.scenario)
     if ('problems' in loaded) return loaded
-    const unsupported = args.segments ? segmentsProblem(loaded.scenario) : undefined
+    const unsupported = args.profiles.includes('segments') ? segmentsProblem(loaded.scenario) : undefined
     if (unsupported !== undefined) return { problems: [`--segments: ${unsupported}`] }
     for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1'])
-      jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
+      jobs.push({ ...options, seed, file: args.scenario })
     return { jobs }
   }
-  if (args.kept)
-    for (const file of scenarioFiles(SEEDS))
-      jobs.push({ ...options, seed: seedOfFile(file), file, scenarioKind: 'drawn' })
+  if (args.kept) for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file })
   if (args.fresh !== undefined) {
     for (const base of [commitOf(), new Date().toISOString().slice(0, 10)]) {
-      for (let i = 1; i <= args.fresh; i++)
-        jobs.push({ ...options, seed: `${base}-${i}`, file: undefined, scenarioKind: args.scenarioKind })
+      for (let i = 1; i <= args.fresh; i++) jobs.push(drawJob(`${base}-${i}`))
     }
   }
   const wantsDefault = args.seeds.length === 0 && !args.kept && args.fresh === undefined
-  const count = args.scenarioKind === 'steady' ? 1 : SEEDS_DEFAULT
+  const count = args.profiles.includes('steady') ? 1 : SEEDS_DEFAULT
   const seeds = wantsDefault ? Array.from({ length: count }, (_, i) => String(i + 1)) : args.seeds
-  for (const seed of seeds) jobs.push({ ...options, seed, file: undefined, scenarioKind: args.scenarioKind })
+  for (const seed of seeds) jobs.push(drawJob(seed))
   return { jobs }
 }
 

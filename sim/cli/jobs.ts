@@ -1,31 +1,9 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import {
-  accessScenario,
-  blocksScenario,
-  collectionsScenario,
-  damagingScenario,
-  drawScenario,
-  editingScenario,
-  expectingScenario,
-  leasingScenario,
-  losingScenario,
-  zonedScenario,
-  lyingScenario,
-  movingScenario,
-  namingScenario,
-  onSegments,
-  pubSubScenario,
-  relayingScenario,
-  revokingScenario,
-  scalingScenario,
-  steadyScenario,
-  storeScenario,
-  withoutCopiesScenario
-} from '../nemesis/index.js'
+import { combineProfiles, onSegments } from '../nemesis/index.js'
+import type { ProfileName } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
-import { WORKLOADS } from '../scenario/index.js'
 import type { Scenario, Workload } from '../scenario/index.js'
 import { loadScenario } from './files.js'
 import { TraceSink } from './trace-sink.js'
@@ -33,62 +11,15 @@ import { TraceSink } from './trace-sink.js'
 /** Default duration of the faults, virtual µs. */
 export const TIME_US_DEFAULT = 10_000_000
 
-/**
- * Kinds of random scenarios:
- * - `drawn`: all kinds of faults.
- * - `steady`: no faults, for measuring speed.
- * - `lies`: false gossip.
- * - `moving`: replicas move between nodes.
- * - `scaling`: partitions split and merge.
- * - `leases`: masters read under leases.
- * - `losses`: machines are lost permanently.
- * - `names`: nodes find each other by one name.
- * - `zones`: nodes in zones, which fail.
- * - `edits`: configuration files and commands disagree.
- * - `no-copies`: members without copies come and go.
- * - `damage`: records are damaged on every node.
- * - `blocks`: clients write blocks while partitions split and merge.
- * - `collections`: programs and blocking commands while partitions split and merge.
- * - `pubsub`: publishers and subscribers on all nodes.
- * - `access`: invites, revoked nodes and tokens.
- * - `revocations`: clients go on using tokens that are revoked.
- * - `relays`: nodes behind NAT.
- * - `expect`: nodes start alike, and found their cluster among faults.
- * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
- * - `store=KIND`: one of them.
- */
-export type ScenarioKind =
-  | 'drawn'
-  | 'steady'
-  | 'lies'
-  | 'moving'
-  | 'scaling'
-  | 'leases'
-  | 'losses'
-  | 'names'
-  | 'zones'
-  | 'edits'
-  | 'expect'
-  | 'no-copies'
-  | 'damage'
-  | 'blocks'
-  | 'collections'
-  | 'pubsub'
-  | 'access'
-  | 'revocations'
-  | 'relays'
-  | 'store'
-  | `store=${Workload}`
-
 /** The options of one run. */
 export interface Job {
   readonly seed: string
   /** A scenario file, or undefined if the scenario is drawn from the seed. */
   readonly file: string | undefined
-  /** The kind of random scenario, if there is no file. */
-  readonly scenarioKind: ScenarioKind
-  /** Whether the nodes run the real log, even if the scenario does not ask for that. */
-  readonly segments: boolean
+  /** Exactly the profiles of this run. With a file, only `segments` is possible. */
+  readonly profiles: readonly ProfileName[]
+  /** The KIND of `--store KIND`. */
+  readonly workload: Workload | undefined
   readonly timeUs: number | undefined
   readonly operationsPerSecond: number | undefined
   readonly nodes: number | undefined
@@ -102,7 +33,7 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
-  /** What the store's clients and the real logs did, and how often. Empty if the scenario has neither. */
+  /** The run's profiles, and how often its clients, faults and logs did what. */
   readonly totals: Readonly<Record<string, number>>
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
@@ -110,72 +41,19 @@ export interface JobResult {
   readonly again: string
 }
 
-export function scenarioOf(job: Job): Scenario {
-  const scenario = loadOrDraw(job)
-  return job.segments ? onSegments(job.seed, scenario) : scenario
+export function scenarioOf({ seed, file, profiles, timeUs, ...options }: Job): Scenario {
+  if (file === undefined) return combineProfiles(seed, profiles, { ...options, durationUs: timeUs ?? TIME_US_DEFAULT })
+  const loaded = loadScenario(file)
+  if ('problems' in loaded) throw new Error(loaded.problems.join('\n'))
+  const scenario = { ...loaded.scenario, durationUs: timeUs ?? loaded.scenario.durationUs }
+  return profiles.includes('segments') ? onSegments(seed, scenario) : scenario
 }
 
-function loadOrDraw(job: Job): Scenario {
-  if (job.file !== undefined) {
-    const loaded = loadScenario(job.file)
-    if ('problems' in loaded) throw new Error(loaded.problems.join('\n'))
-    return job.timeUs === undefined ? loaded.scenario : { ...loaded.scenario, durationUs: job.timeUs }
-  }
-  const durationUs = job.timeUs ?? TIME_US_DEFAULT
-  switch (job.scenarioKind) {
-    case 'steady':
-      return steadyScenario(durationUs)
-    case 'moving':
-      return movingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'scaling':
-      return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'leases':
-      return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'zones':
-      return zonedScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'losses':
-      return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'names':
-      return namingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'access':
-      return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'revocations':
-      return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'relays':
-      return relayingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'expect':
-      return expectingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'no-copies':
-      return withoutCopiesScenario(job.seed, {
-        durationUs,
-        operationsPerSecond: job.operationsPerSecond,
-        nodes: job.nodes
-      })
-    case 'damage':
-      return damagingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'blocks':
-      return blocksScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'collections':
-      return collectionsScenario(job.seed, {
-        durationUs,
-        operationsPerSecond: job.operationsPerSecond,
-        nodes: job.nodes
-      })
-    case 'pubsub':
-      return pubSubScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'edits':
-      return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'lies':
-      return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'drawn':
-      return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    default:
-      return storeScenario(
-        job.seed,
-        { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes },
-        WORKLOADS.find((name) => job.scenarioKind === `store=${name}`)
-      )
-  }
+/** A total of 1 for each profile of a random scenario. Some profiles use the production log without `segments`. */
+function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResult['totals'] {
+  if (file !== undefined) return {}
+  const names = segments === undefined ? profiles : [...profiles, 'segments']
+  return Object.fromEntries(names.map((name) => [`seeds by profile: ${name}`, 1]))
 }
 
 export async function runJob(job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
@@ -188,7 +66,7 @@ export async function runJob(job: Job, { trace }: { readonly trace: boolean }): 
     traceHash: result.traceHash,
     virtualUs: result.virtualUs,
     operations: result.operations,
-    totals: result.totals,
+    totals: { ...result.totals, ...countProfiles(job, scenario) },
     options: optionsText(scenario),
     again: again(job)
   }
@@ -243,15 +121,15 @@ function optionsText({
   })
 }
 
-export function again({ seed, file, scenarioKind, segments, timeUs, operationsPerSecond, nodes }: Job): string {
+/** The command that reproduces a job. It names the profiles, so it outlasts changes to their weights. */
+export function again({ seed, file, profiles, workload, timeUs, operationsPerSecond, nodes }: Job): string {
   const parts = [
     'npm run sim --',
-    ...(file === undefined ? [] : ['--scenario', file]),
-    ...(scenarioKind === 'drawn' ? [] : [`--${scenarioKind}`]),
+    ...(file === undefined ? ['--only'] : ['--scenario', file]),
+    ...profiles.map((name) => (name === 'store' && workload !== undefined ? `--store=${workload}` : `--${name}`)),
     '--seed',
     seed
   ]
-  if (segments) parts.push('--segments')
   if (timeUs !== undefined) parts.push('--time', `${timeUs / 1000}ms`)
   if (operationsPerSecond !== undefined) parts.push('--ops', String(operationsPerSecond))
   if (nodes !== undefined) parts.push('--nodes', String(nodes))

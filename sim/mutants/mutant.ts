@@ -1,3 +1,4 @@
+import type { ProfileName } from '../nemesis/index.js'
 import type { Workload } from '../scenario/index.js'
 
 /** The part of the program that a mutant's bug concerns. */
@@ -53,27 +54,8 @@ export interface Mutant extends Edit {
    * finding bugs.
    */
   readonly seedsMax: number
-  /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
-  readonly scenarioKind?:
-    | 'segment-log'
-    | 'scaling'
-    | 'leases'
-    | 'moving'
-    | 'losses'
-    | 'names'
-    | 'zones'
-    | 'edits'
-    | 'expect'
-    | 'no-copies'
-    | 'damage'
-    | 'blocks'
-    | 'collections'
-    | 'pubsub'
-    | 'access'
-    | 'revocations'
-    | 'relays'
-    | 'store'
-    | `store=${Workload}`
+  /** The only profile of the random scenarios; `faults` by default. `segment-log` simulates one disk instead. */
+  readonly scenarioKind?: ProfileName | `store=${Workload}` | 'segment-log'
   /** Set if the random scenarios are run with `--segments`. */
   readonly segments?: true
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */

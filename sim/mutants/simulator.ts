@@ -45,8 +45,7 @@ export async function simulate(
   { scenario, scenarioKind, segments, from, count }: Runs
 ): Promise<Verdict> {
   const seeds = ['--seeds', String(count), '--from', String(from)]
-  const kind =
-    scenario !== undefined ? ['--scenario', scenario] : scenarioKind === undefined ? [] : [`--${scenarioKind}`]
+  const kind = scenario !== undefined ? ['--scenario', scenario] : ['--only', `--${scenarioKind ?? 'faults'}`]
   if (segments === true) kind.push('--segments')
   const args =
     scenarioKind === 'segment-log'

@@ -5,6 +5,7 @@ import { nodeNames } from '../scenario/selector.js'
 import { drawScenario, leasingScenario, movingScenario, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { losingScenario, pick } from './losses.js'
+import { addFaults } from './steps.js'
 
 const US_PER_S = 1_000_000
 
@@ -83,9 +84,19 @@ export function revokingScenario(seed: string, options: DrawOptions): Scenario {
     ...options,
     nodes: options.nodes ?? pick(random, [3, 3, 4, 5, 6])
   })
-  const steps: Array<Omit<Step, 'id'>> = random.chance(1, 2)
-    ? [...base.steps]
+  const steps = random.chance(1, 2)
+    ? base.steps
     : base.steps.filter(({ action }) => action.do === 'start' || action.do === 'scale')
+  const about = 'Nodes restart and are cut off while tokens are revoked.'
+  return drawRevocations(random, { ...base, name: `revocations ${seed}`, about, steps })
+}
+
+/** Adds the tokens of `revokingScenario`, and the faults around their revocation. */
+export const addRevocations = (seed: string, base: Scenario): Scenario =>
+  drawRevocations(new Prng(`${seed}/revocations`), base)
+
+function drawRevocations(random: Prng, base: Scenario): Scenario {
+  const steps: Array<Omit<Step, 'id'>> = []
   const at = (atUs: number, action: Action): void => {
     steps.push({ when: { kind: 'at', atUs: Math.min(base.durationUs, atUs) }, action })
   }
@@ -95,7 +106,10 @@ export function revokingScenario(seed: string, options: DrawOptions): Scenario {
     atUs + US_PER_S < base.durationUs;
     atUs += random.between(US_PER_S, 3 * US_PER_S)
   ) {
-    const [name, node] = [`t${steps.length}`, pick(random, [through, through, 'master of 0', 'coordinator'])]
+    const [name, node] = [
+      `t${base.steps.length + steps.length}`,
+      pick(random, [through, through, 'master of 0', 'coordinator'])
+    ]
     const [revokeUs, awayUs] = [atUs + random.between(500_000, US_PER_S), random.between(100_000, 2 * US_PER_S)]
     const faultUs = revokeUs - random.below(pick(random, [1000, 100_000]))
     const fault = pick<Action>(random, [
@@ -116,12 +130,7 @@ export function revokingScenario(seed: string, options: DrawOptions): Scenario {
         random.chance(1, 2) ? drawFault(random) : { do: 'crash-all', loses: 'everything', restartUs: 1000 }
       )
   }
-  return {
-    ...base,
-    name: `revocations ${seed}`,
-    about: 'Nodes restart and are cut off while tokens are revoked.',
-    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
-  }
+  return addFaults(base, steps)
 }
 
 /** A short fault that may interrupt a change of the map, or make a node repeat its request. */

@@ -3,10 +3,12 @@ import type { Scenario, Step, Workload } from '../scenario/index.js'
 import { cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
-import { withShortHistory } from './store.js'
+import { addWorkloads, withShortHistory } from './store.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
 const DURATION_US_MAX = 1_500_000
+const WORKLOADS: readonly Workload[] = ['blocks', 'transactions', 'expiry', 'watches']
+const OPERATIONS_PER_SECOND = 12
 
 /**
  * Clients write blocks beside transactions and watches, among the faults of `scalingScenario` and a frozen node. Some
@@ -32,8 +34,8 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
     tuning: { ...withShortHistory(seed, base.tuning), ...scrub },
     clients: undefined,
     store: {
-      workloads: ['blocks', 'transactions', 'expiry', 'watches', ...others],
-      operationsPerSecond: options.operationsPerSecond ?? 12,
+      workloads: [...WORKLOADS, ...others],
+      operationsPerSecond: options.operationsPerSecond ?? OPERATIONS_PER_SECOND,
       timeoutUsMin: 200_000,
       timeoutUsMax: pick(random, [300_000, 300_000, 1_000_000])
     },
@@ -41,3 +43,7 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   }
   return random.chance(1, 6) ? onSegments(seed, scenario) : withWideLinks(scenario)
 }
+
+/** Adds clients that write blocks beside transactions and watches. */
+export const addBlocks = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
+  addWorkloads(withWideLinks(base), WORKLOADS, options.operationsPerSecond ?? OPERATIONS_PER_SECOND)

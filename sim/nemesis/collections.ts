@@ -8,12 +8,11 @@ import { damagingScenario } from './damage.js'
 import { CHEAP_TIMING, cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
+import { at, numberSteps } from './steps.js'
+import { addWorkloads } from './store.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
 const DURATION_US_MAX = 1_500_000
-
-const at = (atUs: number, action: Action): Omit<Step, 'id'> => ({ when: { kind: 'at', atUs }, action })
-const numbered = (steps: ReadonlyArray<Omit<Step, 'id'>>): Step[] => steps.map((step, i) => ({ ...step, id: i + 1 }))
 
 /**
  * Clients run programs and blocking commands. Five seeds of eight have the faults of `scalingScenario`, two have
@@ -33,13 +32,17 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
   return { ...base, name: `collections ${seed}`, about, clients: undefined, store }
 }
 
+/** Adds clients that run programs and blocking commands. */
+export const addCollections = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
+  addWorkloads(withWideLinks(base), ['collections'], options.operationsPerSecond ?? 15)
+
 function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3])
   const drawn = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(drawn) : drawn
   const guests = at(0, { do: 'without-copies', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
-  return random.chance(1, 4) ? { ...base, steps: numbered([...base.steps, guests]) } : base
+  return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 
 /** Adds a frozen node and lost answers, and to some seeds full disks or the real log. */
@@ -52,7 +55,7 @@ function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
   if (random.chance(1, 6))
     for (const node of nodeNames(base.nodes))
       steps.push(some({ do: 'disk', node, fault, forUs: 1_000_000, factor: undefined, ifSpared: false }))
-  const scenario = { ...base, steps: numbered(steps) }
+  const scenario = { ...base, steps: numberSteps(steps) }
   return random.chance(1, 8) ? onSegments(seed, scenario) : withWideLinks(scenario)
 }
 
@@ -73,7 +76,7 @@ function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
     clocks: {},
     slowness: {},
     tuning: CHEAP_TIMING,
-    steps: numbered([...steps, at(random.between(base.durationUs / 3, base.durationUs), failover)])
+    steps: numberSteps([...steps, at(random.between(base.durationUs / 3, base.durationUs), failover)])
   }
 }
 
@@ -82,5 +85,5 @@ function damaged(seed: string, options: DrawOptions): Scenario {
   const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })
   const isKept = ({ action }: Step): boolean =>
     action.do === 'damage' ? BREAKAGES.some((kind) => kind === action.kind) : action.do !== 'cold-keys'
-  return { ...base, steps: numbered(base.steps.filter(isKept)) }
+  return { ...base, steps: numberSteps(base.steps.filter(isKept)) }
 }

@@ -5,6 +5,7 @@ import type { Action, Scenario, Step } from '../scenario/index.js'
 import { cheapened, drawScenario, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments } from './segments.js'
+import { addSteps, at, hasAction, removeActions } from './steps.js'
 
 type Drawn = Omit<Step, 'id'>
 type DamageKind = Extract<Action, { readonly do: 'damage' }>['kind']
@@ -54,7 +55,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   // A member that the cluster has given up may take the last good copy with it.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
   const shortLogs = Object.entries({ logRetainBytes, logBytesMin, logBytesMax }).filter(([, bytes]) => bytes)
-  const scenario = onSegments(seed, {
+  return onDamageableSegments(seed, {
     ...base,
     name: `damage ${seed}`,
     about: 'Records are damaged on every node.',
@@ -81,8 +82,38 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
           timeoutUsMin: 200_000,
           timeoutUsMax: 3_000_000
         },
-    steps: steps.map((step, at): Step => ({ ...step, id: at + 1 }))
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   })
+}
+
+/**
+ * Adds damage that leaves a good replica of each value, and a frequent scrub. No machine is lost and no member is
+ * replaced, since either could hold the last good replica.
+ */
+export function addDamage(seed: string, base: Scenario): Scenario {
+  if (hasAction(base, 'damage')) return base
+  const random = new Prng(`${seed}/damage`)
+  const { durationUs } = base
+  const steps = Array.from({ length: pick(random, [6, 12]) }, () =>
+    at(random.between(Math.min(FIRST_DAMAGE_US, durationUs >> 1), durationUs), {
+      do: 'damage',
+      node: 'any',
+      kind: pick(random, BREAKAGES),
+      key: undefined
+    })
+  )
+  // The store's clients write enough records, and may clear the cold keys.
+  if (base.store === undefined) steps.push(at(0, { do: 'cold-keys', count: COLD_KEY_COUNT }))
+  const { replaceAfterMs: _, ...tuning } = base.tuning
+  return onDamageableSegments(seed, {
+    ...addSteps(removeActions(base, 'lose', 'wipe'), steps),
+    replicas: base.replicas === 1 ? 2 : base.replicas,
+    tuning: { ...tuning, scrubIntervalMs: pick(random, [3500, 5500]), scrubBytesPerSecond: 256 << 20 }
+  })
+}
+
+function onDamageableSegments(seed: string, base: Scenario): Scenario {
+  const scenario = onSegments(seed, base)
   return { ...scenario, segments: scenario.segments && { ...scenario.segments, ...SEGMENTS } }
 }
 

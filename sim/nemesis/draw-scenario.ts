@@ -4,6 +4,8 @@ import type { LinkOptions } from '../network/link-options.js'
 import { lateMax } from '../scenario/index.js'
 import type { ClientLoad, Clock, Scenario, Step } from '../scenario/scenario.js'
 import { DRIFT_PPM_MAX, drawFaults, drawForgottenFlows, drawRumour, drawScalingFaults } from './draw-faults.js'
+import { addFaults, at, numberSteps } from './steps.js'
+import type { DrawnStep } from './steps.js'
 
 export interface DrawOptions {
   /** How long faults keep occurring, in µs of virtual time. */
@@ -92,17 +94,23 @@ export function lyingScenario(seed: string, { durationUs, operationsPerSecond }:
     { names, partitions: base.partitions, durationUs, electionUs },
     KINDS_BESIDE_LIES
   )
-  const random = new Prng(`${seed}/lies`)
-  for (let atUs = 0; atUs < durationUs; atUs += random.between(1, LIE_GAP_US_MAX))
-    steps.push({ when: { kind: 'at', atUs }, action: drawRumour(random) })
-  return {
+  return addLies(seed, {
     ...base,
     name: `lies ${seed}`,
     about: 'Five voters, and a membership layer that lies.',
     groups: undefined,
     late: [],
-    steps: steps.map((step, i): Step => ({ id: i + 1, ...step }))
-  }
+    steps: numberSteps(steps)
+  })
+}
+
+/** Adds false gossip throughout the scenario. */
+export function addLies(seed: string, base: Scenario): Scenario {
+  const random = new Prng(`${seed}/lies`)
+  const lies: DrawnStep[] = []
+  for (let atUs = 0; atUs < base.durationUs; atUs += random.between(1, LIE_GAP_US_MAX))
+    lies.push(at(atUs, drawRumour(random)))
+  return addFaults(base, lies)
 }
 
 /**
@@ -121,6 +129,14 @@ export function movingScenario(seed: string, options: DrawOptions): Scenario {
     tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000]) }
   }
 }
+
+/** Lets the coordinator place the replicas, and soon move them away from unreachable nodes. */
+export const addMoves = (seed: string, base: Scenario): Scenario => ({
+  ...base,
+  groups: undefined,
+  replicas: base.replicas > 0 ? base.replicas : 3,
+  tuning: { ...base.tuning, replaceAfterMs: pick(new Prng(`${seed}/moving`), [300, 1000, 3000]) }
+})
 
 /**
  * `scalingScenario` alternates between few and many partitions. All counts are small, so that every step of splitting
@@ -141,27 +157,7 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   const replicas = random.chance(1, 4) ? 0 : pick(random, [1, 2, 3, 3, 3])
   const steps: Array<Omit<Step, 'id'>> = [...base.steps]
   const partitions = pick(random, [1, 2, 4, 8])
-  let isMany = partitions >= 4
-  for (
-    let atUs = random.below(Math.ceil(durationUs / 8));
-    atUs < durationUs;
-    atUs += random.between(Math.ceil(durationUs / 20), Math.ceil(durationUs / 3))
-  ) {
-    isMany = !isMany
-    steps.push({
-      when: { kind: 'at', atUs },
-      action: {
-        do: 'scale',
-        partitions: pick(random, isMany ? MANY_PARTITIONS : FEW_PARTITIONS),
-        through: 'any running'
-      }
-    })
-    if (random.chance(1, 5))
-      steps.push({
-        when: { kind: 'at', atUs: Math.min(durationUs, atUs + random.below(2_000_000)) },
-        action: { do: 'cancel-plan', through: 'any running' }
-      })
-  }
+  steps.push(...drawPlans(random, partitions, durationUs))
   if (replicas > 0 && nodes > 2 && random.chance(1, 3)) {
     steps.push({
       when: { kind: 'at', atUs: random.below(durationUs) },
@@ -185,6 +181,39 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
+/** Adds splits and merges, and faults in the middle of them. */
+export function addScaling(seed: string, base: Scenario): Scenario {
+  const random = new Prng(`${seed}/scaling`)
+  const { partitions, durationUs } = base
+  return addFaults(base, [...drawPlans(random, partitions, durationUs), ...drawScalingFaults(random, durationUs)])
+}
+
+function drawPlans(random: Prng, partitions: number, durationUs: number): DrawnStep[] {
+  const steps: DrawnStep[] = []
+  let isMany = partitions >= 4
+  for (
+    let atUs = random.below(Math.ceil(durationUs / 8));
+    atUs < durationUs;
+    atUs += random.between(Math.ceil(durationUs / 20), Math.ceil(durationUs / 3))
+  ) {
+    isMany = !isMany
+    steps.push({
+      when: { kind: 'at', atUs },
+      action: {
+        do: 'scale',
+        partitions: pick(random, isMany ? MANY_PARTITIONS : FEW_PARTITIONS),
+        through: 'any running'
+      }
+    })
+    if (random.chance(1, 5))
+      steps.push({
+        when: { kind: 'at', atUs: Math.min(durationUs, atUs + random.below(2_000_000)) },
+        action: { do: 'cancel-plan', through: 'any running' }
+      })
+  }
+  return steps
+}
+
 /**
  * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each
  * runs fast or slow by up to half of the allowed difference. The faults come from one of the other generators, and in
@@ -194,18 +223,33 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
 export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
   const base = pick(random, [drawScenario, drawScenario, movingScenario, scalingScenario])(seed, options)
+  const leased = drawLeases(random, base)
+  return {
+    ...leased,
+    name: `leases ${seed}`,
+    about: `${base.about} Masters read under leases.`,
+    clients: leased.clients && { ...leased.clients, operationsPerSecond: options.operationsPerSecond ?? 400 }
+  }
+}
+
+/** Adds the leases, clocks and cuts of `leasingScenario`. */
+export const addLeases = (seed: string, base: Scenario): Scenario => drawLeases(new Prng(`${seed}/leases`), base)
+
+function drawLeases(random: Prng, base: Scenario): Scenario {
+  const { durationUs } = base
   const clockDriftPercentMax = pick(random, [1, 5, 20, 20])
   const ppmMax = (clockDriftPercentMax * 10_000) / 2
   const heartbeatMs = pick(random, [50, 100, 300])
   const electionTimeoutMsMin = heartbeatMs * pick(random, [2, 3, 5])
-  const steps: Array<Omit<Step, 'id'>> = base.steps
+  const kept = base.steps
     .filter(({ action }) => action.do !== 'clock-jump')
     .map((step) =>
       step.action.do === 'clock-drift'
         ? { ...step, action: { ...step.action, ppm: Math.trunc((step.action.ppm * ppmMax) / DRIFT_PPM_MAX) } }
         : step
     )
-  for (let atUs = random.below(2_000_000); atUs < options.durationUs; atUs += random.between(500_000, 3_000_000)) {
+  const steps: DrawnStep[] = []
+  for (let atUs = random.below(2_000_000); atUs < durationUs; atUs += random.between(500_000, 3_000_000)) {
     steps.push({
       when: { kind: 'at', atUs },
       action: {
@@ -215,14 +259,12 @@ export function leasingScenario(seed: string, options: DrawOptions): Scenario {
       }
     })
     steps.push({
-      when: { kind: 'at', atUs: Math.min(options.durationUs, atUs + random.between(100_000, 2_000_000)) },
+      when: { kind: 'at', atUs: Math.min(durationUs, atUs + random.between(100_000, 2_000_000)) },
       action: { do: 'heal' }
     })
   }
   return {
-    ...base,
-    name: `leases ${seed}`,
-    about: `${base.about} Masters read under leases.`,
+    ...addFaults({ ...base, steps: kept }, steps),
     tuning: {
       ...base.tuning,
       heartbeatMs,
@@ -240,11 +282,7 @@ export function leasingScenario(seed: string, options: DrawOptions): Scenario {
         }
       ])
     ),
-    clients:
-      base.clients === undefined
-        ? undefined
-        : { ...base.clients, operationsPerSecond: options.operationsPerSecond ?? 400, keys: pick(random, [1, 1, 3]) },
-    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+    clients: base.clients && { ...base.clients, keys: pick(random, [1, 1, 3]) }
   }
 }
 
@@ -280,6 +318,25 @@ export const withTwoPartitionsAtMost = (base: Scenario): Scenario => ({
       : step
   )
 })
+
+/** The most requests a second in a small scenario: of plain clients, and of the store's. */
+const SMALL_RATES = { clients: 50, store: 20 }
+
+/** Makes any scenario cheap: at most four partitions, mostly two, slow timers and few requests. */
+export function makeSmall(seed: string, base: Scenario, { operationsPerSecond }: DrawOptions): Scenario {
+  const { clients, store, tuning } = base
+  const limit = <Load extends { readonly operationsPerSecond: number }>(load: Load, max: number): Load => ({
+    ...load,
+    operationsPerSecond: operationsPerSecond ?? Math.min(load.operationsPerSecond, max)
+  })
+  const hasMany = base.partitions > 2 || base.steps.some(({ action }) => action.do === 'scale' && action.partitions > 2)
+  return {
+    ...cheapened(hasMany && new Prng(`${seed}/small`).chance(2, 3) ? withTwoPartitionsAtMost(base) : base),
+    ...((tuning.heartbeatMs ?? 0) > CHEAP_TIMING.heartbeatMs ? { tuning } : {}),
+    clients: clients && limit(clients, SMALL_RATES.clients),
+    store: store && limit(store, SMALL_RATES.store)
+  }
+}
 
 /** The scenario for measuring speed: five nodes with a steady load and no faults. */
 export function steadyScenario(durationUs: number): Scenario {

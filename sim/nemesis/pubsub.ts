@@ -5,6 +5,7 @@ import type { Action, Scenario, Step } from '../scenario/index.js'
 import { drawFaults, drawForgottenFlows } from './draw-faults.js'
 import { cheapened, drawScenario, pick } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
+import { addSteps, at, removeActions } from './steps.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
 const DURATION_US_MAX = 3_000_000
@@ -51,7 +52,9 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-const at = (atUs: number, action: Action): Omit<Step, 'id'> => ({ when: { kind: 'at', atUs }, action })
+/** Adds publishers and subscribers. Removes the faults of clocks, because the checks use the true time. */
+export const addPubSub = (_seed: string, base: Scenario, { operationsPerSecond = 20 }: DrawOptions): Scenario =>
+  addSteps(removeActions(base, 'clock-jump', 'clock-drift'), [at(0, { do: 'pubsub', operationsPerSecond })])
 
 /** A fault that leaves the connection open. */
 function drawFrameFault(random: Prng): Action {

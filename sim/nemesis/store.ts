@@ -2,6 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import type { Scenario, Step, Workload } from '../scenario/index.js'
 import { drawScenario, movingScenario, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
+import { addFaults, hasAction } from './steps.js'
 
 type Drawn = Omit<Step, 'id'>
 
@@ -34,6 +35,31 @@ const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
 export function storeScenario(seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
   const random = new Prng(`${seed}/store`)
   const base = pick(random, [drawScenario, movingScenario, scalingScenario, scalingScenario])(seed, options)
+  const about = `${base.about} Clients use the store.`
+  return drawStore(seed, random, { ...base, name: `store ${seed}`, about }, options, kind)
+}
+
+/** Replaces the plain clients with those of `storeScenario`. */
+export const addStore = (seed: string, base: Scenario, options: DrawOptions, kind: Workload | undefined): Scenario =>
+  drawStore(seed, new Prng(`${seed}/store`), base, options, kind)
+
+/** Adds workloads to those that the scenario has. They replace the plain clients, whose keys they may clear. */
+export function addWorkloads(base: Scenario, workloads: readonly Workload[], operationsPerSecond: number): Scenario {
+  const store = base.store ?? { workloads: [], timeoutUsMin: 200_000, timeoutUsMax: 1_000_000 }
+  return {
+    ...base,
+    clients: undefined,
+    store: { ...store, operationsPerSecond, workloads: [...new Set([...store.workloads, ...workloads])] }
+  }
+}
+
+function drawStore(
+  seed: string,
+  random: Prng,
+  base: Scenario,
+  options: DrawOptions,
+  kind: Workload | undefined
+): Scenario {
   const { durationUs } = base
   const names = Array.from({ length: base.nodes }, (_, i) => `node${i + 1}`)
   const mixed: Workload[] = [
@@ -55,14 +81,15 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
       }))
     : []
   // Wrong clocks must be a minority at all times, also before the late nodes have joined and after others have left.
-  const memberCountMin = base.nodes - base.late.length - base.steps.filter(({ action }) => action.do === 'leave').length
+  const hasFixedMembers = base.joiners.length === 0 && base.alike === undefined && !hasAction(base, 'lose', 'revoke')
+  const memberCountMin = !hasFixedMembers
+    ? 1
+    : base.nodes - base.late.length - base.steps.filter(({ action }) => action.do === 'leave').length
   const wrong = random
     .shuffle([...names])
     .slice(0, random.chance(1, 4) ? 0 : Math.max(0, Math.floor((memberCountMin - 1) / 2)))
-  return {
+  const scenario: Scenario = {
     ...base,
-    name: `store ${seed}`,
-    about: `${base.about} Clients use the store.`,
     clients: undefined,
     tuning: withShortHistory(seed, base.tuning),
     store: {
@@ -70,11 +97,9 @@ export function storeScenario(seed: string, options: DrawOptions, kind: Workload
       operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]),
       timeoutUsMin: 200_000,
       timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000])
-    },
-    steps: [...base.steps, ...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))].map(
-      (step, i): Step => ({ ...step, id: i + 1 })
-    )
+    }
   }
+  return addFaults(scenario, [...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))])
 }
 
 /** A third of the seeds keep so little history that watchers which were away are reset. */

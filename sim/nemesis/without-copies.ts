@@ -2,6 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import type { Scenario, Workload } from '../scenario/index.js'
 import { cheapened, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
+import { addSteps, at, hasAction } from './steps.js'
 
 /** A seed has the faults of at most this many µs, so that thousands can be run. */
 const DURATION_US_MAX = 4_000_000
@@ -32,4 +33,13 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
     },
     steps: [...steps, { id: steps.length + 1, when: { kind: 'at', atUs: 0 }, action }]
   }
+}
+
+/** Adds members without replicas, which take a share of the clients' requests. */
+export function addMembersWithoutCopies(seed: string, base: Scenario): Scenario {
+  if (hasAction(base, 'without-copies')) return base
+  const random = new Prng(`${seed}/without-copies`)
+  return addSteps(base, [
+    at(0, { do: 'without-copies', count: random.between(1, 2), lifeUs: random.between(500_000, 2_000_000) })
+  ])
 }

@@ -5,6 +5,7 @@ import type { Scenario, Step } from '../scenario/scenario.js'
 import { nodeNames } from '../scenario/selector.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { losingScenario, pick } from './losses.js'
+import { addFaults } from './steps.js'
 
 const US_PER_S = 1_000_000
 /** The zones of the nodes, a letter each. `-` is a node without one. */
@@ -42,13 +43,6 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
     for (const action of actions) steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
   }
   const time = (): number => random.between(US_PER_S / 10, 6 * US_PER_S)
-  const crash = (node: string, restartUs: number): Action => ({
-    do: 'crash',
-    node,
-    loses: 'tail',
-    restartUs,
-    effects: 0
-  })
   const lose = (node: string): Action => {
     const replacedUs = random.chance(1, 4) ? time() : undefined
     const declaredUs = random.chance(1, 2) ? time() : undefined
@@ -103,3 +97,20 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }
+
+/** Puts the nodes into two or three zones, one of which is down for a while. */
+export function addZones(seed: string, base: Scenario): Scenario {
+  const random = new Prng(`${seed}/zones`)
+  const zoneNames = ['a', 'b', 'c'].slice(0, pick(random, [2, 3, 3]))
+  const preferredZone = pick(random, ['a', 'b', undefined])
+  const names = random.shuffle(nodeNames(base.nodes))
+  const zones = Object.fromEntries(
+    names.map((name, i) => [name, { zone: zoneNames[i % zoneNames.length], preferredZone }])
+  )
+  const when = { kind: 'at', atUs: random.below(base.durationUs) } as const
+  const forUs = random.between(US_PER_S / 10, 3 * US_PER_S)
+  const outage = names.filter((name) => zones[name]?.zone === 'a').map((node) => ({ when, action: crash(node, forUs) }))
+  return addFaults({ ...base, zones }, outage)
+}
+
+const crash = (node: string, restartUs: number): Action => ({ do: 'crash', node, loses: 'tail', restartUs, effects: 0 })

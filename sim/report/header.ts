@@ -17,7 +17,7 @@ const LISTED_MAX = 200
  */
 export function againCommand({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
   if (scenario.name === `seed ${seed}`)
-    return `npm run sim -- --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
+    return `npm run sim -- --only --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
   return `npm run sim -- --scenario ${escapeShell(`sim/scenarios/${scenario.name}.yaml`)} --seed ${escapeShell(seed)}`
 }
 

@@ -215,7 +215,7 @@ suite('edits of files, and commands', ({ test }) => {
 
   test('a run in which they are mixed at random ends with the newest requests', async () => {
     const { violations } = await runScenario(editingScenario('1', { durationUs: 5_000_000 }), { seed: '1' })
-    expect.equal(violations, [], 'npm run sim -- --edits --seed 1 --time 5s')
+    expect.equal(violations, [], 'npm run sim -- --only --edits --seed 1 --time 5s')
   })
 
   test('without a coordinator, a node reports the values in its own map, and says so', async () => {

@@ -59,7 +59,16 @@ suite('the command of the simulator', ({ test }) => {
     }
     for (const life of ['', '--moving ', '--scaling ', '--leases '])
       expect.is(problemOf(`${life}--nodes 4 --ops 10`), undefined, life)
-    for (const life of ['--steady', '--lies', '--losses', '--access', '--kept', '--scenario some.yaml'])
+    for (const life of [
+      '--steady',
+      '--lies',
+      '--losses',
+      '--access',
+      '--names',
+      '--expect',
+      '--kept',
+      '--scenario some.yaml'
+    ])
       expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
     for (const life of ['--steady', '--kept', '--scenario some.yaml'])
       expect.is(problemOf(`${life} --ops 4`), '--ops', life)

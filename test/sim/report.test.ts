@@ -496,7 +496,7 @@ suite('the page', ({ test }) => {
     expect.is(escapeShell("it's"), "'it'\\''s'")
     expect.is(
       againCommand({ seed: 'a-1', scenario: { ...SCENARIO, name: 'seed a-1' } }),
-      'npm run sim -- --seed a-1 --time 1000ms'
+      'npm run sim -- --only --seed a-1 --time 1000ms'
     )
   })
 

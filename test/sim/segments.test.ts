@@ -93,9 +93,9 @@ suite('simulated clusters on the real log', ({ test }) => {
   })
 
   test('are asked for with --segments beside a family, which a repeated or kept run remembers', () => {
-    const found = jobsFor('--segments --scaling --seed 7')
+    const found = jobsFor('--only --segments --scaling --seed 7')
     const job = ('jobs' in found ? found.jobs[0] : undefined)!
-    expect.is(again(job), 'npm run sim -- --scaling --seed 7 --segments')
+    expect.is(again(job), 'npm run sim -- --only --scaling --segments --seed 7')
     expect.ok(scenarioOf(job).segments !== undefined)
     expect.equal(read(writeScenario(scenarioOf(job))).segments, scenarioOf(job).segments)
   })

@@ -33,7 +33,11 @@ suite('seeds of the store', ({ test }) => {
       const totals = new Totals()
       for (const seed of ['1', '2']) {
         const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
-        expect.equal(result.violations, [], `npm run sim -- --store --seed ${seed} --time 3s --nodes 3 --ops 100`)
+        expect.equal(
+          result.violations,
+          [],
+          `npm run sim -- --only --store --seed ${seed} --time 3s --nodes 3 --ops 100`
+        )
         totals.addAll(result.totals)
       }
       expect.equal(
@@ -70,12 +74,12 @@ suite('seeds of the store', ({ test }) => {
   test('are asked for with --store, with or without a kind', () => {
     const kindOf = (...args: string[]): string => {
       const parsed = parseArguments(args)
-      return 'problem' in parsed ? parsed.problem : parsed.scenarioKind
+      return 'problem' in parsed ? parsed.problem : [...parsed.profiles, parsed.workload ?? []].flat().join('=')
     }
     expect.equal(
       [kindOf('--store'), kindOf('--store', '--seeds', '3'), kindOf('--store', 'locks'), kindOf('--store=scans')],
       ['store', 'store', 'store=locks', 'store=scans']
     )
-    expect.ok(kindOf('--store', 'lock').startsWith('--store: there is no kind lock;'))
+    expect.match(kindOf('--store', 'lock'), /'lock' is invalid.* locks,/)
   })
 })

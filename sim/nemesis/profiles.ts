@@ -1,0 +1,253 @@
+/**
+ * The table of profiles. The command line, the random combinations, the mutants and CI's seeds all derive from it
+ * (`sim/README.md`, "Profiles").
+ */
+import { WORKLOADS } from '../scenario/index.js'
+import type { Scenario, Workload } from '../scenario/index.js'
+import { accessScenario, addRevocations, revokingScenario } from './access.js'
+import { addBlocks, blocksScenario } from './blocks.js'
+import { addCollections, collectionsScenario } from './collections.js'
+import { addDamage, damagingScenario } from './damage.js'
+import {
+  addLeases,
+  addLies,
+  addMoves,
+  addScaling,
+  drawScenario,
+  leasingScenario,
+  lyingScenario,
+  makeSmall,
+  movingScenario,
+  scalingScenario,
+  steadyScenario
+} from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { editingScenario } from './edits.js'
+import { expectingScenario } from './expect.js'
+import { losingScenario } from './losses.js'
+import { namingScenario } from './names.js'
+import { addPubSub, pubSubScenario } from './pubsub.js'
+import { relayingScenario } from './relays.js'
+import { onSegments } from './segments.js'
+import { addStore, storeScenario } from './store.js'
+import { addMembersWithoutCopies, withoutCopiesScenario } from './without-copies.js'
+import { addZones, zonedScenario } from './zones.js'
+
+export interface ProfileOptions extends DrawOptions {
+  /** The KIND of `--store KIND`. */
+  readonly workload?: Workload | undefined
+}
+
+/** One feature of random scenarios. Of a seed's profiles, the first in the table generates, and the others decorate. */
+export interface Profile<Name extends string = string> {
+  /** Also its flag. */
+  readonly name: Name
+  readonly help: string
+  /** The values that may follow the flag. */
+  readonly kinds?: readonly Workload[]
+  /** Draws a scenario that is tailored to this feature. */
+  readonly generate?: (seed: string, options: ProfileOptions) => Scenario
+  /** How many of CI's seeds it generates, on average. That is also its weight in all other runs. */
+  readonly seeds?: number
+  /** The options that `generate` cannot honour. They are rejected. */
+  readonly rejects?: ReadonlyArray<'nodes' | 'ops'>
+  /** Adds this feature to a scenario of earlier rows. Without it, the row combines only with later ones. */
+  readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
+  /** The chance that it is added to a seed with which it can be combined. */
+  readonly percent?: number
+  /** The feature does nothing in a smaller cluster. */
+  readonly nodesMin?: number
+  /** The profiles with which it is unsound, each with the reason. One row of a pair is enough. */
+  readonly excludes?: Readonly<Record<string, string>>
+}
+
+const STRINGS_ONLY = 'the checks of scans and watches know only strings'
+const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
+
+/** Clusters come first, then faults, then clients, and last the rows that adapt all of those. */
+const ROWS = [
+  {
+    name: 'steady',
+    help: "five nodes, 200 operations a second, no faults: measures the simulator's speed; implies --only",
+    generate: (_seed, { durationUs }) => steadyScenario(durationUs),
+    rejects: ['nodes', 'ops']
+  },
+  {
+    name: 'expect',
+    help: 'nodes start alike, and bootstrap one cluster among crashes, cuts and lost disks; at most 3s',
+    generate: expectingScenario,
+    seeds: 20,
+    rejects: ['nodes']
+  },
+  {
+    name: 'names',
+    help: 'nodes know only one name, which is partly wrong, stale or down, and all addresses change; at most 4s',
+    generate: namingScenario,
+    seeds: 12,
+    rejects: ['nodes']
+  },
+  {
+    name: 'access',
+    help: 'nodes are invited and revoked, and tokens added and revoked, among the faults of --losses',
+    generate: accessScenario,
+    seeds: 10,
+    rejects: ['nodes']
+  },
+  {
+    name: 'losses',
+    help: 'machines are lost for good and may be replaced, while partitions split, merge and move',
+    generate: losingScenario,
+    seeds: 34,
+    rejects: ['nodes']
+  },
+  {
+    name: 'edits',
+    help: "configuration files and operators' commands request different settings; the newest request must win",
+    generate: editingScenario,
+    seeds: 14,
+    rejects: ['nodes']
+  },
+  {
+    name: 'relays',
+    help: 'nodes behind NAT replicate through one or two public ones, which restart',
+    generate: relayingScenario,
+    seeds: 16,
+    nodesMin: 3
+  },
+  {
+    name: 'faults',
+    help: 'random faults of processes, clocks, links and disks; most of the following include them',
+    generate: drawScenario,
+    seeds: 60
+  },
+  {
+    name: 'zones',
+    help: 'nodes are in zones, which fail and return; at most 5s',
+    generate: zonedScenario,
+    seeds: 16,
+    rejects: ['nodes'],
+    decorate: addZones,
+    percent: 10,
+    nodesMin: 2,
+    excludes: { relays: 'the final checks kill either a relay or a zone' }
+  },
+  {
+    name: 'lies',
+    help: 'false gossip about which nodes are alive',
+    generate: lyingScenario,
+    seeds: 4,
+    rejects: ['nodes'],
+    decorate: addLies,
+    percent: 5,
+    nodesMin: 2
+  },
+  {
+    name: 'moving',
+    help: 'the coordinator places replicas, and soon moves them away from nodes that are down',
+    generate: movingScenario,
+    seeds: 10,
+    decorate: addMoves,
+    percent: 10
+  },
+  {
+    name: 'scaling',
+    help: 'partitions split and merge, with faults at each step',
+    generate: scalingScenario,
+    seeds: 34,
+    decorate: addScaling,
+    percent: 15
+  },
+  {
+    name: 'leases',
+    help: 'masters read under leases, and clocks drift as far as the configured bound',
+    generate: leasingScenario,
+    seeds: 6,
+    decorate: addLeases,
+    percent: 10
+  },
+  {
+    name: 'revocations',
+    help: 'nodes restart and are cut off while tokens are revoked, whose holders go on trying',
+    generate: revokingScenario,
+    seeds: 8,
+    decorate: addRevocations,
+    percent: 8,
+    nodesMin: 2
+  },
+  {
+    name: 'store',
+    help: 'clients of the store, checked against a model: a mix of kinds, or one',
+    kinds: WORKLOADS,
+    generate: (seed, options) => storeScenario(seed, options, options.workload),
+    seeds: 10,
+    decorate: (seed, base, options) => addStore(seed, base, options, options.workload),
+    percent: 12
+  },
+  {
+    name: 'blocks',
+    help: 'clients write blocks beside transactions and watches; at most 1.5s',
+    generate: blocksScenario,
+    seeds: 14,
+    decorate: addBlocks,
+    percent: 6
+  },
+  {
+    name: 'collections',
+    help: 'programs and blocking commands on all types; mostly at most 1.5s',
+    generate: collectionsScenario,
+    seeds: 24,
+    decorate: addCollections,
+    percent: 15,
+    excludes: { store: STRINGS_ONLY, blocks: STRINGS_ONLY }
+  },
+  {
+    name: 'no-copies',
+    help: 'members without replicas come, pause and vanish; at most 4s',
+    generate: withoutCopiesScenario,
+    seeds: 12,
+    decorate: addMembersWithoutCopies,
+    percent: 8,
+    excludes: {
+      access: 'simulated members without replicas have no invite',
+      names: 'simulated members without replicas join by addresses, which all change'
+    }
+  },
+  {
+    name: 'pubsub',
+    help: 'publishers and subscribers on all nodes; at most 3s',
+    generate: pubSubScenario,
+    seeds: 16,
+    decorate: addPubSub,
+    percent: 10,
+    excludes: { leases: 'the checks of publish/subscribe need clocks that do not drift' }
+  },
+  {
+    name: 'damage',
+    help: 'records are damaged on every node, on the production log; at most 4s',
+    generate: damagingScenario,
+    seeds: 16,
+    decorate: addDamage,
+    percent: 12,
+    nodesMin: 3,
+    excludes: { access: LAST_REPLICA, losses: LAST_REPLICA, moving: LAST_REPLICA }
+  },
+  {
+    name: 'small',
+    help: 'few partitions, slow timers and few requests, which make a seed cheap',
+    decorate: makeSmall,
+    percent: 75
+  },
+  {
+    name: 'segments',
+    help: 'nodes run the production log in tiny segments, and some values are long; also with --scenario',
+    decorate: onSegments,
+    percent: 60
+  }
+] as const satisfies readonly Profile[]
+
+export type ProfileName = (typeof ROWS)[number]['name']
+
+export const PROFILES: ReadonlyArray<Profile<ProfileName>> = ROWS
+
+/** How many seeds CI runs. */
+export const CI_SEED_COUNT = PROFILES.reduce((sum, { seeds = 0 }) => sum + seeds, 0)

@@ -1,0 +1,25 @@
+/** Helpers for features that change the steps of a scenario. */
+import type { Action, Scenario, Step } from '../scenario/index.js'
+
+export type DrawnStep = Omit<Step, 'id'>
+
+export const at = (atUs: number, action: Action): DrawnStep => ({ when: { kind: 'at', atUs }, action })
+
+export const numberSteps = (steps: readonly DrawnStep[]): Step[] => steps.map((step, i) => ({ ...step, id: i + 1 }))
+
+export const hasAction = ({ steps }: Scenario, ...kinds: ReadonlyArray<Action['do']>): boolean =>
+  steps.some(({ action }) => kinds.includes(action.do))
+
+export const addSteps = (base: Scenario, steps: readonly DrawnStep[]): Scenario => ({
+  ...base,
+  steps: numberSteps([...base.steps, ...steps])
+})
+
+export const removeActions = (base: Scenario, ...kinds: ReadonlyArray<Action['do']>): Scenario => ({
+  ...base,
+  steps: numberSteps(base.steps.filter(({ action }) => !kinds.includes(action.do)))
+})
+
+/** Adds steps that can make a node unreachable. Removes cloned nodes, which could then take their original's place. */
+export const addFaults = (base: Scenario, faults: readonly DrawnStep[]): Scenario =>
+  addSteps(removeActions(base, 'copy'), faults)
