@@ -3,7 +3,7 @@ import type { ScannedKey, ScanRequest } from '../../../src/ports/index.js'
 import { describeCall } from '../clients.js'
 import type { CountCall, ScanCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
-import { visible } from '../model/timelines.js'
+import { listed, visible } from '../model/timelines.js'
 import type { Item, Timeline } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
 import type { Scan } from '../workloads/scans.js'
@@ -17,11 +17,16 @@ function isInRange({ prefix, lower, upper }: ScanRequest, key: string): boolean 
 
 const keysOf = ({ answer }: ScanCall): readonly ScannedKey[] => (answer?.kind === 'page' ? answer.keys : [])
 
-const isSame = ({ revision, value, expiresAtMs }: ScannedKey, item: Item | undefined, withValues: boolean): boolean =>
+const isSame = (
+  { revision, value, type, expiresAtMs }: ScannedKey,
+  item: Item | undefined,
+  withValues: boolean
+): boolean =>
   item !== undefined &&
   item.revision === revision &&
   item.expiresAtMs === expiresAtMs &&
-  (value === undefined ? !withValues : withValues && textOf(value) === item.value)
+  type === listed(item).type &&
+  (value && textOf(value)) === (withValues ? listed(item).value : undefined)
 
 /** Every key of a page was visible, just so, at some point between the page's call and its answer. */
 export function checkPage({ model, floors, report, isOverdue }: Evidence, call: ScanCall): void {
@@ -115,8 +120,10 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
     ...model.reslicedUs,
     ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
   ]
+  // The model does not know the bytes of collections' trees. The promise `trees` checks their count on the disks.
+  const hasTrees = model.changes.some((change) => change.database === database && change.type !== undefined)
   const fields =
-    database === 0 && dividedUs.some((atUs) => atUs <= returnedUs)
+    hasTrees || (database === 0 && dividedUs.some((atUs) => atUs <= returnedUs))
       ? (['keyCount'] as const)
       : (['keyCount', 'sizeBytes'] as const)
   const ranges = fields.map((field) => ({ field, min: sum(field, Math.min), max: sum(field, Math.max) }))

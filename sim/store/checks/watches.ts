@@ -77,7 +77,10 @@ function lanesOf(model: Model, { targets }: WatchRequest): ReadonlyMap<string, L
 }
 
 const isSame = (given: KeyChange, change: Change): boolean =>
-  given.revision === change.revision && given.kind === change.kind && textOf(given.key) === change.key
+  given.revision === change.revision &&
+  given.kind === change.kind &&
+  given.type === change.type &&
+  textOf(given.key) === change.key
 
 /** Follows the events of one watcher. Each method returns what is wrong, or undefined. */
 class Follower {

@@ -24,7 +24,7 @@ import { Partition } from './partition.js'
 import type { Position } from './partition.js'
 import { evaluateEffects } from './programs.js'
 import type { AppliedProgram } from './programs.js'
-import { Timelines, visible } from './timelines.js'
+import { listed, Timelines, visible } from './timelines.js'
 import type { Item, Moment, Timeline } from './timelines.js'
 
 export const bucketFor = (database: number, key: string): number => bucketOf(bytesOf(key), database)
@@ -64,6 +64,8 @@ export interface Change extends Moment {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: number
   readonly value?: string | undefined
+  /** Only for a collection, which has no value. */
+  readonly type?: string
   readonly expiresAtMs?: number | undefined
   readonly previous?: string | undefined
 }
@@ -365,11 +367,11 @@ export class Model {
     this.#put(timeline, moment, item)
     if (item?.revision === before?.revision) return
     const change = { ...moment, partition, bucket, database, key, revision }
-    const previous = visible(before)?.value
-    if (before?.isEnded === true) this.changes.push({ ...change, kind: 'expired', previous: before.value })
+    const previous = listed(visible(before)).value
+    if (before?.isEnded === true) this.changes.push({ ...change, kind: 'expired', previous: listed(before).value })
     if (item !== undefined)
-      this.changes.push({ ...change, kind: 'set', value: item.value, expiresAtMs: item.expiresAtMs, previous })
-    else if (previous !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
+      this.changes.push({ ...change, kind: 'set', ...listed(item), expiresAtMs: item.expiresAtMs, previous })
+    else if (visible(before) !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
   }
 
   /** The master's word does not count: the key may have been written again since it was found. */

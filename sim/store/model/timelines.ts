@@ -34,6 +34,12 @@ export interface Version extends Moment {
 
 export const visible = (item: Item | undefined): Item | undefined => (item?.isEnded === true ? undefined : item)
 
+/** What scans and watches show of a key: the value of a string, but only the type of a collection. */
+export function listed(item: Item | undefined): { readonly value?: string | undefined; readonly type?: string } {
+  const type = item?.content?.type ?? 'string'
+  return type === 'string' ? { value: item?.value } : { type }
+}
+
 export class Timeline {
   readonly database: number
   readonly key: string
