@@ -62,6 +62,7 @@ const SLOW: readonly string[] = [
   'protocols/fuzz.',
   'net/transport/robustness.',
   'runtime/young-generation.',
+  'sim/profiles.',
   'sim/run.',
   'sim/shrink.',
   'sim/linearizability-histories.',

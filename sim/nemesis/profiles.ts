@@ -61,7 +61,6 @@ export interface Profile<Name extends string = string> {
   readonly excludes?: Readonly<Record<string, string>>
 }
 
-const STRINGS_ONLY = 'the checks of scans and watches know only strings'
 const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
 
 /** Clusters come first, then faults, then clients, and last the rows that adapt all of those. */
@@ -197,8 +196,7 @@ const ROWS = [
     generate: collectionsScenario,
     seeds: 24,
     decorate: addCollections,
-    percent: 15,
-    excludes: { store: STRINGS_ONLY, blocks: STRINGS_ONLY }
+    percent: 15
   },
   {
     name: 'no-copies',

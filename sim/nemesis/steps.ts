@@ -1,4 +1,5 @@
 /** Helpers for features that change the steps of a scenario. */
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
 
 export type DrawnStep = Omit<Step, 'id'>
@@ -23,3 +24,21 @@ export const removeActions = (base: Scenario, ...kinds: ReadonlyArray<Action['do
 /** Adds steps that can make a node unreachable. Removes cloned nodes, which could then take their original's place. */
 export const addFaults = (base: Scenario, faults: readonly DrawnStep[]): Scenario =>
   addSteps(removeActions(base, 'copy'), faults)
+
+/** Redirects the steps that name a partition which the scenario never has, so that they take effect. */
+export function retargetSteps(base: Scenario): Scenario {
+  const count = Math.max(
+    base.partitions,
+    ...base.steps.map(({ action }) => (action.do === 'scale' ? action.partitions : 1))
+  )
+  const retarget = (selector: string): string => selector.replace(/(?<= of )\d+$/, (id) => String(Number(id) % count))
+  const steps = base.steps.map(({ id, when, action }): Step => ({
+    id,
+    when:
+      when.kind === 'on' && when.partition !== undefined && when.partition !== SYSTEM_PARTITION
+        ? { ...when, partition: when.partition % count }
+        : when,
+    action: 'node' in action ? { ...action, node: retarget(action.node) } : action
+  }))
+  return { ...base, steps }
+}

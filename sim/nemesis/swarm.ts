@@ -4,6 +4,7 @@ import type { Scenario } from '../scenario/index.js'
 import { pick } from './draw-scenario.js'
 import { PROFILES } from './profiles.js'
 import type { Profile, ProfileName, ProfileOptions } from './profiles.js'
+import { retargetSteps } from './steps.js'
 
 type Overrides = Pick<ProfileOptions, 'nodes' | 'operationsPerSecond'>
 
@@ -70,5 +71,7 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
+  // `--segments` alone leaves the steps as they are, so that a seed can be compared on both disks.
+  if (others.some(({ name }) => name !== 'segments')) scenario = retargetSteps(scenario)
   return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
 }

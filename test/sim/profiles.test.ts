@@ -1,0 +1,111 @@
+import { parseArguments } from '../../sim/cli/arguments.js'
+import { jobsOf } from '../../sim/cli/command.js'
+import { again, runJob, scenarioOf } from '../../sim/cli/jobs.js'
+import type { Job } from '../../sim/cli/jobs.js'
+import { combineProfiles, drawScenario, losingScenario, PROFILES, validateProfiles } from '../../sim/nemesis/index.js'
+import { retargetSteps } from '../../sim/nemesis/steps.js'
+import { readScenario, writeScenario } from '../../sim/scenario/index.js'
+import { expect, suite } from '../harness.js'
+import { SUITES } from '../suites.js'
+
+function parseJobs(line: string): readonly Job[] {
+  const parsed = parseArguments(line.trim().split(' '))
+  if ('problem' in parsed) throw new Error(parsed.problem)
+  const found = jobsOf(parsed)
+  if ('problems' in found) throw new Error(found.problems.join('\n'))
+  return found.jobs
+}
+
+const CI_FLAGS = /main\.js ([^&]+)/.exec(SUITES['seeds']!.command)![1]!
+const OPTIONS = { durationUs: 5_000_000 }
+
+suite("the simulator's profiles", ({ test }) => {
+  test('run the production log in at least half of the seeds: by default, in CI, and with a flag', () => {
+    for (const flags of ['--time 10s', '--seeds 500', CI_FLAGS, '--zones --seeds 100', '--losses --seeds 100']) {
+      const jobs = parseJobs(flags)
+      const count = jobs.filter((job) => scenarioOf(job).segments !== undefined).length
+      expect.ok(2 * count >= jobs.length, `${flags}: ${count} of ${jobs.length}`)
+    }
+  })
+
+  test('all run in CI, except the one that measures speed', () => {
+    const used = new Set(parseJobs(CI_FLAGS).flatMap(({ profiles }) => profiles))
+    expect.equal(
+      PROFILES.map(({ name }) => name).filter((name) => !used.has(name)),
+      ['steady']
+    )
+  })
+
+  test('exclude only profiles that exist', () => {
+    for (const excluded of PROFILES.flatMap(({ excludes = {} }) => Object.keys(excludes)))
+      expect.ok(
+        PROFILES.some(({ name }) => name === excluded),
+        excluded
+      )
+  })
+
+  test('give a valid scenario for each accepted pair, which the second profile has changed', () => {
+    for (const [i, { name: first }] of PROFILES.entries()) {
+      for (const { name: second, nodesMin = 1 } of PROFILES.slice(i + 1)) {
+        if (second === 'segments' || validateProfiles([first, second], {}) !== undefined) continue
+        const both = combineProfiles(first, [first, second], OPTIONS)
+        const read = readScenario(writeScenario(both), 'kept.yaml')
+        expect.equal(
+          'scenario' in read ? read.scenario.steps.length : read.problems,
+          both.steps.length,
+          `--${first} --${second}`
+        )
+        expect.ok(both.nodes >= nodesMin, `--${first} --${second} has too few nodes`)
+        if (second === 'small') continue // some generators are small by themselves
+        const isChanged = ['1', '2', '3', '4'].some((seed) => {
+          const [before, after] = [[first], [first, second]].map((names) => ({
+            ...retargetSteps(combineProfiles(seed, names, OPTIONS)),
+            about: ''
+          }))
+          return JSON.stringify(before) !== JSON.stringify(after)
+        })
+        expect.ok(isChanged, `--${second} does nothing after --${first}`)
+      }
+    }
+  })
+
+  test(
+    'damage records in zones with --zones --damage, and count both',
+    async () => {
+      const job = parseJobs('--only --damage --zones --seed 1 --time 4s')[0]!
+      const { violations, totals } = await runJob(job, { trace: false })
+      expect.equal(violations, [], again(job))
+      expect.ok(Object.keys(scenarioOf(job).zones).length >= 3)
+      expect.ok(totals['damage: records hit']! > 0)
+      expect.equal(
+        ['zones', 'damage', 'segments'].map((name) => totals[`seeds by profile: ${name}`]),
+        [1, 1, 1]
+      )
+    },
+    { limitMs: 60_000 }
+  )
+
+  test('reject what is impossible, with the reason', () => {
+    expect.throws(() => parseJobs('--damage --losses'), /--losses cannot be combined with --damage: .* last good/)
+    expect.throws(() => parseJobs('--names --expect'), /--expect cannot be combined with --names: /)
+    expect.throws(() => parseJobs('--relays --nodes 2'), /--relays needs at least 3 nodes/)
+    expect.throws(() => parseJobs('--kept --no-copies'), /--no-copies: .* scenario file/)
+  })
+
+  test('are drawn so that --nodes and the given flags hold for every seed', () => {
+    for (const nodes of [1, 2, 4])
+      for (const job of parseJobs(`--nodes ${nodes} --seeds 60`)) expect.is(scenarioOf(job).nodes, nodes, again(job))
+    for (const { profiles } of parseJobs('--no-copies --scaling --seeds 60'))
+      expect.ok(profiles.includes('no-copies') && profiles.includes('scaling'))
+  })
+
+  test('are all named in the command that reproduces a seed', () => {
+    for (const job of [...parseJobs('--seeds 50 --time 3s'), ...parseJobs('--store locks --nodes 3 --ops 7')])
+      expect.equal(parseJobs(again(job).replace('npm run sim --', '')), [job])
+  })
+
+  test("leave a generator's scenario unchanged with --only", () => {
+    expect.equal(parseJobs('--only --seed 7 --time 5s').map(scenarioOf), [drawScenario('7', OPTIONS)])
+    expect.equal(parseJobs('--only --losses --seed 7 --time 5s').map(scenarioOf), [losingScenario('7', OPTIONS)])
+  })
+})
