@@ -1,5 +1,5 @@
 /** An unknown field is an error in all these messages: without it they would mean something else. */
-import { DecodeError, Reader, Writer } from '../types/index.js'
+import { DecodeError, Reader, toRevision, Writer } from '../types/index.js'
 import { bucketFrom, namesByNumber } from '../fields.js'
 import { blockSizeGuess, readBlock, writeBlock } from './blocks.js'
 import type { Block } from './blocks.js'
@@ -23,13 +23,13 @@ import type {
   ProgramStop,
   Script,
   ScriptRights,
+  StepCheck,
   TreeEffect,
   Words
 } from './programs.js'
 import { readStoreResult, writeStoreResult } from './result-codec.js'
 import { STRING_TAG, VALUE_TYPES } from './stored-value.js'
 import { readCheck, writeCheck } from './transaction-codec.js'
-import type { Check } from './transaction.js'
 
 const unknownField = (field: number, message: string): DecodeError =>
   new DecodeError(`unknown field ${field} in ${message}`)
@@ -76,6 +76,7 @@ function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answe
   const begun = writer.begin(4, wordsBytes(commands[0] ?? []))
   for (const words of commands) writeWords(writer, 1, words)
   for (const check of checks) writeCheck(writer, check)
+  if (checks.some(({ since }) => since !== undefined)) for (const { since = -1 } of checks) writer.uint(6, since + 1)
   if (isTransaction) writer.bool(3, true)
   if (tag !== undefined) writer.latin1(4, tag)
   for (const { command, reply } of answers) writeWords(writer, 5, [reply, ...command])
@@ -130,7 +131,8 @@ export function readProgram(reader: Reader): Program {
 
 function readStep(reader: Reader): ProgramStep {
   const commands: Words[] = []
-  const checks: Check[] = []
+  const checks: StepCheck[] = []
+  let sinceCount = 0
   const answers: Array<ProgramStep['answers'][number]> = []
   let isTransaction = false
   let tag: ByteString | undefined
@@ -142,6 +144,10 @@ function readStep(reader: Reader): ProgramStep {
     else if (field === 5) {
       const [reply = '', ...command] = readWords(reader)
       answers.push({ command, reply })
+    } else if (field === 6) {
+      const [check, since] = [checks[sinceCount], reader.uint() - 1]
+      if (check === undefined) throw new DecodeError('a step has more revisions than checks')
+      checks[sinceCount++] = since < 0 ? check : { ...check, since: toRevision(since) }
     } else throw unknownField(field, 'a step')
   }
   if (!isTransaction && commands.length !== 1) throw new DecodeError(`a step of ${commands.length} commands`)

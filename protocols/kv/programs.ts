@@ -2,7 +2,7 @@
  * Programs: Redis commands that a master runs, and the effects that it logs for them
  * (`src/core/programs/DESIGN.md`).
  */
-import type { Bucket } from '../types/index.js'
+import type { Bucket, Revision } from '../types/index.js'
 import { blockSizeGuess } from './blocks.js'
 import type { Block } from './blocks.js'
 import type { Check, ProgramResult } from './transaction.js'
@@ -13,13 +13,16 @@ export type ByteString = string
 /** A command's name in lower case, and then its arguments. */
 export type Words = readonly ByteString[]
 
+/** A condition of a step. With `since`, it must have held without interruption since that revision of the partition. */
+export type StepCheck = Check & { readonly since?: Revision }
+
 /** One command, or all commands of a `MULTI`. It has one reply. If it exceeds a limit, it changes nothing. */
 export interface ProgramStep {
   readonly commands: readonly Words[]
   /** Whether it is a `MULTI`, whose reply has an element for each command. */
   readonly isTransaction: boolean
   /** The checks of `WATCH`. If one fails, no command runs, and the reply is null. */
-  readonly checks: readonly Check[]
+  readonly checks: readonly StepCheck[]
   /** In database 0: the tag of all keys that it may touch, or else its only key. Without it, it may touch none. */
   readonly tag: ByteString | undefined
   /** The replies, in RESP2, to the commands at which earlier attempts have stopped (`ProgramStop`). */
@@ -100,13 +103,19 @@ export interface Patch {
 /** What a program has made of a client's key. */
 export interface KeyEffect {
   readonly key: Uint8Array
-  /** Undefined if the key is deleted. */
+  /** Undefined if the key is deleted, also if the same program has created it. */
   readonly patch: Patch | undefined
   readonly typeTag: number
   readonly expiresAtMs: number | undefined
   /** Whether only the expiry has changed. The key then keeps its revision, and watchers are not told. */
   readonly keepsRevision: boolean
 }
+
+/**
+ * Whether a change of only the expiry does not extend it. An expiry that changes and changes back has such a step, so
+ * `WATCH` need not track renewals. A program with such a change raises the partition's revision.
+ */
+export const mayRestoreExpiry = (beforeMs = Infinity, afterMs = Infinity): boolean => afterMs <= beforeMs
 
 /** What a program has made of a record of a tree. */
 export interface TreeEffect {

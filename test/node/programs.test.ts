@@ -1,9 +1,10 @@
 import type { World } from '../../sim/world/world.js'
+import { toRevision } from '../../src/base/index.js'
 import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
-import type { Reply } from '../../src/core/programs/index.js'
+import { NO_ARRAY, type Reply } from '../../src/core/programs/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import { ownHolder } from '../../src/ports/index.js'
-import type { StoreOptions } from '../../src/ports/index.js'
+import type { ProgramAnswer, StoreOptions } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { OPTIONS, replyOf, run, stepOf } from './program-world.js'
 import { ask, grown, isReady, mapOn } from './scaling-world.js'
@@ -96,6 +97,29 @@ suite('programs in a cluster', ({ test }) => {
     expect.is(await run(world, 'a', 'lpop', 'q'), '0'.padStart(100, '.'))
     expect.is(await run(world, 'a', 'del', 'q'), 1)
     expect.ok(await world.until(() => recordCounts(world)[0] === 0, 60_000))
+  })
+
+  test('WATCH notices a key that was created and deleted, after a failover and after a restart', async () => {
+    const world = await grown('tombstones', 'abc', 1)
+    const master = masterOf(world)
+    const other = master === 'a' ? 'b' : 'a'
+    const commits = async (key: string): Promise<boolean> => {
+      const checks = [{ kind: 'absent', key: Buffer.from(key), since: toRevision(0) } as const]
+      const steps = [{ ...stepOf(['incr', 'n']), checks, isTransaction: true }]
+      const answer = await called<ProgramAnswer>(world, other, (store, done) =>
+        store.run({ database: 1, protocol: 2, steps }, OPTIONS, done)
+      )
+      return replyOf(answer) !== NO_ARRAY
+    }
+    await run(world, other, 'rpush', 'q', 'x')
+    await run(world, other, 'lpop', 'q')
+    world.crash(master)
+    expect.equal([await commits('q'), await commits('untouched')], [false, true])
+    await world.run(5000) // the state is stored, so a restart does not apply the deletion again
+    for (const { name } of world.running()) world.crash(name)
+    for (const name of 'abc') world.start(name)
+    await isReady(world, other)
+    expect.is(await commits('q'), false)
   })
 
   test('blocked commands keep their order through a failover, and a cancelled one takes nothing', async () => {

@@ -1,6 +1,6 @@
 import { DecodeError, toBucket, toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { SavedKeyCursor, storedValue, withExpiry } from '../../../protocols/kv/index.js'
+import { mayRestoreExpiry, SavedKeyCursor, storedValue, withExpiry } from '../../../protocols/kv/index.js'
 import type {
   Block,
   CommandResult,
@@ -17,6 +17,7 @@ import { blockObstacle, encodeFirstResult, recordExpiryMs, recordKeyOf, repeated
 import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
 import { hasEnded, patched, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
+import type { Tombstones } from './tombstones.js'
 import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 const NO_KEY = new Uint8Array(0)
@@ -38,6 +39,7 @@ export interface EntryOptions {
   readonly listsChanges: boolean
   readonly idempotencyBytesMax: number
   readonly sizeOf: SizeReader
+  readonly tombstones: Tombstones
 }
 
 /**
@@ -118,11 +120,15 @@ export class EntryChanges {
     if (revision < this.revision + Number(keys.some(({ keepsRevision }) => !keepsRevision)))
       throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
     this.revision = revision
+    const { deletions, expiries } = this.#options.tombstones
     for (const { key, patch, typeTag, expiresAtMs, keepsRevision } of keys) {
       const place = placeOf(this.#counts, bucket, database, key)
       const stored = this.#records.read(bucket, place.record, place.text)
       const kept = keepsRevision ? stored?.revision : undefined
       const after = patch && storedValue(patched(stored, patch), kept ?? revision, expiresAtMs, typeTag)
+      if (after === undefined) deletions.add(database, key, revision)
+      else if (keepsRevision && mayRestoreExpiry(stored?.expiresAtMs, expiresAtMs))
+        expiries.add(database, key, revision)
       if (this.changes !== undefined && !keepsRevision) this.#list(this.changes, place, stored, after)
       this.#records.replace(place, stored, after)
     }
@@ -200,6 +206,7 @@ export class EntryChanges {
       else written++
       if (exists ? mode === 'keep' : after === undefined) continue
       if (this.revision !== revision) this.#nextRevision()
+      if (after === undefined) this.#addTombstone(place, stored)
       if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
       this.#records.dropTrees(place, stored)
       this.#records.replaceInBlock(block, at, place, stored, after)
@@ -230,9 +237,19 @@ export class EntryChanges {
 
   /** Changes a key at the newest revision. If it had ended, watchers are told that first. */
   #change(place: Place, stored: StoredValue | undefined, after: StoredValue | undefined): void {
+    if (after === undefined) this.#addTombstone(place, stored)
     if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
     this.#records.dropTrees(place, stored)
     this.#records.replace(place, stored, after)
+  }
+
+  /**
+   * A tombstone has the revision of the deleted record, so removing a key that expired before a `WATCH` is no conflict.
+   * A lost record has the revision 0.
+   */
+  #addTombstone({ database, key }: Place, stored: StoredValue | undefined): void {
+    const revision = stored === undefined || stored.revision === 0 ? this.revision : stored.revision
+    this.#options.tombstones.deletions.add(database, key, revision)
   }
 
   #list(
@@ -266,6 +283,7 @@ export class EntryChanges {
     const { first } = buckets
     const last = toBucket(Math.min(buckets.last, this.#counts.last))
     const cleared = this.#counts.clear(which, { first, last })
+    for (const database of cleared.keys()) this.#options.tombstones.deletions.add(database, undefined, this.revision)
     const revision = cleared.size === 0 ? this.revision : this.#nextRevision()
     for (const { bucket, database } of this.changes === undefined ? [] : this.#counts.entries.databases) {
       if (database !== 0 && cleared.has(database))

@@ -15,6 +15,7 @@ import { EntryChanges } from './entry-changes.js'
 import { Evaluation } from './evaluation.js'
 import type { Session } from './session.js'
 import { SessionTable } from './session-table.js'
+import { TombstoneCache, type Tombstones } from './tombstones.js'
 import {
   SESSION_LIMITS,
   type AppliedCommand,
@@ -94,6 +95,7 @@ export class KvState {
    * change them.
    */
   readonly counts: Counts
+  readonly tombstones: Tombstones
   readonly #bucketOf: BucketOf
   readonly #sessions: SessionTable
   readonly #idempotencyBytesMax: number
@@ -105,6 +107,10 @@ export class KvState {
   constructor(boot: KvBoot) {
     const { sealed, mapEpoch } = boot.slice
     this.counts = new Counts(boot.slice)
+    this.tombstones = {
+      deletions: new TombstoneCache(this.counts, boot.revision),
+      expiries: new TombstoneCache(this.counts, boot.revision)
+    }
     this.#revision = boot.revision
     this.#idempotencyBytesMax = boot.idempotencyBytesMax ?? IDEMPOTENCY_BYTES_MAX
     this.#sealed = sealed
@@ -183,6 +189,7 @@ export class KvState {
       aheadMs,
       listsChanges,
       sizeOf,
+      tombstones: this.tombstones,
       idempotencyBytesMax: this.#idempotencyBytesMax
     })
     if (timeMs !== undefined && timeMs > counts.timeMs && this.#sealed === undefined) counts.timeMs = timeMs
@@ -333,6 +340,8 @@ export class KvState {
       'a partition absorbs its neighbour once that is sealed'
     )
     this.counts.absorb(right.counts)
+    this.tombstones.deletions.forgetUpTo(right.#revision)
+    this.tombstones.expiries.forgetUpTo(right.#revision)
     if (right.#revision > this.#revision) this.#revision = right.#revision
     const changedSessions = new Set<PeerId>()
     this.#sessions.absorb(right.#sessions, changedSessions)

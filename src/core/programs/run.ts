@@ -2,12 +2,12 @@ import { keyText } from '../../base/index.js'
 import { STEP_OUTPUT_BYTES_MAX, STEP_SIZE_BYTES_MAX, wordsBytes } from '../../../protocols/kv/index.js'
 import type {
   ByteString,
-  Check,
   Program,
   ProgramMessage,
   ProgramOutput,
   ProgramStep,
   ProgramStop,
+  StepCheck,
   Words
 } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../../protocols/replication/index.js'
@@ -168,8 +168,10 @@ function runStep(context: Context): Reply {
   return isTransaction ? commands.map((words) => runCommand(words, context)) : runCommand(commands[0] as Words, context)
 }
 
-function holds(check: Check, keys: Keyspace): boolean {
-  const entry = keys.find(keyText(check.key))
+function holds(check: StepCheck, keys: Keyspace): boolean {
+  const key = keyText(check.key)
+  const entry = keys.find(key)
+  if (check.since !== undefined && keys.mayHaveChanged(key, check.since)) return false
   if (check.kind !== 'revision') return check.kind === (entry === undefined ? 'absent' : 'present')
   return (
     entry?.revision === check.revision &&

@@ -37,6 +37,10 @@ export class ProgramSource implements Source {
     return recordOf(this.#machine.peekRecord(this.#bucket, treeRecordKey(this.database, bytesOf(id))))
   }
 
+  tombstone(kind: 'deletions' | 'expiries', key: ByteString): number {
+    return this.#machine.state.tombstones[kind].revisionOf(this.database, key)
+  }
+
   hasTag(key: ByteString, tag: ByteString): boolean {
     if (!this.#tags.has(key)) {
       const bytes = bytesOf(key)

@@ -3,7 +3,7 @@ import { assert } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { isError } from '../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../core/programs/index.js'
-import type { Check } from '../../../protocols/kv/index.js'
+import type { StepCheck } from '../../../protocols/kv/index.js'
 import { NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
 import type { PatientStore } from './execution/patient-store.js'
@@ -37,7 +37,7 @@ export class PendingCommand implements WholeJob {
   isBlocking = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
-  watched: readonly Check[] | undefined
+  watched: readonly StepCheck[] | undefined
   foundKey: WholeJob['foundKey']
   answers: WholeJob['answers']
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */

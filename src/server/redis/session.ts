@@ -3,7 +3,7 @@ import type { Caller, Gate, Slot } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Protocol } from '../../core/programs/index.js'
 import type { Publication } from '../../ports/index.js'
-import type { Check } from '../../../protocols/kv/index.js'
+import type { StepCheck } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
 import { PatientStore } from './execution/patient-store.js'
 import { Presence } from './execution/presence.js'
@@ -33,7 +33,7 @@ export interface Queued {
 export interface Watched {
   readonly database: number
   /** By key, in Latin-1. */
-  readonly checks: Map<string, Check>
+  readonly checks: Map<string, StepCheck>
   /** About the memory of `checks`. */
   sizeBytes: number
   hasFailed: boolean

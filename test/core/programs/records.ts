@@ -20,6 +20,7 @@ export class Records implements Source {
   readonly #host = { random: new Prng('records'), scripts: undefined }
   key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
   treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
+  tombstone = (): number => 0
   hasTag = (): boolean => true
 
   #read(all: ReadonlyMap<string, SourceRecord>, name: string): SourceRecord | undefined {

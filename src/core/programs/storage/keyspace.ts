@@ -3,6 +3,7 @@ import {
   GARBAGE_ID_BYTES,
   HAS_TREE_RECORDS,
   KEY_SIZE_BYTES_MAX,
+  mayRestoreExpiry,
   PROGRAM_PART_OVERHEAD_BYTES,
   STRING_TAG,
   TIME_MS_MAX,
@@ -75,6 +76,8 @@ export class Keyspace {
   readonly #changed = new Set<Collection>()
   /** The contents of keys whose bytes no replica has. */
   readonly #lost = new Set<Content>()
+  /** The keys that earlier programs have written. The source does not have those changes yet. */
+  readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
   /** See `StepCost`. */
   #hasRemoved = false
@@ -99,7 +102,7 @@ export class Keyspace {
       const content = new Content(sizeBytes, undefined, read)
       if (isLost) this.#lost.add(content)
       return { type: typeOfTag(typeTag), revision, expiresAtMs, content }
-    })
+    }, true)
   }
 
   /** Undefined if the key is absent or has expired. */
@@ -133,6 +136,17 @@ export class Keyspace {
   peek(key: ByteString): Entry | undefined {
     const entry = this.#keys.get(key)
     return entry?.expiresAtMs !== undefined && this.moment.hasPassed(entry.expiresAtMs) ? undefined : entry
+  }
+
+  /**
+   * For `WATCH`, before a step changes anything: whether a key that is in the same state as at this revision of the
+   * partition may have changed in between. False is certain.
+   */
+  mayHaveChanged(key: ByteString, since: number): boolean {
+    if (this.#written.has(key) || this.#keys.beforeProgram.has(key)) return true
+    if (this.peek(key) !== undefined) return this.#source.tombstone('expiries', key) > since
+    const expired = this.#keys.get(key)
+    return (expired?.revision ?? 0) > since || this.#source.tombstone('deletions', key) > since
   }
 
   /** The number of elements of a collection that `peek` has returned. */
@@ -336,10 +350,15 @@ export class Keyspace {
 
   /** Ends the program. */
   takeChanges(): Changes {
-    const keys = this.#keys.takeChanges(keyEffect)
-    const trees = this.#trees.versions.takeChanges(treeEffect)
     const { treeBytes, garbageCount, idCount } = this.#trees.totals
-    const isRevised = idCount > 0 || keys.some(({ keepsRevision }) => !keepsRevision)
+    let isRevised = idCount > 0
+    const keys = this.#keys.takeChanges((key, before, after) => {
+      const effect = keyEffect(key, before, after)
+      isRevised ||= !effect.keepsRevision || mayRestoreExpiry(before?.expiresAtMs, after?.expiresAtMs)
+      this.#written.add(key)
+      return effect
+    })
+    const trees = this.#trees.versions.takeChanges(treeEffect)
     return { keys, trees, treeBytes, garbageCount, revision: this.#trees.revision - Number(!isRevised) }
   }
 }

@@ -23,6 +23,8 @@ export interface Source {
   /** Also a key that has expired. */
   key(key: ByteString): SourceRecord | undefined
   treeRecord(id: ByteString): SourceRecord | undefined
+  /** An upper bound on the revision of the key's latest change of this kind (`Tombstones` of src/core/kv). */
+  tombstone(kind: 'deletions' | 'expiries', key: ByteString): number
   /** Whether a key of database 0 lies in this bucket, and has this tag or is this tag. */
   hasTag(key: ByteString, tag: ByteString): boolean
 }

@@ -4,13 +4,16 @@ export class Versions<Value extends object> {
    * What the records that the present step has changed were before it, and the same for the program's earlier steps.
    */
   readonly beforeStep = new Map<string, Value | undefined>()
-  readonly #beforeProgram = new Map<string, Value | undefined>()
+  readonly beforeProgram = new Map<string, Value | undefined>()
   /** Null for a record that is known to be absent. */
   readonly #now = new Map<string, Value | null>()
   readonly #load: (name: string) => Value | undefined
+  readonly #reportsTransient: boolean
 
-  constructor(load: (name: string) => Value | undefined) {
+  /** @param reportsTransient whether a record that was created and deleted again counts as a change */
+  constructor(load: (name: string) => Value | undefined, reportsTransient = false) {
     this.#load = load
+    this.#reportsTransient = reportsTransient
   }
 
   /** Whether `get` would read nothing. */
@@ -36,8 +39,7 @@ export class Versions<Value extends object> {
 
   keepStep(): void {
     if (this.beforeStep.size === 0) return
-    for (const [name, value] of this.beforeStep)
-      if (!this.#beforeProgram.has(name)) this.#beforeProgram.set(name, value)
+    for (const [name, value] of this.beforeStep) if (!this.beforeProgram.has(name)) this.beforeProgram.set(name, value)
     this.beforeStep.clear()
   }
 
@@ -47,13 +49,13 @@ export class Versions<Value extends object> {
 
   undoProgram(): void {
     this.#restore(this.beforeStep)
-    this.#restore(this.#beforeProgram)
+    this.#restore(this.beforeProgram)
   }
 
   /** Ends the program. Its last step has been kept or undone. */
   takeChanges<Change>(change: (name: string, before: Value | undefined, after: Value | undefined) => Change): Change[] {
-    const changes = this.#changes(this.#beforeProgram, change)
-    if (this.#beforeProgram.size > 0) this.#beforeProgram.clear()
+    const changes = this.#changes(this.beforeProgram, change)
+    if (this.beforeProgram.size > 0) this.beforeProgram.clear()
     return changes
   }
 
@@ -68,7 +70,7 @@ export class Versions<Value extends object> {
     const changes: Change[] = []
     for (const [name, before] of all) {
       const after = this.get(name)
-      if (after !== before) changes.push(change(name, before, after))
+      if (after !== before || this.#reportsTransient) changes.push(change(name, before, after))
     }
     return changes
   }

@@ -1,7 +1,8 @@
+import type { Revision } from '../../../base/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
-import type { Check, OperationResult } from '../../../../protocols/kv/index.js'
+import type { OperationResult, StepCheck } from '../../../../protocols/kv/index.js'
 import { keyProblem } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic } from '../errors.js'
 import { latin1 } from '../resp/reply-writer.js'
@@ -14,11 +15,11 @@ const READ_COUNT_MAX = 4
 /** What a watched key takes in memory besides two copies of its bytes. */
 const WATCHED_KEY_BYTES = 100
 
-/** The check that a key is still as it was read. */
-const unchanged = (key: Uint8Array, read: OperationResult | undefined): Check =>
+/** The check that a key has not changed since it was read. @param since the partition's revision at that read */
+const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Revision): StepCheck =>
   read?.kind === 'value' || read?.kind === 'collection'
-    ? { kind: 'revision', key, revision: read.revision, expiresAtMs: read.expiresAtMs ?? 'never' }
-    : { kind: 'absent', key }
+    ? { kind: 'revision', key, revision: read.revision, expiresAtMs: read.expiresAtMs ?? 'never', since }
+    : { kind: 'absent', key, since }
 
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
 function watch(args: Args, command: Exclusive): void {
@@ -47,7 +48,7 @@ function watch(args: Args, command: Exclusive): void {
         { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'continue' },
         (answer) => {
           if (answer.kind === 'committed')
-            watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
+            watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0], answer.revision))
           else if (answer.kind === 'failed') failure = failureReply(answer.detail)
           readNext()
         }

@@ -1,8 +1,9 @@
 /** Carries out jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
+import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
 import type { Failed, ProgramAnswer, TransactionAnswer } from '../../../ports/index.js'
-import type { Check, OperationResult, ProgramStep, ProgramStop } from '../../../../protocols/kv/index.js'
+import type { OperationResult, ProgramStep, ProgramStop, StepCheck } from '../../../../protocols/kv/index.js'
 import { ANSWER_LOST, failureReply, tryAgain, WRONG_TYPE_REPLY } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -17,7 +18,7 @@ export interface Job {
   readonly protocol: Protocol
   readonly actions: readonly Action[]
   /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. */
-  readonly watched: readonly Check[] | undefined
+  readonly watched: readonly StepCheck[] | undefined
   /** The place of its command among those of the connection. */
   readonly order: number
   /** When its command was read, by `performance.now()`. */
@@ -100,7 +101,14 @@ function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
     if (watched !== undefined || !isPlain(action.command) || action.isWrite !== writes) return undefined
     operations.push(action.command)
   }
-  return operations
+  return writes && deletesOwnKey(operations) ? undefined : operations
+}
+
+/** A transaction that creates a key and deletes it again changes nothing, so `WATCH` would not notice it. */
+function deletesOwnKey(operations: readonly Plain[]): boolean {
+  if (operations.every(({ op }) => op === operations[0]?.op)) return false
+  const written = new Set(operations.flatMap(({ op, key }) => (op === 'set' ? keyText(key) : NONE)))
+  return operations.some(({ op, key }) => op === 'delete' && written.has(keyText(key)))
 }
 
 function transacted(operations: readonly Plain[], answer: TransactionAnswer): Outcome {

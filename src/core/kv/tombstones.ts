@@ -1,0 +1,64 @@
+import { keyText, textHash } from '../../base/index.js'
+import type { BucketRange } from '../../base/index.js'
+import type { ByteString } from '../../../protocols/kv/index.js'
+
+/**
+ * A cache keeps between one and two times this many keys, at about 40 bytes each. The capacity follows the partition's
+ * buckets, so a node's total hardly depends on the number of partitions.
+ */
+const CAPACITY = { perBucket: 32, min: 128 } as const
+/** No client's key is empty, so the empty key stands for all keys of its database. */
+const ALL_KEYS = ''
+
+const hashOf = (database: number, key: ByteString): number => textHash(key) ^ (Math.imul(database, 0x9e3779b1) >>> 2)
+
+/**
+ * Recent changes that leave no revision in a key's record, for `WATCH` (`DESIGN.md`, "Tombstones"). It is in memory
+ * only and differs between replicas, so applying an entry must never depend on it.
+ */
+export class TombstoneCache {
+  readonly #buckets: BucketRange
+  /** The revision of each key's latest change, by key hash, in two generations. */
+  #young = new Map<number, number>()
+  #old = new Map<number, number>()
+  /** Any key may have changed at this revision or earlier. */
+  #lowWaterMark: number
+
+  /** @param revision the partition's newest. Nothing is known of the changes up to it */
+  constructor(buckets: BucketRange, revision: number) {
+    this.#buckets = buckets
+    this.#lowWaterMark = revision
+  }
+
+  /** @param key undefined for all keys of the database */
+  add(database: number, key: Uint8Array | undefined, revision: number): void {
+    const hash = hashOf(database, key === undefined ? ALL_KEYS : keyText(key))
+    this.#young.set(hash, Math.max(revision, this.#young.get(hash) ?? 0))
+    const { first, last } = this.#buckets
+    if (this.#young.size < Math.max(CAPACITY.min, CAPACITY.perBucket * (last - first + 1))) return
+    for (const evicted of this.#old.values()) this.forgetUpTo(evicted)
+    this.#old = this.#young
+    this.#young = new Map()
+  }
+
+  /** Declares that the changes up to this revision are not all known. */
+  forgetUpTo(revision: number): void {
+    this.#lowWaterMark = Math.max(this.#lowWaterMark, revision)
+  }
+
+  /** An upper bound on the revision of the key's latest change. */
+  revisionOf(database: number, key: ByteString): number {
+    return Math.max(this.#lowWaterMark, this.#find(hashOf(database, key)), this.#find(hashOf(database, ALL_KEYS)))
+  }
+
+  #find(hash: number): number {
+    return Math.max(this.#young.get(hash) ?? 0, this.#old.get(hash) ?? 0)
+  }
+}
+
+/** Two caches, so that many deletions do not abort the transactions that watch existing keys. */
+export interface Tombstones {
+  readonly deletions: TombstoneCache
+  /** See `mayRestoreExpiry`. */
+  readonly expiries: TombstoneCache
+}

@@ -1,0 +1,51 @@
+/** `WATCH` of keys that change and change back. `test/node/programs.test.ts` has failovers. */
+import { expect, suite } from '../../harness.js'
+import { startRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
+import type { RespClient } from './resp-client.js'
+
+const [COMMITS, ABORTS] = ['[1]', 'nil[]']
+/** Lets the short expiries pass, and the master remove their keys. */
+const WAIT = 'wait'
+
+/** The commands before `WATCH k`, those of another client after it, and the reply to `EXEC`. `|` joins a pipeline. */
+const CASES: ReadonlyArray<readonly [before: string[], between: string[], reply: string]> = [
+  [[], ['SET k 1', 'DEL k'], ABORTS],
+  [[], ['SET k 1|DEL k'], ABORTS],
+  [[], ['RPUSH k 1', 'LPOP k'], ABORTS],
+  [[], ['MULTI|RPUSH k 1|LPOP k|EXEC'], ABORTS],
+  [[], ['SET k 1', 'RENAME k {k}2'], ABORTS],
+  [[], ['SET k 1', 'FLUSHDB'], ABORTS],
+  [[], ['SET k 1 PX 100', WAIT], ABORTS],
+  [['SET k 1'], ['EXPIRE k 100', 'PERSIST k'], ABORTS],
+  [['SET k 1'], ['EXPIRE k 100|PERSIST k'], ABORTS],
+  [[], ['DEL k', 'LPOP k', 'SREM k 1'], COMMITS],
+  [[], ['SET {k}2 1', 'DEL {k}2', 'RPUSH {k}3 1', 'LPOP {k}3'], COMMITS],
+  [['SET k 1', 'DEL k'], [], COMMITS],
+  [['SET k 1', 'EXPIRE k 100'], ['SET {k}2 1'], COMMITS],
+  [['SET {k}2 1'], ['FLUSHDB'], COMMITS]
+]
+
+suite('EXEC after WATCH k', ({ test, before, after }) => {
+  let fixture: RedisFixture
+  let client: RespClient
+  let other: RespClient
+  before(async () => {
+    fixture = await startRedis()
+    client = fixture.connect()
+    other = fixture.connect()
+  })
+  after(() => fixture.stop())
+
+  for (const [earlier, between, reply] of CASES)
+    test(`${reply === COMMITS ? 'commits' : 'aborts'}: ${[...earlier, 'WATCH k', ...between].join(', ')}`, async () => {
+      for (const select of ['SELECT 0', 'SELECT 1']) {
+        for (const command of [select, 'FLUSHDB', ...earlier]) await other.ask(command)
+        await client.pipeline([select, 'WATCH k'])
+        for (const commands of between)
+          if (commands === WAIT) fixture.node.advance(3000)
+          else await other.pipeline(commands.split('|'))
+        expect.is((await client.pipeline(['MULTI', 'INCR {k}count', 'EXEC'])).at(-1), reply, select)
+      }
+    })
+})
