@@ -154,7 +154,7 @@ function readStep(reader: Reader): ProgramStep {
   return { commands, isTransaction, checks, tag, answers }
 }
 
-const numberByStop = { full: 1, scripts: 2, key: 3, command: 4, blocked: 5 } as const satisfies Record<
+const numberByStop = { full: 1, scripts: 2, key: 3, command: 4, blocked: 5, offer: 6 } as const satisfies Record<
   ProgramStop['kind'],
   number
 >
@@ -187,7 +187,11 @@ export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
     } else if (field === 5) words = readWords(reader)
     else throw unknownField(field, "a program's output")
   }
-  return { replies, messages, stop: kind && (kind === 'full' || kind === 'scripts' ? { kind } : { kind, words }) }
+  return {
+    replies,
+    messages,
+    stop: kind && (kind === 'full' || kind === 'scripts' || kind === 'offer' ? { kind } : { kind, words })
+  }
 }
 
 /** Writes the fields of `Effects`. */

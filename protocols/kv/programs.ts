@@ -77,6 +77,8 @@ export type ProgramStop =
   | { readonly kind: 'command'; readonly words: Words }
   /** A blocking command has found nothing. It is to be tried again with these words. */
   | { readonly kind: 'blocked'; readonly words: Words }
+  /** A blocking command has found an element, but had no open offer. This is a new offer. */
+  | { readonly kind: 'offer' }
 
 /** A message that a script has published. The origin sends it once the program is committed. */
 export interface ProgramMessage {

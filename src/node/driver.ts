@@ -83,6 +83,7 @@ export class NodeDriver extends LocalApi implements Turn {
       if (this.isStopping) this.parts.replicas.handOver(nowMs)
       if (this.parts.fitnessMonitor.fitness !== 'fit' || this.#fitness !== 'fit') this.#updateFitness(nowMs)
     }
+    this.parts.store.blocked.sendClaims()
     this.parts.gateway.route(nowMs)
     this.parts.replicas.queues.submit(nowMs)
     this.parts.replicas.carryOut()
@@ -94,6 +95,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.outbox.flush()
     this.parts.overlay.releaseMore()
     this.parts.watches.endTurn(nowMs)
+    this.parts.store.blocked.endTurn()
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(

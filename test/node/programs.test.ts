@@ -33,8 +33,9 @@ async function pop(
   return blocked
 }
 
-const queuesOf = (world: World, name: string): NodeParts['replicas']['queues'] =>
-  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues
+const partsOf = (world: World, name: string): NodeParts =>
+  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts
+const queuesOf = (world: World, name: string): NodeParts['replicas']['queues'] => partsOf(world, name).replicas.queues
 const masterOf = (world: World): string =>
   world.running().find(({ name }) => [...queuesOf(world, name).all()].some(({ replica }) => replica.isMaster))!.name
 const recordCounts = (world: World): number[] =>
@@ -244,4 +245,41 @@ suite('programs in a cluster', ({ test }) => {
     expect.ok(await world.until(() => last.reply !== undefined, 1000))
     expect.equal(last.reply, ['q', 'x'])
   })
+
+  test('a command whose cancellation is read just after its offer takes nothing', async () => {
+    const world = await grown('paused origin', 'abc', 1)
+    const master = masterOf(world)
+    const other = master === 'a' ? 'b' : 'a'
+    await world.run(1000)
+    const waiter = await pop(world, other)
+    const { gateway } = partsOf(world, other)
+    const response = gateway.response.bind(gateway)
+    gateway.response = (...args) => {
+      response(...args)
+      waiter.cancel()
+    }
+    await run(world, master, 'rpush', 'q', 'x')
+    expect.ok(await world.until(() => waiter.reply !== undefined, 5000))
+    expect.equal([waiter.reply, await run(world, master, 'llen', 'q')], ['stopping', 1])
+  })
+
+  for (const hasLeft of [true, false])
+    test(`a delayed claim ${hasLeft ? 'takes no element pushed after its client left' : 'is served'}`, async () => {
+      const world = await grown('late claim', 'a', 1)
+      await world.run(1000)
+      const waiter = await pop(world, 'a')
+      const queue = [...queuesOf(world, 'a').all()][0]!
+      const write = queue.write.bind(queue)
+      queue.write = (work) => {
+        const isClaim = work.operation.op === 'program' && work.operation.program.ticket !== undefined
+        if (isClaim) world.events.after(600_000, () => write(work))
+        else write(work)
+      }
+      await run(world, 'a', 'rpush', 'q', 'x')
+      expect.is(await run(world, 'a', 'lpop', 'q'), 'x')
+      if (hasLeft) waiter.cancel()
+      await run(world, 'a', 'rpush', 'q', 'y')
+      expect.ok(await world.until(() => waiter.reply !== undefined, 10_000))
+      expect.equal([waiter.reply, await run(world, 'a', 'llen', 'q')], hasLeft ? ['stopping', 1] : [['q', 'y'], 0])
+    })
 })

@@ -40,6 +40,8 @@ export interface Conditions {
   /** A program that is not logged may have only commands that read. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
+  /** Set for a blocking command without an open offer. Its client may have left before the element was pushed. */
+  readonly needsOffer?: boolean
 }
 
 /** Whether any command of these steps may change a key. */
@@ -110,6 +112,7 @@ export function runProgram(
       if (isLongRead || reply.length > (program.replyBytesMax ?? Infinity)) throw new Interruption({ kind: 'full' })
       const cost = keys.stepCost
       const { writtenBytes } = cost
+      if (conditions.needsOffer === true && writtenBytes > 0) throw new Interruption({ kind: 'offer' })
       if (!fits(cost, conditions.freeSpace)) {
         keys.undoStep()
         return replies.length === 0 ? 'disk-full' : output({ kind: 'full' })

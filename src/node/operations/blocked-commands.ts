@@ -14,6 +14,12 @@ import type { Programs } from './programs.js'
 const WAIT_MS_MAX = 60_000
 const CANCEL_TIMEOUT_MS = 1000
 const STOPPED: KvErrorDetail = { code: 'stopping' }
+const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's offers expired before they were claimed" }
+/**
+ * A claim is sent this many turns after its offer, because a disconnect that reached this machine before the offer may
+ * still be unread. Sockets are polled between two turns, and one that has data shows its end only at the second poll.
+ */
+const CLAIM_DELAY_TURNS = 2
 
 /** One blocking command, from its arrival to its answer. */
 interface Blocked {
@@ -29,6 +35,8 @@ interface Blocked {
   /** The query with which it waits at the master, unless it is being tried. */
   waiting: ClientRequest | undefined
   isCancelled: boolean
+  /** Since when all its claims have been late. */
+  lateSinceMs: number | undefined
 }
 
 /**
@@ -40,6 +48,9 @@ export class BlockedCommands {
   readonly #node: StoreContext
   readonly #programs: Programs
   readonly #all = new Map<BlockingRequest, Blocked>()
+  /** The commands that have an offer, oldest first, each with the turn in which it claims. */
+  readonly #offered: Array<{ readonly blocked: Blocked; readonly dueTurn: number }> = []
+  #turnCount = 0
 
   constructor(node: StoreContext, programs: Programs) {
     this.#node = node
@@ -64,7 +75,8 @@ export class BlockedCommands {
       step,
       after: undefined,
       waiting: undefined,
-      isCancelled: false
+      isCancelled: false,
+      lateSinceMs: undefined
     }
     this.#all.set(request, blocked)
     // A reader of streams has to know first from where on it waits.
@@ -94,6 +106,34 @@ export class BlockedCommands {
   /** Before the node stops. */
   cancelAll(): void {
     for (const request of this.#all.keys()) this.cancel(request)
+  }
+
+  /** Sends the claims that are due. To be called after a turn's inputs, which may cancel commands. */
+  sendClaims(): void {
+    for (let next = this.#offered[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#offered[0]) {
+      this.#offered.shift()
+      if (next.blocked.isCancelled) this.#fail(next.blocked, failure(STOPPED))
+      else this.#try(next.blocked)
+    }
+  }
+
+  /** To be called at the end of each turn. */
+  endTurn(): void {
+    this.#turnCount++
+    if (this.#offered.length > 0) this.#node.scheduler.requestTurn()
+  }
+
+  #acceptOffer(blocked: Blocked): void {
+    // A stream's reader consumes nothing.
+    if (blocked.request.type === 'stream') this.#try(blocked)
+    else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
+  }
+
+  #acceptRenewedOffer(blocked: Blocked): void {
+    const { nowMs } = this.#node.turn
+    blocked.lateSinceMs ??= nowMs
+    if (nowMs - blocked.lateSinceMs < blocked.options.timeoutMs) this.#acceptOffer(blocked)
+    else this.#fail(blocked, failure(TOO_SLOW))
   }
 
   #leftMs({ request, arrivedMs }: Blocked): number {
@@ -130,7 +170,7 @@ export class BlockedCommands {
       (found) => {
         blocked.waiting = undefined
         if (found.kind === 'failed') this.#fail(blocked, found)
-        else if (found.result.isReady) this.#try(blocked)
+        else if (found.result.isReady) this.#acceptOffer(blocked)
         else this.#goOn(blocked, query.isRenewed)
       },
       turn.nowMs
@@ -142,7 +182,9 @@ export class BlockedCommands {
     const { database, protocol } = request
     const tried = (answer: ProgramAnswer): void => {
       if (answer.kind === 'failed') return this.#fail(blocked, answer)
+      if (answer.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
       if (answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
+      blocked.lateSinceMs = undefined
       blocked.step = { ...step, commands: [answer.stop.words] }
       if (request.type === 'stream') blocked.after = answer.revision
       this.#goOn(blocked, true)

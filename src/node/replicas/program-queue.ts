@@ -170,8 +170,8 @@ export class ProgramQueue {
     const { replica, machine, clock } = this.#queue
     const { programPace, services } = this.#limits
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    const wave = new Wave(machine, services.programHost, stamp, this.#freeSpace())
     const waiters = this.#waiters
+    const wave = new Wave(machine, services.programHost, stamp, this.#freeSpace(), waiters)
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<Bucket>()
@@ -191,6 +191,10 @@ export class ProgramQueue {
       if (mustWait && hasTicket) claimed.add(work.bucket)
     }
     for (const work of wave.unserved) waiters.foundNothing(work)
+    for (const work of wave.lateClaims) {
+      waiters.renewOffer(work, programOf(work).ticket as number, () => this.#proposer.proposed.has(work), nowMs)
+      claimed.add(work.bucket)
+    }
     if (nowMs >= this.#reign.gathersUntilMs)
       waiters.offer(
         wave.keyspaceOf,

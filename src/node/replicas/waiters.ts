@@ -8,6 +8,8 @@ import type { PendingRead, PendingWrite, RequestResult } from './pending-request
 
 /** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
 const OFFER_MS_MAX = 250
+/** The same for an offer that follows a late claim. Its origin has just proved to be alive, but slow or far away. */
+const RENEWED_OFFER_MS_MAX = 1000
 /** A command whose wait has ended keeps its place for this many ms. Its node may have gone long ago. */
 const RENEWAL_MS_MAX = 1000
 /** Waits end at multiples of this many ms, so that many end together. */
@@ -40,9 +42,15 @@ interface Waiter {
 
 /** A blocked command was told that its key has an element for it. */
 interface Offer {
-  readonly waiter: Waiter
-  readonly line: Line
-  readonly untilMs: number
+  readonly bucket: Bucket
+  /** A renewed offer has no line, and may have no waiter. */
+  readonly waiter: Waiter | undefined
+  readonly line: Line | undefined
+  /** False if the command was away. A claim that arrives then was sent before this offer. */
+  readonly isSent: boolean
+  /** A renewed offer travels in a log entry, and does not expire before that is committed. */
+  readonly isUncommitted?: () => boolean
+  untilMs: number
   /** The program with which it takes the element, once that has arrived. */
   claim: PendingWrite | undefined
 }
@@ -96,8 +104,8 @@ export class Waiters {
   readonly #offers = new Map<string, Offer>()
   /** The lines whose keys may have something for them. */
   readonly #due = new Set<Line>()
-  /** Whose claim each of these programs is. */
-  readonly #claimants = new WeakMap<PendingWrite, Waiter>()
+  /** The offer that each of these programs has claimed. */
+  readonly #claimed = new WeakMap<PendingWrite, Offer>()
 
   get count(): number {
     return this.#waiters.size + this.#offers.size
@@ -119,7 +127,7 @@ export class Waiters {
 
   /** A claim has found nothing: an earlier one took several elements, or the key was deleted. */
   foundNothing(claim: PendingWrite): void {
-    const waiter = this.#claimants.get(claim)
+    const waiter = this.#claimed.get(claim)?.waiter
     if (waiter !== undefined) this.#keepPlace(waiter, claim.deadlineMs)
   }
 
@@ -150,22 +158,46 @@ export class Waiters {
     const offer = this.#offers.get(name)
     const waiter = this.#waiters.get(name)
     if (waiter !== undefined && waiter.work === undefined) this.#end(waiter, undefined)
+    this.#claimed.delete(work) // a local request is the same object in each attempt
     if (offer === undefined || offer.claim !== undefined) return false
     offer.claim = work
-    this.#claimants.set(work, offer.waiter)
+    this.#claimed.set(work, offer)
     return true
+  }
+
+  /** Whether a claim has arrived while its offer was open, so that no push has come between the two. */
+  isTimely(claim: PendingWrite): boolean {
+    return this.#claimed.get(claim)?.isSent === true
+  }
+
+  /** Opens the offer that the output of a late claim carries. */
+  renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
+    this.#openOffer(ticketOf(claim.peer, ticket), {
+      bucket: claim.bucket,
+      waiter: this.#claimed.get(claim)?.waiter,
+      line: undefined,
+      isSent: true,
+      isUncommitted,
+      untilMs: nowMs + RENEWED_OFFER_MS_MAX,
+      claim: undefined
+    })
+  }
+
+  #openOffer(name: string, offer: Offer): void {
+    this.#offers.set(name, offer)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
   }
 
   /** The buckets whose programs have to wait for a claim. */
   get heldBuckets(): ReadonlySet<Bucket> {
     const held = new Set<Bucket>()
-    for (const { line, claim } of this.#offers.values()) if (claim === undefined) held.add(line.bucket)
+    for (const { bucket, claim } of this.#offers.values()) if (claim === undefined) held.add(bucket)
     return held
   }
 
   /** Whether `takeClaims` or `offer` has something to do outside these buckets. */
   isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
-    for (const { line } of this.#offers.values()) if (!held.has(line.bucket)) return true
+    for (const { bucket } of this.#offers.values()) if (!held.has(bucket)) return true
     if (mayOffer) for (const { bucket } of this.#due) if (!held.has(bucket)) return true
     return false
   }
@@ -173,8 +205,8 @@ export class Waiters {
   /** Ends the offers outside these buckets. @returns their claims, in the order of the offers */
   takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
     const claims: PendingWrite[] = []
-    for (const [name, { line, claim }] of this.#offers) {
-      if (held.has(line.bucket)) continue
+    for (const [name, { bucket, claim }] of this.#offers) {
+      if (held.has(bucket)) continue
       if (claim !== undefined) claims.push(claim)
       this.#endOffer(name)
     }
@@ -233,9 +265,14 @@ export class Waiters {
       this.#end(waiter, READY)
       if (query.after !== undefined) continue
       stock.left--
-      const offer = { waiter, line: stock.line, untilMs: nowMs + OFFER_MS_MAX, claim: undefined }
-      this.#offers.set(ticketOf(query.peer, query.ticket), offer)
-      this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
+      this.#openOffer(ticketOf(query.peer, query.ticket), {
+        bucket,
+        waiter,
+        line: stock.line,
+        isSent: work !== undefined,
+        untilMs: nowMs + OFFER_MS_MAX,
+        claim: undefined
+      })
     }
   }
 
@@ -249,11 +286,12 @@ export class Waiters {
     if (nowMs < this.nextDeadlineMs) return
     let nextMs = Infinity
     const silent = new Set<string>()
-    for (const [name, { waiter, untilMs, claim }] of this.#offers) {
-      if (claim !== undefined) continue
-      if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs)
+    for (const [name, offer] of this.#offers) {
+      if (offer.claim !== undefined) continue
+      if (offer.isUncommitted?.() === true) offer.untilMs = nowMs + RENEWED_OFFER_MS_MAX
+      if (offer.untilMs > nowMs) nextMs = Math.min(nextMs, offer.untilMs)
       else {
-        silent.add(processOf(waiter.query))
+        if (offer.waiter !== undefined) silent.add(processOf(offer.waiter.query))
         this.#endOffer(name)
       }
     }
@@ -274,8 +312,8 @@ export class Waiters {
   /** Gives this answer to all that wait in some buckets, and to their claims. */
   refuse(isRefused: (bucket: Bucket) => boolean, answer: RequestResult): void {
     for (const waiter of this.#waiters.values()) if (isRefused(waiter.bucket)) this.#end(waiter, answer)
-    for (const [name, { line, claim }] of this.#offers) {
-      if (!isRefused(line.bucket)) continue
+    for (const [name, { bucket, claim }] of this.#offers) {
+      if (!isRefused(bucket)) continue
       this.#endOffer(name)
       claim?.settle(answer)
     }
@@ -296,7 +334,7 @@ export class Waiters {
   /** The element may be left for the next command. */
   #endOffer(name: string): void {
     const offer = this.#offers.get(name)
-    const line = offer && this.#lines.get(offer.line.name)
+    const line = offer?.line && this.#lines.get(offer.line.name)
     this.#offers.delete(name)
     if (line !== undefined) this.#due.add(line)
   }

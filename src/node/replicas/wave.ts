@@ -1,7 +1,7 @@
 import { BUCKET_COUNT, keyText, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
-import type { Changes, Host, Moment } from '../../core/programs/index.js'
+import type { Changes, Conditions, Host, Moment } from '../../core/programs/index.js'
 import { changesBytes, commandOf, encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Command, Effects, OriginCommands, Program } from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../ports/index.js'
@@ -10,6 +10,7 @@ import type { KvMachine } from './kv-machine.js'
 import type { Stamp } from './partition-clock.js'
 import type { PendingWrite } from './pending-request.js'
 import { ProgramSource } from './program-source.js'
+import type { Waiters } from './waiters.js'
 
 /** No further program runs once a wave has this many programs, or logs this many bytes. */
 const WAVE_MAX = { count: 1024, bytes: 512 * 1024 } as const
@@ -42,6 +43,9 @@ export class Wave {
   readonly work = new Work()
   /** The blocking commands that have found nothing. */
   readonly unserved = new Set<PendingWrite>()
+  /** The blocking commands that have found an element, but had no open offer. */
+  readonly lateClaims = new Set<PendingWrite>()
+  readonly #waiters: Waiters
   readonly #machine: KvMachine
   readonly #host: Host
   readonly #freeSpace: FreeSpace
@@ -56,7 +60,8 @@ export class Wave {
   #bytes = 0
 
   /** @param stamp the time that the entry will carry */
-  constructor(machine: KvMachine, host: Host, stamp: Stamp | undefined, freeSpace: FreeSpace) {
+  constructor(machine: KvMachine, host: Host, stamp: Stamp | undefined, freeSpace: FreeSpace, waiters: Waiters) {
+    this.#waiters = waiters
     this.#machine = machine
     this.#host = host
     this.#freeSpace = freeSpace
@@ -109,7 +114,8 @@ export class Wave {
     let slot: Effects['slot']
     try {
       const [machine, revision, freeSpace] = [this.#machine, this.#revision, this.#freeSpace]
-      if (program.block === undefined) outcome = runProgram(program, keys, this.#host, { isLogged: true, freeSpace })
+      if (program.block === undefined)
+        outcome = runProgram(program, keys, this.#host, this.#conditionsOf(work, program))
       else ({ output: outcome, slot } = runBlock(program, program.block, { machine, keys, revision, freeSpace }))
     } catch (error) {
       keys.undoProgram()
@@ -127,11 +133,17 @@ export class Wave {
     this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
     this.#ran.push({ work, program, changes, output, slot })
     if (outcome.stop?.kind === 'blocked') this.unserved.add(work)
+    if (outcome.stop?.kind === 'offer') this.lateClaims.add(work)
     if (slot !== undefined) this.#slots.add(slotText(program.bucket, slot.name))
     const origin = this.#origins.get(work.peer) ?? { generation: work.generation, sequences: new Set() }
     this.#origins.set(work.peer, origin)
     origin.sequences.add(work.sequence)
     return changes
+  }
+
+  #conditionsOf(work: PendingWrite, { ticket }: Program): Conditions {
+    const waiters = this.#waiters
+    return { isLogged: true, freeSpace: this.#freeSpace, needsOffer: ticket !== undefined && !waiters.isTimely(work) }
   }
 
   /**
