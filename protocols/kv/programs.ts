@@ -67,7 +67,10 @@ export interface Program {
 
 /** Why a program has not run the step after its last reply. That step has changed nothing. */
 export type ProgramStop =
-  /** The earlier steps have used up the program's share, or the reply is beyond `Program.replyBytesMax`. */
+  /**
+   * The earlier steps have used up the program's share or woken commands that come first, or the reply is beyond
+   * `Program.replyBytesMax`.
+   */
   | { readonly kind: 'full' }
   /** The master needs the texts of the scripts. */
   | { readonly kind: 'scripts' }

@@ -213,6 +213,11 @@ export class Waiters {
     return claims
   }
 
+  /** Whether a command waits to pop from this key. */
+  isAwaited(database: number, key: ByteString): boolean {
+    return this.#lines.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
+  }
+
   /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */
   changed(database: number, key: Uint8Array): boolean {
     const line = this.#lines.size === 0 ? undefined : this.#lines.get(nameOf(database, keyText(key)))

@@ -141,9 +141,14 @@ export class Wave {
     return changes
   }
 
-  #conditionsOf(work: PendingWrite, { ticket }: Program): Conditions {
+  #conditionsOf(work: PendingWrite, { database, ticket }: Program): Conditions {
     const waiters = this.#waiters
-    return { isLogged: true, freeSpace: this.#freeSpace, needsOffer: ticket !== undefined && !waiters.isTimely(work) }
+    return {
+      isLogged: true,
+      freeSpace: this.#freeSpace,
+      needsOffer: ticket !== undefined && !waiters.isTimely(work),
+      isAwaited: waiters.count === 0 ? undefined : (key) => waiters.isAwaited(database, key)
+    }
   }
 
   /**

@@ -48,6 +48,15 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
     expect.is(await client.reply(), '["l", "x"]')
   })
 
+  test('gets its element before a command that is pipelined behind the push removes it', async () => {
+    for (const removal of ['DEL l', 'LPOP l', 'LTRIM l -1 -1', 'SET l text']) {
+      const client = await blocked('BLPOP l 0')
+      fixture.node.advance(100)
+      await other.pipeline(['RPUSH l x', 'RPUSH l y', removal, 'DEL l'])
+      expect.is(await client.reply(), '["l", "x"]', removal)
+    }
+  })
+
   test('gets null when its time is over, and at once in a transaction', async () => {
     const client = await blocked('BZPOPMIN z 1.5')
     fixture.node.advance(2000)

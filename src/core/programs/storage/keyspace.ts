@@ -310,6 +310,17 @@ export class Keyspace {
     return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
+  /** Whether the step has removed elements of a chosen collection that an earlier step of the program has written. */
+  removesFromWritten(isChosen: (key: ByteString) => boolean): boolean {
+    if (this.#keys.beforeProgram.size === 0) return false
+    for (const [key, old] of this.#keys.beforeStep) {
+      if (old === undefined || old.type === 'string' || !this.#keys.beforeProgram.has(key) || !isChosen(key)) continue
+      const entry = this.#keys.get(key)
+      if (entry?.type !== old.type || this.sizeOf(entry) < this.sizeOf(old)) return true
+    }
+    return false
+  }
+
   /** The bytes that would be logged for the step alone. They are at most `StepCost.writtenBytes`. */
   get loggedStepBytes(): number {
     return changesBytes({
