@@ -60,6 +60,7 @@ export function writeProgram(writer: Writer, program: Program): void {
     writer.latin1(6, rights.who)
     writeWords(writer, 7, rights.read)
     writeWords(writer, 8, rights.write)
+    writeWords(writer, 14, rights.publish)
   }
   if (ticket !== undefined) writer.uint(9, ticket)
   for (const sequence of program.received ?? []) writer.uint(10, sequence)
@@ -103,7 +104,7 @@ export function readProgram(reader: Reader): Program {
     else if (field === 5) {
       const [sum = '', text] = readWords(reader)
       scripts.push({ sum, text })
-    } else if (field === 6) rights = { who: reader.latin1(), read: [], write: [] }
+    } else if (field === 6) rights = { who: reader.latin1(), read: [], write: [], publish: [] }
     else if (field === 7 && rights !== undefined) rights = { ...rights, read: readWords(reader) }
     else if (field === 8 && rights !== undefined) rights = { ...rights, write: readWords(reader) }
     else if (field === 9) ticket = reader.uint()
@@ -111,6 +112,7 @@ export function readProgram(reader: Reader): Program {
     else if (field === 11) collectCount = reader.uint()
     else if (field === 12) block = readBlock(reader.message())
     else if (field === 13) replyBytesMax = reader.uint()
+    else if (field === 14 && rights !== undefined) rights = { ...rights, publish: readWords(reader) }
     else throw unknownField(field, 'a program')
   }
   if (protocol !== 2 && protocol !== 3) throw new DecodeError(`a program for version ${protocol} of RESP`)

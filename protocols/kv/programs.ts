@@ -41,6 +41,8 @@ export interface ScriptRights {
   readonly who: ByteString
   readonly read: readonly ByteString[]
   readonly write: readonly ByteString[]
+  /** Channels belong to no database, so these hold even where the client may touch no key. */
+  readonly publish: readonly ByteString[]
 }
 
 /** Steps on keys of one bucket and database. They run in their order, with nothing in between. */
@@ -168,7 +170,9 @@ export function programBytes({ steps, scripts, rights, received, block }: Progra
   let bytes = 48 + 9 * (received?.length ?? 0) + (block === undefined ? 0 : 8 + blockSizeGuess(block))
   for (const step of steps) bytes += stepBytes(step)
   for (const { sum, text = '' } of scripts) bytes += wordsBytes([sum, text])
-  return rights === undefined ? bytes : bytes + wordsBytes([rights.who, ...rights.read, ...rights.write])
+  return rights === undefined
+    ? bytes
+    : bytes + wordsBytes([rights.who, ...rights.read, ...rights.write, ...rights.publish])
 }
 
 /** An upper bound on the encoded size of the effects on records. */

@@ -15,3 +15,10 @@ export const SENTINEL_EVENTS: ReadonlySet<string> = new Set([
   '+sentinel',
   '+slave-reconf-done'
 ])
+
+/**
+ * Whether only an administrator may publish to a channel. Clients trust Sentinel's events and keyspace notifications.
+ * @param channel with one character for each byte
+ */
+export const isReservedChannel = (channel: string): boolean =>
+  SENTINEL_EVENTS.has(channel) || /^__key(space|event)@/.test(channel)

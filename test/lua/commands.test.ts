@@ -81,4 +81,19 @@ suite('EVAL', ({ test, before, after }) => {
         [script('return 1'), /^-NOPERM .* run scripts/]
       ])
     ))
+
+  test('may publish exactly where its client may', () =>
+    withGuarded({ node: fixture.node }, async ({ connect, grant }) => {
+      const client = connect()
+      await client.ask(['AUTH', grant('app', { write: ['app:*', '__key*'], databases: [1], mayRunScripts: true })])
+      for (const select of ['SELECT 0', 'SELECT 1'])
+        for (const channel of ['app:news', 'other', '__keyspace@1__:app:key']) {
+          const reply = channel === 'app:news' ? '0' : /^-NOPERM /
+          await converse(client, [
+            [select, '+OK'],
+            [['PUBLISH', channel, 1], reply],
+            [script(`return redis.call('PUBLISH', '${channel}', 1)`), reply]
+          ])
+        }
+    }))
 })

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { isReservedChannel } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { isSentinelEvent, readableKey } from '../../ports/index.js'
 import type { Topic } from '../../ports/index.js'
@@ -94,10 +95,10 @@ export class Principal {
    */
   topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
     if (this.isAdmin) return undefined
-    // A client takes its master's address from such an event, and sends its token there.
-    if (isSentinelEvent({ kind, name }))
-      return right === 'read' ? undefined : this.forbidden(`publish to Sentinel's channel ${readableKey(name)}`)
     const text = Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
+    if (right === 'write' && isReservedChannel(text))
+      return this.forbidden(`publish to the reserved channel ${readableKey(name)}`)
+    if (isSentinelEvent({ kind, name })) return undefined
     const end = kind === 'pattern' ? text.search(/[*?[\\]/) : -1
     const isExact = end < 0
     const [fixed, start] = isExact ? [name, text] : [name.subarray(0, end), text.slice(0, end)]
@@ -139,7 +140,8 @@ export class Principal {
     if (this.isAdmin) return undefined
     const latin1 = (text: string): string => Buffer.from(text).toString('latin1')
     const granted = (patterns: readonly string[]): string[] => (this.#holdsIn(database) ? patterns.map(latin1) : [])
-    return { who: latin1(this.name), read: granted(this.rights.read), write: granted(this.rights.write) }
+    const { read, write } = this.rights
+    return { who: latin1(this.name), read: granted(read), write: granted(write), publish: write.map(latin1) }
   }
 
   adminProblem(): KvErrorDetail | undefined {

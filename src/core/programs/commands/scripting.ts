@@ -1,5 +1,5 @@
 /** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
-import { SENTINEL_EVENTS } from '../../../base/index.js'
+import { isReservedChannel } from '../../../base/index.js'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
 import { CommandError, Interruption, LimitError } from '../errors.js'
@@ -25,10 +25,6 @@ function keysOf(args: Args): Args {
 
 const isPublish = (name: string): boolean => name === 'publish' || name === 'spublish'
 
-/** Clients trust what they hear on the channels of Sentinel and of keyspace notifications. */
-const isReserved = (channel: ByteString): boolean =>
-  SENTINEL_EVENTS.has(channel) || /^__key(space|event)@/.test(channel)
-
 const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
   patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
 
@@ -45,7 +41,9 @@ function denial(words: Words, command: Command | undefined, rights: ScriptRights
     throw error
   }
   const isGranted = (name: ByteString): boolean =>
-    covers(rights.write, name) ? !(isChannel && isReserved(name)) : right === 'read' && covers(rights.read, name)
+    isChannel
+      ? covers(rights.publish, name) && !isReservedChannel(name)
+      : covers(rights.write, name) || (right === 'read' && covers(rights.read, name))
   const denied = names.find((name) => !isGranted(name))
   if (denied === undefined) return undefined
   const what = isChannel ? 'publish to the channel' : `${right} the key`
