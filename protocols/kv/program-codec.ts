@@ -165,7 +165,11 @@ const stopByNumber = namesByNumber(numberByStop)
 export function encodeProgramOutput({ replies, messages, stop }: ProgramOutput): Buffer {
   const writer = new Writer(wordsBytes(replies))
   for (const reply of replies) writer.latin1(1, reply)
-  for (const { isShard, channel, payload } of messages) writeWords(writer, isShard ? 3 : 2, [channel, payload])
+  for (const { step, command, isShard, channel, payload } of messages) {
+    const begun = writer.begin(isShard ? 3 : 2, channel.length + payload.length)
+    writer.latin1(1, channel).latin1(2, payload).uint(3, step).uint(4, command)
+    writer.end(begun)
+  }
   if (stop !== undefined) writer.uint(4, numberByStop[stop.kind])
   if (stop !== undefined && 'words' in stop) writeWords(writer, 5, stop.words)
   return writer.finish()
@@ -180,10 +184,8 @@ export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
   let words: Words = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) replies.push(reader.latin1())
-    else if (field === 2 || field === 3) {
-      const [channel = '', payload = ''] = readWords(reader)
-      messages.push({ isShard: field === 3, channel, payload })
-    } else if (field === 4) {
+    else if (field === 2 || field === 3) messages.push(readMessage(reader.message(), field === 3))
+    else if (field === 4) {
       kind = stopByNumber[reader.uint()]
       if (kind === undefined) throw new DecodeError('a program has stopped for an unknown reason')
     } else if (field === 5) words = readWords(reader)
@@ -194,6 +196,18 @@ export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
     messages,
     stop: kind && (kind === 'full' || kind === 'scripts' || kind === 'offer' ? { kind } : { kind, words })
   }
+}
+
+function readMessage(reader: Reader, isShard: boolean): ProgramMessage {
+  const message = { step: 0, command: 0, isShard, channel: '', payload: '' }
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) message.channel = reader.latin1()
+    else if (field === 2) message.payload = reader.latin1()
+    else if (field === 3) message.step = reader.uint()
+    else if (field === 4) message.command = reader.uint()
+    else throw unknownField(field, "a script's message")
+  }
+  return message
 }
 
 /** Writes the fields of `Effects`. */

@@ -87,6 +87,9 @@ export type ProgramStop =
 
 /** A message that a script has published. The origin sends it once the program is committed. */
 export interface ProgramMessage {
+  /** The index of its step in the program, and that of its script among the step's commands. */
+  readonly step: number
+  readonly command: number
   readonly isShard: boolean
   readonly channel: ByteString
   readonly payload: ByteString

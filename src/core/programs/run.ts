@@ -100,6 +100,8 @@ export function runProgram(
       host,
       program,
       step,
+      stepIndex: replies.length,
+      commandIndex: 0,
       protocol,
       mayBlock,
       messages: [],
@@ -173,7 +175,11 @@ function checkedOutputBytes(
 function runStep(context: Context): Reply {
   const { commands, isTransaction, checks } = context.step
   if (!checks.every((check) => holds(check, context.keys))) return NO_ARRAY
-  return isTransaction ? commands.map((words) => runCommand(words, context)) : runCommand(commands[0] as Words, context)
+  if (!isTransaction) return runCommand(commands[0] as Words, context)
+  return commands.map((words, index) => {
+    context.commandIndex = index
+    return runCommand(words, context)
+  })
 }
 
 function holds(check: StepCheck, keys: Keyspace): boolean {

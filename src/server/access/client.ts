@@ -58,6 +58,12 @@ export class Client implements Holder {
     return problem
   }
 
+  /** Counts a message that a script has published as a `PUBLISH`. It is committed, so only later requests are rejected. */
+  countScriptMessage(sizeBytes: number): void {
+    this.#requests?.spend(1, performance.now())
+    this.countBytes(sizeBytes)
+  }
+
   /** Counts bytes that the client has sent or is being sent. */
   countBytes(sizeBytes: number): void {
     this.#bytes?.spend(sizeBytes, performance.now())

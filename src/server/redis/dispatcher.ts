@@ -4,7 +4,7 @@ import { errorReply, fitsArity, isError, status } from '../../core/programs/inde
 import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { ByteString, Words } from '../../../protocols/kv/index.js'
+import type { ByteString, ProgramMessage, Words } from '../../../protocols/kv/index.js'
 import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context, Exclusive } from './commands/command.js'
@@ -32,7 +32,8 @@ import type { BurstHost } from './execution/get-burst.js'
 import type { JobHost } from './execution/lane.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
-import { Publisher } from './pubsub/publisher.js'
+import { Publisher, publishReply, scriptMessage } from './pubsub/publisher.js'
+import type { CommittedMessage } from './pubsub/publisher.js'
 import { PendingCommand } from './reply-queue.js'
 import type { ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
@@ -336,12 +337,28 @@ export class Dispatcher implements Context, JobHost {
     if (problem !== undefined) return this.#refuse(pending, problem)
     const { keys, spread } = action
     pending.actions = [action]
+    if (action.script !== undefined) pending.finish = (reply) => this.#finishScript(pending, reply)
     const blocking = command.row.blocking?.(wordsOf(action).slice(1))
     // A later command could overtake one whose keys enter their lanes little by little, or whose lane is not known.
     if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
     else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && spread !== undefined)
       this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
     else this.#lanes.add(database, pending)
+  }
+
+  /** A script replies once its messages are published. See `PendingCommand.finish`. */
+  #finishScript(pending: PendingCommand, reply: Reply): Reply | undefined {
+    if (pending.messages === undefined) return reply
+    let failure: Reply | undefined
+    const messages = pending.messages.map((message) => this.#takeMessage(message, (error) => (failure = error)))
+    pending.keep(reply)
+    this.#publisher.addCommitted(pending, messages, () => pending.done(failure ?? reply))
+    return undefined
+  }
+
+  #takeMessage(message: ProgramMessage, fail: (reply: ErrorReply) => void): CommittedMessage {
+    this.session.slot.client.countScriptMessage(message.channel.length + message.payload.length)
+    return scriptMessage(message, fail)
   }
 
   #block({ keys, type, timeoutMs }: Blocking, pending: PendingCommand): void {
@@ -437,7 +454,8 @@ export class Dispatcher implements Context, JobHost {
     pending.actions = actions
     pending.watched = [...(watched?.checks.values() ?? [])]
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
-    if (actions.length < entries.length) pending.finish = (reply) => this.#finishExec(queued, pending, reply)
+    if (actions.length < entries.length || queued.scripts.size > 0)
+      pending.finish = (reply) => this.#finishExec(queued, pending, reply)
     const begin = (): void => {
       if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
@@ -451,8 +469,9 @@ export class Dispatcher implements Context, JobHost {
     if (!follows) begin()
   }
 
-  /** Adds the replies of the commands without keys to the program's. See `PendingCommand.finish`. */
+  /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
   #finishExec({ entries, publications, listings }: Queued, pending: PendingCommand, reply: Reply): Reply | undefined {
+    if (pending.messages === undefined && pending.actions.length === entries.length) return reply
     const replies = elementsOf(reply)
     if (replies === undefined) return reply
     let next = 0
@@ -468,8 +487,16 @@ export class Dispatcher implements Context, JobHost {
       })
       runExclusive(context, () => command.run(listing.args, context))
     }
-    if (publications.size > 0) this.#publisher.publishAll(pending, publications, all, list)
-    else list()
+    const messages = entries.map((): CommittedMessage[] => [])
+    for (const [at, publication] of publications)
+      messages[at]?.push({ publication, settle: (result) => (all[at] = publishReply(result)) })
+    const actionIndexes = entries.flatMap((entry, at) => (typeof entry === 'function' ? [] : at))
+    for (const message of pending.messages ?? []) {
+      const at = actionIndexes[message.command] as number
+      messages[at]?.push(this.#takeMessage(message, (error) => (all[at] = error)))
+    }
+    if (pending.messages !== undefined) pending.keep(reply)
+    this.#publisher.addCommitted(pending, messages.flat(), list)
     return undefined
   }
 

@@ -40,6 +40,7 @@ export class PendingCommand implements WholeJob {
   watched: readonly StepCheck[] | undefined
   foundKey: WholeJob['foundKey']
   answers: WholeJob['answers']
+  messages: WholeJob['messages']
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined until it has one. */
@@ -90,7 +91,7 @@ export class PendingCommand implements WholeJob {
     this.answer(reply)
     // The command may wait behind a slow one, and its arguments are no longer counted.
     this.actions = NO_ACTIONS
-    this.watched = this.answers = undefined
+    this.watched = this.answers = this.messages = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */

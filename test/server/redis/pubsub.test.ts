@@ -196,7 +196,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       writer.send('MULTI', 'PUBLISH a 1', 'SET k v', 'SPUBLISH a 2', 'EXEC')
       const call = await node.nextHeld()
       expect.is(await reader.ask('PING'), '["pong", ""]')
-      const gathered = node.gather(2)
+      const gathered = node.gather(1)
       call.pass()
       const answer = await gathered
       expect.is(await reader.reply(), '["message", "a", "1"]')

@@ -79,6 +79,45 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     expect.equal(await subscriber.replies(2), ['["message", "news", "1"]', '["message", "news", "end"]'])
   })
 
+  test('publish in order with PUBLISH: in a transaction, in a pipeline, and across partitions', async () => {
+    const subscriber = fixture.connect()
+    await subscriber.ask('SUBSCRIBE order')
+    const script = (key: string, text: number): Words => ['EVAL', `redis.call('publish', 'order', ${text})`, 1, key]
+    const commands = ['INCR a', 'PUBLISH order 1', script('a', 2), 'PUBLISH order 3', script('a', 4)]
+    const slow: Words = ['EVAL', "redis.call('ping') redis.call('publish', 'order', 1)", 1, 'a']
+    for (const pipeline of [
+      commands,
+      ['MULTI', ...commands, 'EXEC'],
+      [slow, script('b', 2), 'MULTI', script('c', 3), 'EXEC', 'PUBLISH order 4']
+    ]) {
+      await client.pipeline(pipeline)
+      expect.is((await subscriber.replies(4)).join().replace(/\D/g, ''), '1234')
+    }
+  })
+
+  test('yield the event loop between messages, and retry those that an overloaded node rejects', async () => {
+    const { pubsub } = fixture.node
+    const publish = pubsub.publish.bind(pubsub)
+    const events: string[] = []
+    pubsub.publish = (publication, options, done) => {
+      const count = events.push(String(publication.payload))
+      if (count === 1) {
+        setImmediate(() => events.push('yield'))
+        for (const endMs = performance.now() + 11; performance.now() < endMs;); // longer than any time slice
+      }
+      if (count === 3) done({ kind: 'failed', detail: { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 } })
+      else publish(publication, options, done)
+    }
+    const reply = await client.ask(withoutKeys("for at = 1, 3 do redis.call('publish', 'c', at) end return 7"))
+    pubsub.publish = publish
+    expect.equal([reply, events.filter((event) => event !== 'yield').length], ['7', 4])
+    expect.equal(
+      [...new Set(events)].filter((event) => event !== 'yield'),
+      ['1', '2', '3']
+    )
+    expect.ok(events.indexOf('yield') < events.indexOf('3'), String(events))
+  })
+
   test('keep no write if their listing fails with TRYAGAIN, which clients send again', async () => {
     fixture.node.hold(({ kind }) => kind === 'scan')
     const reply = client.ask(withoutKeys("redis.call('incr', 'n') return redis.call('keys', '*')"))

@@ -43,6 +43,9 @@ export interface Context {
   readonly host: Host
   readonly program: Program
   readonly step: ProgramStep
+  /** The index of the step in its program, and that of the present command in the step. */
+  readonly stepIndex: number
+  commandIndex: number
   /** The version of RESP in which the reply will be read: the client's, or that of a script. */
   readonly protocol: Protocol
   /** False in a transaction and in a script, where a blocking command replies as if its time had run out. */

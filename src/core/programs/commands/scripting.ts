@@ -13,7 +13,7 @@ import type { Args, Command, Context } from './command.js'
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
 /** A command for the origin travels in the log. */
 const ASKED_BYTES_MAX = 16_384
-/** The origin delivers a step's messages without a pause. */
+/** The origin keeps a step's messages in memory until it has published them. */
 const MESSAGE_COUNT_MAX = 10_000
 
 function keysOf(args: Args): Args {
@@ -70,7 +70,8 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
 }
 
 /** The message is sent after the commit, too late for an error. Nor is the number of its receivers known. */
-function publish([name, channel = '', payload = '']: Words, { keys, messages }: Context): Reply {
+function publish([name, channel = '', payload = '']: Words, context: Context): Reply {
+  const { keys, messages, stepIndex: step, commandIndex: command } = context
   if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)
     return errorReply(
       `LIMIT a channel's name may have at most ${KEY_SIZE_BYTES_MAX} bytes, and a message ${VALUE_SIZE_BYTES_MAX}`
@@ -78,7 +79,7 @@ function publish([name, channel = '', payload = '']: Words, { keys, messages }: 
   if (messages.length === MESSAGE_COUNT_MAX)
     throw new LimitError(`the script publishes more than ${MESSAGE_COUNT_MAX} messages`, 'let it do less in one call')
   keys.work.spend(COST.write + COST.byte * (channel.length + payload.length))
-  messages.push({ isShard: name === 'spublish', channel, payload })
+  messages.push({ step, command, isShard: name === 'spublish', channel, payload })
   return 0
 }
 

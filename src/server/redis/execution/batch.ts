@@ -3,7 +3,13 @@ import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
 import type { Failed, ProgramAnswer, TransactionAnswer } from '../../../ports/index.js'
-import type { OperationResult, ProgramStep, ProgramStop, StepCheck } from '../../../../protocols/kv/index.js'
+import type {
+  OperationResult,
+  ProgramMessage,
+  ProgramStep,
+  ProgramStop,
+  StepCheck
+} from '../../../../protocols/kv/index.js'
 import { ANSWER_LOST, failureReply, tryAgain, WRONG_TYPE_REPLY } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -27,6 +33,8 @@ export interface Job {
   foundKey?: Uint8Array | undefined
   /** What its scripts have asked of this node. */
   answers?: ProgramStep['answers'] | undefined
+  /** What its scripts have published. Set before `done` is called. */
+  messages?: ProgramMessage[] | undefined
   done(reply: Reply): void
 }
 
@@ -87,7 +95,8 @@ export function runBatch(
   const scripts = [...new Map(named.map(({ sum, text }) => [sum, { sum, text }])).values()]
   const steps = jobs.map((job) => stepOf(database, job))
   store.run({ database, protocol, steps, scripts, rights: named[0]?.rights, isOrdered }, (answer) => {
-    if (answer.kind === 'ran') store.publish(answer.messages)
+    if (answer.kind === 'ran')
+      for (const message of answer.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
     end(ran(jobs.length, answer))
   })
 }

@@ -1,5 +1,5 @@
 import { toRevision } from '../../../base/index.js'
-import { bytesOf, hasWrites } from '../../../core/programs/index.js'
+import { hasWrites } from '../../../core/programs/index.js'
 import { isTextKey } from '../../../ports/index.js'
 import type {
   BlockingRequest,
@@ -16,7 +16,7 @@ import type {
   TransactionAnswer
 } from '../../../ports/index.js'
 import { isReadOnly } from '../../../../protocols/kv/index.js'
-import type { OperationResult, ProgramMessage, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
+import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
 import type { Presence } from './presence.js'
@@ -85,17 +85,6 @@ export class PatientStore {
     return () => {
       isCancelled = true
       cancel?.()
-    }
-  }
-
-  /** Sends the messages of committed scripts, even if the client has left. The count of receivers is ignored. */
-  publish(messages: readonly ProgramMessage[]): void {
-    for (const { isShard, channel, payload } of messages) {
-      this.#node.pubsub.publish(
-        { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
-        { timeoutMs: this.timeoutMs, requester: { ...this.requester, hasLeft: () => false } },
-        () => {}
-      )
     }
   }
 

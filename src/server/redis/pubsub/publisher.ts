@@ -1,26 +1,70 @@
+import { bytesOf, errorReply } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/programs/index.js'
 import type { CallOptions, Publication, PublishAnswer } from '../../../ports/index.js'
+import type { ProgramMessage } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'
 import type { PendingCommand, ReplyQueue } from '../reply-queue.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
 
-const replyOf = (answer: PublishAnswer): Reply =>
-  answer.kind === 'published' ? answer.receiverCount : failureReply(answer.detail)
+/** A committed message that the node rejects as overloaded is retried at this interval, in ms. */
+const RETRY_MS = 20
+/** What a waiting message takes in memory besides its bytes. */
+const MESSAGE_OVERHEAD_BYTES = 300
+
+/** A message of a script or transaction that is committed. */
+export interface CommittedMessage {
+  readonly publication: Publication
+  settle(result: PublishAnswer): void
+}
+
+/** The messages of one such command. They are published one at a time, so a full link throttles them. */
+interface Committed {
+  readonly pending: PendingCommand
+  /** The next one is last. */
+  readonly messages: CommittedMessage[]
+  readonly done: () => void
+  /** Until when rejections are retried, by `performance.now()`. */
+  retryUntilMs?: number
+}
+
+export const publishReply = (result: PublishAnswer): Reply =>
+  result.kind === 'published' ? result.receiverCount : failureReply(result.detail)
+
+/** @param fail gets the reply for the script if the message cannot be published */
+export const scriptMessage = (
+  { isShard, channel, payload }: ProgramMessage,
+  fail: (reply: ErrorReply) => void
+): CommittedMessage => ({
+  publication: { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
+  settle(result) {
+    if (result.kind === 'failed')
+      fail(
+        errorReply(
+          `ANSWERLOST the script was executed, but not all its messages were published (${result.detail.code}); do not send it again`
+        )
+      )
+  }
+})
 
 const isOther = ({ name }: PendingCommand): boolean => name !== 'publish' && name !== 'spublish'
+const heldBytes = ({ publication: { channel, payload } }: CommittedMessage): number =>
+  MESSAGE_OVERHEAD_BYTES + channel.length + payload.length
 
 /**
- * Passes the messages of one connection to the node, in their order. Each waits until the other commands before it are
- * answered, so that its subscribers find what those have written. It holds up no later command.
+ * Passes the messages of one connection to the node, in the order of their commands. Each waits until the other commands
+ * before it have their replies, so that its subscribers find what those have written. It holds up no later command.
  */
 export class Publisher {
   readonly #server: ServerState
   readonly #session: Session
   readonly #replies: ReplyQueue
-  readonly #waiting: Array<{ readonly pending: PendingCommand; readonly publication: Publication }> = []
-  /** Those that the node has not answered. */
+  readonly #waiting: Array<{ readonly pending: PendingCommand; readonly publication: Publication } | Committed> = []
+  /** The `PUBLISH` commands in flight. */
   #begunCount = 0
+  /** Whether a committed message is in flight. */
+  #isThrottled = false
 
   constructor(server: ServerState, session: Session, replies: ReplyQueue) {
     this.#server = server
@@ -34,47 +78,67 @@ export class Publisher {
     else this.#waiting.push({ pending, publication })
   }
 
+  /**
+   * Publishes the messages of a committed command, even if its client has left, and then calls `done`. Meanwhile they
+   * count as replies, which throttles the connection's further scripts.
+   */
+  addCommitted(pending: PendingCommand, messages: readonly CommittedMessage[], done: () => void): void {
+    if (messages.length === 0) return done()
+    for (const message of messages) this.#replies.budget.hold(heldBytes(message))
+    const at = this.#waiting.findLastIndex((other) => other.pending.order < pending.order) + 1
+    this.#waiting.splice(at, 0, { pending, messages: messages.toReversed(), done })
+    this.#replies.changed()
+  }
+
   /** To be called when a command has got its reply. */
   readonly proceed = (): void => {
-    if (this.#waiting.length === 0) return
-    const { slice } = this.#server.gate.limits
-    const endOrder = this.#replies.firstUnanswered(isOther)?.order ?? Infinity
-    for (let next = this.#waiting[0]; next !== undefined && next.pending.order < endOrder; next = this.#waiting[0]) {
+    let endOrder = -1
+    for (let next = this.#waiting[0]; next !== undefined && !this.#isThrottled; next = this.#waiting[0]) {
+      if (next.pending.order > endOrder) endOrder = this.#replies.firstUnanswered(isOther)?.order ?? Infinity
+      if (next.pending.order > endOrder) return
+      const { slice } = this.#server.gate.limits
       if (slice.isOver) return this.#session.slot.awaitSlice(this.proceed, 'wait')
       const sinceMs = performance.now()
-      this.#waiting.shift()
-      // A write before it may have been dropped. A stopping node has answered it already.
-      if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
-      else this.#begin(next.pending, next.publication)
+      if ('messages' in next) this.#publishNext(next)
+      else {
+        this.#waiting.shift()
+        // A write before it may have been dropped. A stopping node has answered it already.
+        if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
+        else this.#begin(next.pending, next.publication)
+      }
       slice.spend(sinceMs)
     }
   }
 
-  /**
-   * Publishes the messages of a committed transaction, and then calls `done`.
-   * @param publications at least one, by their places in `replies`, which get the node's answers
-   */
-  publishAll(
-    pending: PendingCommand,
-    publications: ReadonlyMap<number, Publication>,
-    replies: Reply[],
-    done: () => void
-  ): void {
-    let openCount = publications.size
-    this.#server.gate.limits.slice.run(() => {
-      for (const [at, publication] of publications)
-        this.#server.node.pubsub.publish(publication, this.#optionsOf(pending), (answer) => {
-          replies[at] = replyOf(answer)
-          if (--openCount === 0) done()
-        })
+  #publishNext(committed: Committed): void {
+    const { pending, messages } = committed
+    const message = messages.at(-1) as CommittedMessage
+    this.#isThrottled = true
+    this.#server.node.pubsub.publish(message.publication, this.#optionsOf(pending), (result) => {
+      if (result.kind === 'failed' && result.detail.code === 'overloaded') {
+        committed.retryUntilMs ??= performance.now() + this.#server.options.timeoutMs
+        if (performance.now() < committed.retryUntilMs) return void setTimeout(this.#resume, RETRY_MS)
+      }
+      messages.pop()
+      this.#replies.budget.hold(-heldBytes(message))
+      message.settle(result)
+      this.#resume()
+      if (messages.length > 0) return
+      this.#waiting.splice(this.#waiting.indexOf(committed), 1)
+      committed.done()
     })
+  }
+
+  readonly #resume = (): void => {
+    this.#isThrottled = false
+    this.#replies.changed()
   }
 
   #begin(pending: PendingCommand, publication: Publication): void {
     this.#begunCount++
-    this.#server.node.pubsub.publish(publication, this.#optionsOf(pending), (answer) => {
+    this.#server.node.pubsub.publish(publication, this.#optionsOf(pending), (result) => {
       this.#begunCount--
-      pending.done(replyOf(answer))
+      pending.done(publishReply(result))
     })
   }
 
