@@ -143,7 +143,11 @@ export class NodeParts implements StoreContext {
     this.memory = ports.memory
     this.signatures = ports.signatures
     this.newHasher = ports.newHasher
-    this.programHost = newProgramHost(`${options.seed}/programs`, ports.scripts, ports.log)
+    this.programHost = newProgramHost(
+      `${options.seed}/programs`,
+      { scripts: ports.scripts, countReceivers: (message, index) => this.pubsub.countReceivers(message, index) },
+      ports.log
+    )
     this.turn = turn
     this.events = listenerOf(this)
 

@@ -59,7 +59,7 @@ suite('EVAL', ({ test, before, after }) => {
     await subscriber.ask('SUBSCRIBE c')
     await converse(client, [
       [script("redis.call('PUBLISH', 'c', 'undone') return ('x'):rep(1024):rep(3000)"), /^-LIMIT the reply would/],
-      [script("return redis.call('PUBLISH', 'c', 'kept')"), '0']
+      [script("return redis.call('PUBLISH', 'c', 'kept')"), '1']
     ])
     expect.is(await subscriber.reply(), '["message", "c", "kept"]')
   })

@@ -27,7 +27,11 @@ function around(thrown: Error): { readonly replies: readonly string[]; readonly 
     }
   }
   const log: string[] = []
-  const host = newProgramHost('seed', scripts, { ...silentLogger, error: (message) => void log.push(message) })
+  const host = newProgramHost(
+    'seed',
+    { scripts, countReceivers: () => 0 },
+    { ...silentLogger, error: (message) => void log.push(message) }
+  )
   const steps = ['rpush l a', 'evalsha sum 0', 'rpush l b'].map(step)
   const program = { bucket: toBucket(0), database: 1, protocol: 2, steps, scripts: [] } as const
   let replies: readonly string[] = []

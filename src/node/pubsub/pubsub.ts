@@ -1,4 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.js'
+import type { ProgramMessage } from '../../../protocols/kv/index.js'
 import { PAYLOAD_BYTES_MAX, TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { isSentinelEvent } from '../../ports/index.js'
 import type {
@@ -23,6 +24,8 @@ import { Topics } from './topics.js'
 
 /** How long a change of subscriptions waits for the other nodes, in ms. */
 const CONFIRM_MS_MAX = 2000
+/** A script runs without a pause, so it compares messages with patterns only this often, which takes about 10 ms. */
+const SCRIPT_MATCHES_MAX = 200_000
 const QUEUE_FULL: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many publications wait to be sent to another node',
@@ -155,6 +158,13 @@ export class PubSub implements PubSubApi {
 
   subscriberCount(topic: Topic): number {
     return this.#topics.get(topic)?.subscriberCount ?? 0
+  }
+
+  /** See `Host.countReceivers` of src/core/programs. */
+  countReceivers({ isShard, channel }: ProgramMessage, index: number): number {
+    const [kind, name] = [isShard ? 'shard' : 'channel', Buffer.from(channel, 'latin1')] as const
+    if (index * this.topicCount('pattern') > SCRIPT_MATCHES_MAX) return this.subscriberCount({ kind, name })
+    return this.#topics.matching({ kind, channel: name }).reduce((sum, entry) => sum + entry.subscriberCount, 0)
   }
 
   topics(kind: TopicKind): readonly TopicCount[] {

@@ -78,7 +78,7 @@ export class Topics {
   }
 
   /** The channel itself comes before the patterns, as in Redis. */
-  matching({ kind, channel }: Publication): Entry[] {
+  matching({ kind, channel }: Pick<Publication, 'kind' | 'channel'>): Entry[] {
     const exact = this.#byKind[kind].get(keyOf(channel))
     const found = exact === undefined ? [] : [exact]
     if (kind === 'channel')

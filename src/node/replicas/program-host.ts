@@ -6,11 +6,15 @@ import { DiskError } from '../../ports/index.js'
 import { UnknownTime } from './wave.js'
 
 /** What this node gives to the programs that it runs. */
-export function newProgramHost(seed: string, scripts: Host['scripts'], log: Logger): Required<Host> {
+export function newProgramHost(
+  seed: string,
+  parts: Pick<Required<Host>, 'scripts' | 'countReceivers'>,
+  log: Logger
+): Required<Host> {
   let count = 0
   return {
     random: new Prng(seed),
-    scripts,
+    ...parts,
     counts: new ProgramCounts(),
     onDefect(error) {
       if (error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTime) throw error

@@ -23,6 +23,8 @@ export interface Host {
   /** Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
   readonly counts?: ProgramCounts
+  /** How many subscribers in the cluster a message has. @param index its index among the messages of its step */
+  countReceivers?(message: ProgramMessage, index: number): number
   /**
    * Gets any exception that a step is not meant to throw, and only that step fails. It has to throw those of the source
    * and the moment again. Without it, all are thrown.

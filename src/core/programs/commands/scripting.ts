@@ -69,9 +69,9 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   )
 }
 
-/** The message is sent after the commit, too late for an error. Nor is the number of its receivers known. */
+/** The message is sent after the commit, too late for an error. */
 function publish([name, channel = '', payload = '']: Words, context: Context): Reply {
-  const { keys, messages, stepIndex: step, commandIndex: command } = context
+  const { host, keys, messages, stepIndex: step, commandIndex: command } = context
   if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)
     return errorReply(
       `LIMIT a channel's name may have at most ${KEY_SIZE_BYTES_MAX} bytes, and a message ${VALUE_SIZE_BYTES_MAX}`
@@ -79,8 +79,9 @@ function publish([name, channel = '', payload = '']: Words, context: Context): R
   if (messages.length === MESSAGE_COUNT_MAX)
     throw new LimitError(`the script publishes more than ${MESSAGE_COUNT_MAX} messages`, 'let it do less in one call')
   keys.work.spend(COST.write + COST.byte * (channel.length + payload.length))
-  messages.push({ step, command, isShard: name === 'spublish', channel, payload })
-  return 0
+  const message = { step, command, isShard: name === 'spublish', channel, payload }
+  messages.push(message)
+  return host.countReceivers?.(message, messages.length - 1) ?? 0
 }
 
 function time(words: Words, { keys: { moment } }: Context): Reply {
