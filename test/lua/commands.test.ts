@@ -54,6 +54,20 @@ suite('EVAL', ({ test, before, after }) => {
       ['GET {t}b', '"2"']
     ]))
 
+  test('is undone, like a transaction, if it fails where Redis would not', () =>
+    converse(fixture.connect(), [
+      ['RPUSH jobs a b c', '3'],
+      [script("redis.call('SET', redis.call('LPOP', 'jobs'):rep(2000), 1)"), /^-LIMIT .*nothing was changed$/],
+      [script("redis.call('PFADD', 'seen', redis.call('LPOP', 'jobs'))"), /^-UNSUPPORTED .*nothing was changed$/],
+      ['MULTI', '+OK'],
+      ['LPOP jobs', '+QUEUED'],
+      ['SETRANGE large 2000000 x', '+QUEUED'],
+      ['EXEC', /^-LIMIT .*nothing was changed$/],
+      [script("redis.pcall('PFADD', 'seen', 1) return redis.call('LPOP', 'jobs')"), '"a"'],
+      [script("redis.call('LPOP', 'jobs') return redis.error_reply('LIMIT reached')"), '-LIMIT reached'],
+      ['LPOP jobs', '"c"']
+    ]))
+
   test('publishes only if it is not undone', async () => {
     const [subscriber, client] = [fixture.connect(), fixture.connect()]
     await subscriber.ask('SUBSCRIBE c')

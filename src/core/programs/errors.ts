@@ -25,6 +25,22 @@ export class LimitError extends Error {
   }
 }
 
+/**
+ * A transaction or script has failed at a command that Redis would have executed. The whole step is undone, because
+ * half of it could lose data: a pop whose element is never stored.
+ */
+export class RollbackError extends Error {
+  override readonly name = 'RollbackError'
+
+  /** @param text the command's error */
+  constructor(text: string) {
+    super(`${text}; nothing was changed`)
+  }
+}
+
+/** Whether a command's error is one that Redis does not have. */
+export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED) /.test(text)
+
 /** The step is undone, and the program ends before it. A script cannot catch it. */
 export class Interruption extends Error {
   override readonly name = 'Interruption'

@@ -16,8 +16,16 @@ import { shown } from './commands/arguments.js'
 import { fitsArity } from './commands/command.js'
 import type { Context, Host } from './commands/command.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
-import { CommandError, Interruption, LimitError, replyTooLarge, wrongArity } from './errors.js'
-import { encodeReply, errorReply, NO_ARRAY } from './reply.js'
+import {
+  CommandError,
+  Interruption,
+  LimitError,
+  needsRollback,
+  replyTooLarge,
+  RollbackError,
+  wrongArity
+} from './errors.js'
+import { encodeReply, errorReply, isError, NO_ARRAY } from './reply.js'
 import type { Reply } from './reply.js'
 import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work.js'
@@ -142,6 +150,7 @@ export function runProgram(
 
 /** A mistake in a command must not stop the master: its program would be sent to the next one, and stop that too. */
 function failureText(error: unknown, step: ProgramStep, host: Host): ByteString {
+  if (error instanceof RollbackError) return error.message
   if (error instanceof LimitError) {
     if (host.counts !== undefined) host.counts.limitsExceeded[error.limit]++
     return advised(error, step).message
@@ -178,7 +187,10 @@ function runStep(context: Context): Reply {
   if (!isTransaction) return runCommand(commands[0] as Words, context)
   return commands.map((words, index) => {
     context.commandIndex = index
-    return runCommand(words, context)
+    const reply = runCommand(words, context)
+    if (isError(reply) && needsRollback(reply.text) && words[0]?.startsWith('eval') !== true)
+      throw new RollbackError(reply.text)
+    return reply
   })
 }
 

@@ -2,8 +2,8 @@
 import { isReservedChannel } from '../../../base/index.js'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
-import { CommandError, Interruption, LimitError } from '../errors.js'
-import { decodeReply, errorReply, OK } from '../reply.js'
+import { CommandError, Interruption, LimitError, needsRollback, RollbackError } from '../errors.js'
+import { decodeReply, errorReply, isError, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { COST } from '../work.js'
 import { integer, shown, word } from './arguments.js'
@@ -121,7 +121,9 @@ const evaluate =
     if (host.scripts === undefined) throw new CommandError('UNSUPPORTED this node runs no scripts')
     const declared = keysOf(args)
     let context: Context = { ...outer, mayBlock: false }
-    return host.scripts.run({
+    // A script's own errors may have any code, and those that it catches are its own business.
+    let rejection: ByteString | undefined
+    const result = host.scripts.run({
       sum,
       keys: declared,
       args: args.slice(2 + declared.length),
@@ -131,9 +133,14 @@ const evaluate =
       allows: (words) => denial(named(words), commands.get(word(words[0])), program.rights) === undefined,
       call(words, protocol, mayOnlyRead) {
         if (protocol !== context.protocol) context = { ...context, protocol }
-        return call(named(words), context, mayOnlyRead)
+        const reply = call(named(words), context, mayOnlyRead)
+        if (isError(reply) && needsRollback(reply.text)) rejection = reply.text
+        return reply
       }
     })
+    if (rejection !== undefined && isError(result) && result.text.includes(rejection))
+      throw new RollbackError(result.text)
+    return result
   }
 
 const REST = 'numkeys [key ...] [arg ...]'
