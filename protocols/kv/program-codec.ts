@@ -15,6 +15,7 @@ import type {
   ByteString,
   Effects,
   KeyEffect,
+  OriginReply,
   Patch,
   Program,
   ProgramMessage,
@@ -80,8 +81,36 @@ function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answe
   if (checks.some(({ since }) => since !== undefined)) for (const { since = -1 } of checks) writer.uint(6, since + 1)
   if (isTransaction) writer.bool(3, true)
   if (tag !== undefined) writer.latin1(4, tag)
-  for (const { command, reply } of answers) writeWords(writer, 5, [reply, ...command])
+  for (const each of answers) writeOriginReply(writer, each)
   writer.end(begun)
+}
+
+function writeOriginReply(writer: Writer, { command, reply, scope }: OriginReply): void {
+  const begun = writer.begin(5, reply.length)
+  writeWords(writer, 1, command)
+  writer.latin1(2, reply)
+  if (scope !== undefined) {
+    writer.latin1(3, scope.mark).latin1(4, scope.pattern).latin1(5, scope.after)
+    if (scope.last !== undefined) writer.latin1(6, scope.last)
+    if (scope.type !== undefined) writer.latin1(7, scope.type)
+    for (const ms of scope.expiries) writer.uint(8, ms)
+  }
+  writer.end(begun)
+}
+
+function readOriginReply(reader: Reader): OriginReply {
+  let command: Words = []
+  /** The fields 2 to 7. */
+  const texts: Array<ByteString | undefined> = []
+  const expiries: number[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) command = readWords(reader)
+    else if (field <= 7) texts[field - 2] = reader.latin1()
+    else if (field === 8) expiries.push(reader.uint())
+    else throw unknownField(field, "an origin's reply")
+  }
+  const [reply = '', mark, pattern = '', after = '', last, type] = texts
+  return { command, reply, scope: mark === undefined ? undefined : { mark, pattern, after, last, type, expiries } }
 }
 
 /** @throws {DecodeError} */
@@ -135,7 +164,7 @@ function readStep(reader: Reader): ProgramStep {
   const commands: Words[] = []
   const checks: StepCheck[] = []
   let sinceCount = 0
-  const answers: Array<ProgramStep['answers'][number]> = []
+  const answers: OriginReply[] = []
   let isTransaction = false
   let tag: ByteString | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -143,10 +172,8 @@ function readStep(reader: Reader): ProgramStep {
     else if (field === 2) checks.push(readCheck(reader.message()))
     else if (field === 3) isTransaction = reader.bool()
     else if (field === 4) tag = reader.latin1()
-    else if (field === 5) {
-      const [reply = '', ...command] = readWords(reader)
-      answers.push({ command, reply })
-    } else if (field === 6) {
+    else if (field === 5) answers.push(readOriginReply(reader.message()))
+    else if (field === 6) {
       const [check, since] = [checks[sinceCount], reader.uint() - 1]
       if (check === undefined) throw new DecodeError('a step has more revisions than checks')
       checks[sinceCount++] = since < 0 ? check : { ...check, since: toRevision(since) }
@@ -172,6 +199,7 @@ export function encodeProgramOutput({ replies, messages, stop }: ProgramOutput):
   }
   if (stop !== undefined) writer.uint(4, numberByStop[stop.kind])
   if (stop !== undefined && 'words' in stop) writeWords(writer, 5, stop.words)
+  if (stop?.kind === 'command' && stop.mark !== undefined) writer.latin1(6, stop.mark)
   return writer.finish()
 }
 
@@ -182,6 +210,7 @@ export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
   const messages: ProgramMessage[] = []
   let kind: ProgramStop['kind'] | undefined
   let words: Words = []
+  let mark: string | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) replies.push(reader.latin1())
     else if (field === 2 || field === 3) messages.push(readMessage(reader.message(), field === 3))
@@ -189,8 +218,10 @@ export function decodeProgramOutput(bytes: Uint8Array): ProgramOutput {
       kind = stopByNumber[reader.uint()]
       if (kind === undefined) throw new DecodeError('a program has stopped for an unknown reason')
     } else if (field === 5) words = readWords(reader)
+    else if (field === 6) mark = reader.latin1()
     else throw unknownField(field, "a program's output")
   }
+  if (kind === 'command') return { replies, messages, stop: { kind, words, mark } }
   return {
     replies,
     messages,

@@ -26,7 +26,27 @@ export interface ProgramStep {
   /** In database 0: the tag of all keys that it may touch, or else its only key. Without it, it may touch none. */
   readonly tag: ByteString | undefined
   /** The replies, in RESP2, to the commands at which earlier attempts have stopped (`ProgramStop`). */
-  readonly answers: ReadonlyArray<{ readonly command: Words; readonly reply: ByteString }>
+  readonly answers: readonly OriginReply[]
+}
+
+export interface OriginReply {
+  readonly command: Words
+  readonly reply: ByteString
+  /** Only for a successful `KEYS` or `SCAN` whose stop had a mark. */
+  readonly scope?: ListingScope | undefined
+}
+
+/** Which keys a listing stands for, so that a replica can correct it to its present state. */
+export interface ListingScope {
+  /** That of the stop. The listing began after it. */
+  readonly mark: string
+  readonly pattern: ByteString
+  readonly type: string | undefined
+  /** The range of keys: `after` is excluded, and `last` is included, or undefined for no end. */
+  readonly after: ByteString
+  readonly last: ByteString | undefined
+  /** For each listed key: its expiry in logged time (ms), or 0 for none. */
+  readonly expiries: readonly number[]
 }
 
 /** A script that a program names by its SHA-1, in hex. The text is sent only if the master lacks it. */
@@ -78,8 +98,8 @@ export type ProgramStop =
   | { readonly kind: 'scripts' }
   /** A script has named a key without the step's tag. The only word is that key. */
   | { readonly kind: 'key'; readonly words: Words }
-  /** A script has called this command, which only the origin can answer, such as `SCAN`. */
-  | { readonly kind: 'command'; readonly words: Words }
+  /** A script has called this command, which only the origin can answer, such as `SCAN`. See `ListingScope`. */
+  | { readonly kind: 'command'; readonly words: Words; readonly mark?: string | undefined }
   /** A blocking command has found nothing. It is to be tried again with these words. */
   | { readonly kind: 'blocked'; readonly words: Words }
   /** A blocking command has found an element, but had no open offer. This is a new offer. */
@@ -164,9 +184,14 @@ export function stepBytes({ commands, checks, tag, answers }: ProgramStep): numb
   for (const words of commands) bytes += wordsBytes(words)
   for (const check of checks)
     bytes += PROGRAM_PART_OVERHEAD_BYTES.effect + check.key.length + (check.kind === 'value' ? check.value.length : 0)
-  for (const { command, reply } of answers) bytes += wordsBytes([...command, reply])
+  for (const { command, reply, scope } of answers)
+    bytes += wordsBytes([...command, reply]) + (scope ? scopeBytes(scope) : 0)
   return bytes
 }
+
+/** An upper bound on its encoded size. */
+export const scopeBytes = ({ mark, pattern, type = '', after, last = '', expiries }: ListingScope): number =>
+  expiries.reduce((sum, ms) => sum + (ms === 0 ? 2 : 8), wordsBytes([mark, pattern, type, after, last]))
 
 /** An upper bound on a program's encoded size. */
 export function programBytes({ steps, scripts, rights, received, block }: Program): number {

@@ -21,6 +21,7 @@ import { Rebalancer } from './coordinator/rebalancer.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
 import type { SurveySource } from './status/survey.js'
 import { Surveys } from './status/survey.js'
+import { KeyJournal } from './replicas/key-journal.js'
 import { newProgramHost } from './replicas/program-host.js'
 import { Housekeeping } from './housekeeping.js'
 import type { StoreContext } from './operations/bucket-requests.js'
@@ -143,9 +144,14 @@ export class NodeParts implements StoreContext {
     this.memory = ports.memory
     this.signatures = ports.signatures
     this.newHasher = ports.newHasher
+    const journal = new KeyJournal(`${options.peer} ${boot.generation}`)
     this.programHost = newProgramHost(
       `${options.seed}/programs`,
-      { scripts: ports.scripts, countReceivers: (message, index) => this.pubsub.countReceivers(message, index) },
+      {
+        scripts: ports.scripts,
+        journal,
+        countReceivers: (message, index) => this.pubsub.countReceivers(message, index)
+      },
       ports.log
     )
     this.turn = turn
@@ -160,7 +166,7 @@ export class NodeParts implements StoreContext {
     this.answers = new DeferredAnswers(this.meter)
     this.time = new ClusterTime(ports.wallClock, ports.log, options)
     const listingCache = new ListingCache(tuning.valueCacheBytes / 2)
-    this.overlay = new ValueOverlay(tuning.valueCacheBytes, listingCache)
+    this.overlay = new ValueOverlay(tuning.valueCacheBytes, listingCache, journal)
     this.commit = new GroupCommit(
       ports.disk,
       ports.effects,

@@ -163,7 +163,16 @@ export interface ScannedKey {
  * value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
  */
 export type ScanAnswer =
-  | { readonly kind: 'page'; readonly keys: readonly ScannedKey[]; readonly cursor: string | undefined }
+  | {
+      readonly kind: 'page'
+      readonly keys: readonly ScannedKey[]
+      readonly cursor: string | undefined
+      /**
+       * Only with numeric cursors: the keys behind which this page and the next begin in their buckets. Undefined for the
+       * beginning of a bucket.
+       */
+      readonly bounds?: readonly [after: Uint8Array | undefined, nextAfter: Uint8Array | undefined]
+    }
   | Failed
 
 /**

@@ -2,6 +2,7 @@ import type { ProgramStep } from '../../protocols/kv/index.js'
 import { silentLogger, toBucket } from '../../src/base/index.js'
 import { runProgram } from '../../src/core/programs/index.js'
 import type { ScriptEngine } from '../../src/core/programs/index.js'
+import { KeyJournal } from '../../src/node/replicas/key-journal.js'
 import { newProgramHost } from '../../src/node/replicas/program-host.js'
 import { UnknownTime } from '../../src/node/replicas/wave.js'
 import { Records } from '../core/programs/records.js'
@@ -29,7 +30,7 @@ function around(thrown: Error): { readonly replies: readonly string[]; readonly 
   const log: string[] = []
   const host = newProgramHost(
     'seed',
-    { scripts, countReceivers: () => 0 },
+    { scripts, journal: new KeyJournal('test'), countReceivers: () => 0 },
     { ...silentLogger, error: (message) => void log.push(message) }
   )
   const steps = ['rpush l a', 'evalsha sum 0', 'rpush l b'].map(step)

@@ -97,6 +97,15 @@ const block: fc.Arbitrary<Block> = record({
   )
 })
 
+const scope = record({
+  mark: text,
+  pattern: text,
+  after: text,
+  last: maybe(text),
+  type: maybe(text),
+  expiries: few(timeMs)
+})
+
 export const program: fc.Arbitrary<Program> = record(
   {
     bucket: anyBucket,
@@ -109,14 +118,18 @@ export const program: fc.Arbitrary<Program> = record(
           record({
             commands: isTransaction ? few(words) : fc.tuple(words),
             isTransaction: constant(isTransaction),
-            checks: few(check),
+            checks: few(
+              fc
+                .tuple(check, maybe(fc.nat()))
+                .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
+            ),
             tag: maybe(text),
-            answers: few(record({ command: words, reply: text }))
+            answers: few(record({ command: words, reply: text, scope: maybe(scope) }))
           })
         )
     ),
     scripts: few(record({ sum: text, text: maybe(text) })),
-    rights: maybe(record({ who: text, read: words, write: words })),
+    rights: maybe(record({ who: text, read: words, write: words, publish: words })),
     ticket: maybe(revision),
     received: maybe(few(revision, 1)),
     collectCount: maybe(fc.nat()),

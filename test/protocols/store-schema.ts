@@ -78,6 +78,14 @@ const given = (fields: Plain): Plain =>
 
 export const blockPlain = (block: Block): Plain => ({ ...block, mode: block.mode === 'keep' ? 0 : 1 })
 
+function originReplyPlain({ command, reply, scope }: Program['steps'][number]['answers'][number]): Plain {
+  const { expiries = [], ...texts } = scope ?? {}
+  const fields = Object.entries(given({ reply, ...texts })).map(
+    ([name, text]) => [name, bytesPlain(text as string)] as const
+  )
+  return { command: wordsPlain(command), ...Object.fromEntries(fields), ...repeated('expiries', expiries) }
+}
+
 export const programPlain = ({ steps, scripts, rights, received = [], block, ...numbers }: Program): Plain => ({
   ...given(numbers),
   ...repeated(
@@ -86,17 +94,22 @@ export const programPlain = ({ steps, scripts, rights, received = [], block, ...
       ...repeated('commands', commands.map(wordsPlain)),
       ...repeated('checks', checks.map(checkPlain)),
       ...given({ isTransaction: isTransaction || undefined, tag: tag === undefined ? tag : bytesPlain(tag) }),
-      ...repeated(
-        'answers',
-        answers.map(({ reply, command }) => wordsPlain([reply, ...command]))
-      )
+      ...repeated('answers', answers.map(originReplyPlain)),
+      ...(checks.some(({ since }) => since !== undefined) && {
+        checkedSince: checks.map(({ since = -1 }) => since + 1)
+      })
     }))
   ),
   ...repeated(
     'scripts',
     scripts.map(({ sum, text }) => wordsPlain(text === undefined ? [sum] : [sum, text]))
   ),
-  ...(rights && { who: bytesPlain(rights.who), read: wordsPlain(rights.read), write: wordsPlain(rights.write) }),
+  ...(rights && {
+    who: bytesPlain(rights.who),
+    read: wordsPlain(rights.read),
+    write: wordsPlain(rights.write),
+    publish: wordsPlain(rights.publish)
+  }),
   ...repeated('received', received),
   ...(block && { block: blockPlain(block) })
 })

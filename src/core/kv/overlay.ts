@@ -56,13 +56,13 @@ export class ValueOverlay {
   #filterIdleCount = 0
   readonly #cache: ValueCache
   readonly #sizes: SizeCache
-  readonly #observer: OverlayObserver | undefined
+  readonly #observers: readonly OverlayObserver[]
   #sizeBytes = 0
   #writtenBytes = 0
 
   /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
-  constructor(cacheBytesMax = 0, observer?: OverlayObserver) {
-    this.#observer = observer
+  constructor(cacheBytesMax = 0, ...observers: OverlayObserver[]) {
+    this.#observers = observers
     this.#cache = new ValueCache(cacheBytesMax)
     this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
     this.#filterBytes = FILTER_SHARE * cacheBytesMax
@@ -90,7 +90,7 @@ export class ValueOverlay {
   put(given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
     this.#writtenBytes += value?.value.length ?? 0
-    this.#observer?.written(given)
+    for (const observer of this.#observers) observer.written(given)
     const isPlain = value?.expiresAtMs === undefined && value?.typeTag === undefined
     if (isValueText(text)) this.#sizes.put(text, isPlain ? value?.value.length : undefined)
     if (this.#filter !== undefined && ++this.#filterIdleCount > FILTER_IDLE_COUNT) this.#filter = undefined
@@ -106,7 +106,7 @@ export class ValueOverlay {
     const { bucket, sizeBytes } = block
     this.#writtenBytes += sizeBytes
     this.#sizeBytes += sizeBytes
-    this.#observer?.blockWritten(block)
+    for (const observer of this.#observers) observer.blockWritten(block)
     this.#blocks.set(bucket, [...this.blocksOf(bucket), block])
     if (block.wasEmpty && this.#filterBytes > 0) (this.#filter ??= new KeyFilter(this.#filterBytes)).cover(bucket)
     this.#filterIdleCount = 0
@@ -247,7 +247,7 @@ export class ValueOverlay {
     this.#cache.clear()
     this.#sizes.clear()
     this.#filter = undefined
-    this.#observer?.forget()
+    for (const observer of this.#observers) observer.forget()
   }
 
   /**

@@ -1,7 +1,8 @@
 /** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
-export { ProgramCounts, type Blocking, type Command, type Host } from './commands/command.js'
+export { ProgramCounts, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
 export { fitsArity } from './commands/command.js'
 export { double, formatDouble } from './commands/double.js'
+export { isListing, isSameCommand } from './commands/origin-commands.js'
 export { COMMAND_GROUPS, PROGRAM_COMMANDS } from './commands/table.js'
 export * from './errors.js'
 export { readPart, writeParts } from './parts.js'

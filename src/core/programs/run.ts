@@ -15,6 +15,7 @@ import { advised } from './commands/alternatives.js'
 import { shown } from './commands/arguments.js'
 import { fitsArity } from './commands/command.js'
 import type { Context, Host } from './commands/command.js'
+import { isListing, runAtOrigin } from './commands/origin-commands.js'
 import { PROGRAM_COMMANDS } from './commands/table.js'
 import {
   CommandError,
@@ -187,7 +188,7 @@ function runStep(context: Context): Reply {
   if (!isTransaction) return runCommand(commands[0] as Words, context)
   return commands.map((words, index) => {
     context.commandIndex = index
-    const reply = runCommand(words, context)
+    const reply = isListing(words[0]) ? runAtOrigin(words, context) : runCommand(words, context)
     if (isError(reply) && needsRollback(reply.text) && words[0]?.startsWith('eval') !== true)
       throw new RollbackError(reply.text)
     return reply

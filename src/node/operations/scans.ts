@@ -44,7 +44,13 @@ export class Scans {
         if (page.kind === 'failed') return answer(page)
         // A page ends before a lost value. The next one fails, and tells how to go on behind it.
         const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
-        if (lostAt < 0) return answer({ kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) })
+        if (lostAt < 0)
+          return answer({
+            kind: 'page',
+            keys: page.keys,
+            cursor: page.next && cursorOf(page.next),
+            ...(hasNumericCursor && { bounds: [place.after, page.next?.after] })
+          })
         const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
         const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
         if (lostAt > 0) answer({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })

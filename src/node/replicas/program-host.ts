@@ -8,7 +8,7 @@ import { UnknownTime } from './wave.js'
 /** What this node gives to the programs that it runs. */
 export function newProgramHost(
   seed: string,
-  parts: Pick<Required<Host>, 'scripts' | 'countReceivers'>,
+  parts: Pick<Required<Host>, 'scripts' | 'journal' | 'countReceivers'>,
   log: Logger
 ): Required<Host> {
   let count = 0

@@ -28,6 +28,14 @@ export class ProgramSource implements Source {
     this.#bucket = bucket
   }
 
+  get generation(): number {
+    return this.#machine.counts.generation(this.#bucket, this.database)
+  }
+
+  get keyCount(): number {
+    return this.#machine.counts.liveAmountOf(this.database, { first: this.#bucket, last: this.#bucket }).keyCount
+  }
+
   key(key: ByteString): SourceRecord | undefined {
     const { record, text } = placeOf(this.#machine.counts, this.#bucket, this.database, bytesOf(key))
     return recordOf(this.#machine.peekRecord(this.#bucket, record, text))

@@ -1,10 +1,10 @@
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
-import { errorReply, fitsArity, isError, status } from '../../core/programs/index.js'
+import { errorReply, fitsArity, isError, isListing, status } from '../../core/programs/index.js'
 import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { ByteString, ProgramMessage, Words } from '../../../protocols/kv/index.js'
+import type { ByteString, OriginReply, ProgramMessage } from '../../../protocols/kv/index.js'
 import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context, Exclusive } from './commands/command.js'
@@ -29,7 +29,7 @@ import { firstKey, stepOf } from './execution/batch.js'
 import type { Job } from './execution/batch.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
-import type { JobHost } from './execution/lane.js'
+import type { CommandStop, JobHost } from './execution/lane.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import { Publisher, publishReply, scriptMessage } from './pubsub/publisher.js'
@@ -41,15 +41,15 @@ import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
 import { elementsOf, EncodedReply, programReply } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
-import { encodedText } from './resp/reply-writer.js'
+import { encodedText, latin1 } from './resp/reply-writer.js'
 import { Addresses } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
-/** These read many buckets, so in a transaction they run after its commit. */
-const LISTINGS: ReadonlySet<string> = new Set(['keys', 'scan'])
 const NO_REPLY = new EncodedReply('')
-const ANSWER_TOO_LARGE = errorReply('LIMIT the reply is too large for a script; use SCAN instead of KEYS')
+const ANSWER_TOO_LARGE = errorReply(
+  'LIMIT the reply is too large for a script or transaction; use SCAN instead of KEYS'
+)
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
 const QUEUED = status('QUEUED')
@@ -211,7 +211,8 @@ export class Dispatcher implements Context, JobHost {
     return errorReply(crossSlot(first, second, this.#url))
   }
 
-  answer(job: Job, database: number, words: Words, done: (reply: ByteString) => void): void {
+  answer(job: Job, database: number, { words, mark }: CommandStop, done: (reply: OriginReply) => void): void {
+    let scope: OriginReply['scope']
     const { session, server } = this
     const { store } = job
     let bytes = 0
@@ -228,7 +229,8 @@ export class Dispatcher implements Context, JobHost {
       store,
       database,
       reserve,
-      done: (reply) => setImmediate(done, encodedText(reply))
+      listed: (listed) => (scope = mark === undefined ? undefined : { ...listed, mark }),
+      done: (reply) => setImmediate(done, { command: words, reply: encodedText(reply), scope })
     })
   }
 
@@ -409,7 +411,7 @@ export class Dispatcher implements Context, JobHost {
     if (
       command.kind !== 'keyed' &&
       command.kind !== 'publish' &&
-      !LISTINGS.has(command.name) &&
+      !isListing(command.name) &&
       (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)
     ) {
       return this.#refuse(pending, NOT_IN_TRANSACTION)
@@ -422,6 +424,11 @@ export class Dispatcher implements Context, JobHost {
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
+    if (command.kind === 'exclusive' && session.database > 0) {
+      queued.entries.push({ keys: [], isWrite: false, command: [command.name, ...args.map(latin1)] })
+      queued.sizeBytes += pending.sizeBytes
+      return pending.done(QUEUED)
+    }
     if (command.kind === 'exclusive') queued.listings.set(queued.entries.length, { name: command.name, args })
     const entry =
       command.kind === 'keyed'

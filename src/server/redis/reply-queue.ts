@@ -40,6 +40,7 @@ export class PendingCommand implements WholeJob {
   watched: readonly StepCheck[] | undefined
   foundKey: WholeJob['foundKey']
   answers: WholeJob['answers']
+  relistCount: WholeJob['relistCount']
   messages: WholeJob['messages']
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined

@@ -18,7 +18,7 @@ export interface Queued {
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
-  /** `KEYS` and `SCAN`, by their places in `entries`. They run once the transaction is committed. */
+  /** `KEYS` and `SCAN` in database 0, by their places in `entries`. They run once the transaction is committed. */
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
   /** The sums of its scripts. Their texts count once, because they stay here when the cache forgets them. */
   readonly scripts: Set<string>

@@ -9,6 +9,7 @@ import { expect } from '../../harness.js'
 /** Applies the effects of programs to records in memory, as a replica does. */
 export class Records implements Source {
   readonly database = 1
+  readonly generation = 0
   treeBytes = 0
   garbageCount = 0
   readonly keys = new Map<string, SourceRecord>()
@@ -22,6 +23,10 @@ export class Records implements Source {
   treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
   tombstone = (): number => 0
   hasTag = (): boolean => true
+
+  get keyCount(): number {
+    return this.keys.size
+  }
 
   #read(all: ReadonlyMap<string, SourceRecord>, name: string): SourceRecord | undefined {
     this.readCount++

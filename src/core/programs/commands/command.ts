@@ -17,12 +17,21 @@ import type { Keyspace } from '../storage/keyspace.js'
 /** The arguments, without the command's name. Their number fits the command's arity. */
 export type Args = Words
 
+/** Records which keys of a database are written. `generation` is that of the database, which a clear raises. */
+export interface Journal {
+  /** Begins or continues recording. @returns the present position */
+  mark(database: number, generation: number): string
+  /** The keys written since a mark, with repetitions. Undefined if the mark is too old, or from another node. */
+  keysSince(database: number, generation: number, mark: string): Words | undefined
+}
+
 /** What programs need of the node that runs them. */
 export interface Host {
   readonly random: Prng
   /** Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
   readonly counts?: ProgramCounts
+  readonly journal?: Journal
   /** How many subscribers in the cluster a message has. @param index its index among the messages of its step */
   countReceivers?(message: ProgramMessage, index: number): number
   /**

@@ -30,16 +30,20 @@ function scanArguments(
     else if (option !== 'count' || (count = integer(value)) < 1) throw new CommandError(SYNTAX)
   }
   count = Math.min(count, SCAN_COUNT_MAX)
-  if (pattern === '*') return { count, matches: () => true }
+  return { count, matches: createMatcher(pattern, work) }
+}
+
+/** Compiles a glob pattern. Each comparison counts as work. @throws {CommandError} if the pattern is too long */
+export function createMatcher(pattern: ByteString, work: Work): (name: ByteString) => boolean {
+  if (pattern === '*') return () => true
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`LIMIT the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
   work.spend(COST.item * pattern.length)
   const glob = new Glob(bytesOf(pattern))
-  const matches = (member: ByteString): boolean => {
-    work.spend(4 * COST.item + COST.byte * member.length * (1 + glob.searchedLength))
-    return glob.matches(bytesOf(member))
+  return (name) => {
+    work.spend(4 * COST.item + COST.byte * name.length * (1 + glob.searchedLength))
+    return glob.matches(bytesOf(name))
   }
-  return { count, matches }
 }
 
 // Redis 7.0 ignores the count of a scan only for small collections of such entries. BullMQ expects pages otherwise.

@@ -1,18 +1,17 @@
 /** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
 import { isReservedChannel } from '../../../base/index.js'
-import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX, wordsBytes } from '../../../../protocols/kv/index.js'
+import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
-import { CommandError, Interruption, LimitError, needsRollback, RollbackError } from '../errors.js'
-import { decodeReply, errorReply, isError, OK } from '../reply.js'
+import { CommandError, LimitError, needsRollback, RollbackError } from '../errors.js'
+import { errorReply, isError, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { COST } from '../work.js'
 import { integer, shown, word } from './arguments.js'
 import { fitsArity, reading, writing } from './command.js'
 import type { Args, Command, Context } from './command.js'
+import { runAtOrigin } from './origin-commands.js'
 
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
-/** A command for the origin travels in the log. */
-const ASKED_BYTES_MAX = 16_384
 /** The origin keeps a step's messages in memory until it has published them. */
 const MESSAGE_COUNT_MAX = 10_000
 
@@ -59,7 +58,8 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   if (command !== undefined && SCRIPT_COMMANDS.includes(command))
     return errorReply('ERR This Redis command is not allowed from script')
   if (name === 'select') return select(words, context)
-  if (command === undefined && !isPublish(name)) return name === 'time' ? time(words, context) : ask(words, context)
+  if (command === undefined && !isPublish(name))
+    return name === 'time' ? time(words, context) : runAtOrigin(words, context)
   if (!fitsArity(command?.arity ?? 3, words.length)) return WRONG_ARITY
   if (isReadOnly && (command?.isWrite ?? true))
     return errorReply('ERR Write commands are not allowed from read-only scripts.')
@@ -98,18 +98,6 @@ function select(words: Words, { program: { database } }: Context): Reply {
     `a script in database ${database} cannot select database ${shown(words[1])}`,
     'connect to the database that it needs'
   )
-}
-
-/** Any other command is the origin's business. It answers, and the script runs again. */
-function ask(words: Words, { keys, step }: Context): Reply {
-  if (wordsBytes(words) > ASKED_BYTES_MAX)
-    return errorReply(`LIMIT in a script, '${words[0]}' may have at most ${ASKED_BYTES_MAX} bytes of arguments`)
-  const isSame = (other: Words): boolean =>
-    other.length === words.length && other.every((each, at) => each === words[at])
-  const answer = step.answers.find(({ command }) => isSame(command))
-  if (answer === undefined) throw new Interruption({ kind: 'command', words })
-  keys.work.spend(COST.command + COST.item * step.answers.length + COST.byte * answer.reply.length)
-  return decodeReply(answer.reply)
 }
 
 const named = (words: Words): Words => words.with(0, word(words[0]))

@@ -134,7 +134,10 @@ export class Keyspace {
 
   /** `find`, for a key that is known to lie here, and outside a step too. */
   peek(key: ByteString): Entry | undefined {
-    const entry = this.#keys.get(key)
+    return this.#unlessExpired(this.#keys.get(key))
+  }
+
+  #unlessExpired<Found extends Pick<Entry, 'expiresAtMs'>>(entry: Found | undefined): Found | undefined {
     return entry?.expiresAtMs !== undefined && this.moment.hasPassed(entry.expiresAtMs) ? undefined : entry
   }
 
@@ -147,6 +150,25 @@ export class Keyspace {
     if (this.peek(key) !== undefined) return this.#source.tombstone('expiries', key) > since
     const expired = this.#keys.get(key)
     return (expired?.revision ?? 0) > since || this.#source.tombstone('deletions', key) > since
+  }
+
+  get generation(): number {
+    return this.#source.generation
+  }
+
+  /** The keys that may differ from those of the source, with repetitions. */
+  get writtenKeys(): ByteString[] {
+    return [...this.#written, ...this.#keys.beforeProgram.keys(), ...this.#keys.beforeStep.keys()]
+  }
+
+  /** See `Source.keyCount`. */
+  countKeys(): number {
+    let count = this.#source.keyCount
+    for (const key of new Set(this.writtenKeys)) {
+      this.work.spend(COST.command)
+      count += Number(this.peek(key) !== undefined) - Number(this.#unlessExpired(this.#source.key(key)) !== undefined)
+    }
+    return count
   }
 
   /** The number of elements of a collection that `peek` has returned. */

@@ -17,6 +17,10 @@ export interface SourceRecord {
  */
 export interface Source {
   readonly database: number
+  /** Raised by each clear of the database. */
+  readonly generation: number
+  /** It may include keys that have just expired. */
+  readonly keyCount: number
   /** See `TreeCounts`. */
   readonly treeBytes: number
   readonly garbageCount: number

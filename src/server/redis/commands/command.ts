@@ -1,6 +1,7 @@
 /** How a command is declared. `table.ts` has them all. */
 import type { Command as Row, ErrorReply } from '../../../core/programs/index.js'
 import type { Publication } from '../../../ports/index.js'
+import type { ListingScope } from '../../../../protocols/kv/index.js'
 import type { Action } from '../execution/action.js'
 import type { PatientStore } from '../execution/patient-store.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -27,6 +28,8 @@ export interface Exclusive extends Context {
   readonly database: number
   /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
   reserve(bytes: number): ErrorReply | undefined
+  /** Only for a listing that a program needs. Called before `done`, if the command succeeds. */
+  readonly listed?: ((scope: Omit<ListingScope, 'mark'>) => void) | undefined
   done(reply: Reply): void
 }
 

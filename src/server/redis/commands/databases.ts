@@ -2,9 +2,9 @@
 import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
 import { errorReply, OK } from '../../../core/programs/index.js'
-import type { ScannedKey, ScanRequest } from '../../../ports/index.js'
+import type { ScanAnswer, ScannedKey, ScanRequest } from '../../../ports/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
-import { EncodedList } from '../resp/reply-writer.js'
+import { EncodedList, latin1 } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
@@ -16,6 +16,9 @@ const PAGE_KEY_COUNT_MAX = 1000
 /** `RANDOMKEY` picks from a page of this many keys. */
 const SAMPLE_KEY_COUNT = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
+const NO_KEY = new Uint8Array()
+
+type Bounds = (ScanAnswer & { readonly kind: 'page' })['bounds']
 
 /**
  * Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's
@@ -24,7 +27,7 @@ const INVALID_CURSOR = 'ERR invalid cursor'
 function page(
   command: Exclusive,
   request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
-  use: (keys: readonly ScannedKey[], cursor: string | undefined) => void
+  use: (keys: readonly ScannedKey[], cursor: string | undefined, bounds: Bounds) => void
 ): void {
   const { database } = command
   const { principal } = command.session
@@ -33,7 +36,7 @@ function page(
   command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
     if (answer.kind === 'page')
       withoutEnded(command, answer.keys, (keys) => {
-        use(keys, answer.cursor)
+        use(keys, answer.cursor, answer.bounds)
       })
     else
       command.done(
@@ -80,18 +83,21 @@ function match(
   { server, session }: Exclusive,
   keys: readonly ScannedKey[],
   glob: Glob,
-  use: (found: readonly Buffer[]) => void
+  use: (found: readonly Buffer[], expiries: readonly number[]) => void
 ): void {
   const { slice } = server.gate.limits
   const found: Buffer[] = []
+  const expiries: number[] = []
   let at = 0
   const proceed = (): void => {
     for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
       if (slice.isOver) return session.slot.awaitSlice(proceed, 'wait')
-      const { key } = keys[at++] as ScannedKey
-      if (glob.matches(key)) found.push(Buffer.from(key))
+      const { key, expiresAtMs = 0 } = keys[at++] as ScannedKey
+      if (!glob.matches(key)) continue
+      found.push(Buffer.from(key))
+      expiries.push(expiresAtMs)
     }
-    use(found)
+    use(found, expiries)
   }
   proceed()
 }
@@ -111,10 +117,17 @@ function scan(args: Args, command: Exclusive): void {
   const isWanted = ({ type }: ScannedKey): boolean => wanted === undefined || wanted === (type ?? 'string')
   const glob = globOf(pattern)
   const ask = (): void => {
-    page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
+    page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next, bounds) => {
       if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
       else
-        match(command, keys.filter(isWanted), glob, (found) => {
+        match(command, keys.filter(isWanted), glob, (found, expiries) => {
+          command.listed?.({
+            pattern: latin1(pattern),
+            type: wanted,
+            after: latin1(bounds?.[0] ?? NO_KEY),
+            last: next === undefined ? undefined : latin1(bounds?.[1] ?? NO_KEY),
+            expiries
+          })
           command.done([next ?? '0', found])
         })
     })
@@ -123,16 +136,21 @@ function scan(args: Args, command: Exclusive): void {
 }
 
 function allKeys(args: Args, command: Exclusive): void {
-  const glob = globOf(required(args[0]))
+  const pattern = required(args[0])
+  const glob = globOf(pattern)
+  const expiries: number[] = []
   const found = new EncodedList()
   const ask = (cursor: string | undefined): void => {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
-      match(command, keys, glob, (more) => {
+      match(command, keys, glob, (more, moreExpiries) => {
         const refusal = command.reserve(found.add(more))
         if (refusal !== undefined) return command.done(refusal)
-        // A client that has gone needs no more.
-        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found.reply())
-        else ask(next)
+        if (command.listed !== undefined) expiries.push(...moreExpiries)
+        // A client that has gone needs no more, but its script must not get half a listing.
+        const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
+        if (next !== undefined && isNeeded) return ask(next)
+        command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })
+        command.done(found.reply())
       })
     })
   }

@@ -33,6 +33,8 @@ export interface Job {
   foundKey?: Uint8Array | undefined
   /** What its scripts have asked of this node. */
   answers?: ProgramStep['answers'] | undefined
+  /** How often those replies have become unusable. */
+  relistCount?: number | undefined
   /** What its scripts have published. Set before `done` is called. */
   messages?: ProgramMessage[] | undefined
   done(reply: Reply): void

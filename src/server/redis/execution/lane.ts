@@ -1,7 +1,7 @@
-import { bytesOf, errorReply, isError } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, isError, isSameCommand } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
-import type { ByteString, ProgramStop, Words } from '../../../../protocols/kv/index.js'
+import type { OriginReply, ProgramStop } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -19,17 +19,24 @@ const MIXED_COUNT_MIN = 8
 const SMALL_REPLIES_BYTES = 8 * 1024
 /** How many commands a job's scripts may ask of this node. They run again from their start for each. */
 const ANSWER_COUNT_MAX = 64
+/** A job's listings are made again at most this often: after a failover, a clear, or very many writes. */
+const RELIST_COUNT_MAX = 8
+const TOO_MANY_CHANGES = tryAgain(
+  'the database changes faster than it can be listed; use a pattern with a prefix, or SCAN'
+)
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
 const TOO_MANY_ANSWERS = errorReply(
   `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
 )
+
+export type CommandStop = ProgramStop & { readonly kind: 'command' }
 
 /** What jobs need of their connection. */
 export interface JobHost {
   /** The error for two keys of database 0 with different tags. */
   crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
   /** Runs a command for a job's script. `done` gets the reply in RESP2, and is not called at once. */
-  answer(job: Job, database: number, words: Words, done: (reply: ByteString) => void): void
+  answer(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void
 }
 
 /** A lane's connection. */
@@ -174,13 +181,18 @@ export class Lane {
       job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
     }
     if (stop.kind !== 'command') return this.resume()
+    if (job.answers?.some(({ command }) => isSameCommand(command, stop.words)) === true) {
+      job.relistCount = (job.relistCount ?? 0) + 1
+      if (job.relistCount > RELIST_COUNT_MAX) return this.resumeAfter(TOO_MANY_CHANGES, 1)
+      job.answers = undefined
+    }
     const { answers = [] } = job
     if (answers.length === ANSWER_COUNT_MAX) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
-    jobHost.answer(job, this.database, stop.words, (reply) => {
+    jobHost.answer(job, this.database, stop, (result) => {
       // Such an error says that nothing was changed. If the script raised it, its earlier writes would stay.
-      const given = programReply(reply)
+      const given = programReply(result.reply)
       if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
-      job.answers = [...answers, { command: stop.words, reply }]
+      job.answers = [...answers, result]
       this.resume()
     })
   }

@@ -1,0 +1,80 @@
+/** Commands that a program's origin executes for it, such as `KEYS` (`../DESIGN.md`, "Listings"). */
+import { wordsBytes } from '../../../../protocols/kv/index.js'
+import type { ByteString, ListingScope, Words } from '../../../../protocols/kv/index.js'
+import { Interruption } from '../errors.js'
+import { decodeReply, errorReply, isError } from '../reply.js'
+import type { Reply } from '../reply.js'
+import { COST } from '../work.js'
+import type { Context } from './command.js'
+import { createMatcher } from './members.js'
+
+/** A command for the origin travels in the log. */
+const COMMAND_BYTES_MAX = 16_384
+
+type Page = readonly [cursor: ByteString, keys: Words]
+
+/** Whether a command lists keys. In a database above 0, a transaction may have it too. */
+export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
+
+/**
+ * The origin's reply to a command. In a database above 0, a reply about keys is corrected to the present state.
+ * @throws {Interruption} if the step has no usable reply. The origin then executes the command, and sends the step again
+ */
+export function runAtOrigin(words: Words, context: Context): Reply {
+  const { keys, step, program } = context
+  const [name] = words
+  if (wordsBytes(words) > COMMAND_BYTES_MAX)
+    return errorReply(`LIMIT in a script, '${name}' may have at most ${COMMAND_BYTES_MAX} bytes of arguments`)
+  const known = step.answers.find(({ command }) => isSameCommand(command, words))
+  if (known === undefined) throw requestReply(words, context)
+  keys.work.spend(COST.command + COST.item * step.answers.length + COST.byte * known.reply.length)
+  const reply = decodeReply(known.reply)
+  if (program.database === 0 || isError(reply)) return reply
+  if (name === 'dbsize') return keys.countKeys()
+  if (name === 'randomkey') return typeof reply === 'string' && keys.peek(reply) ? reply : pickKey(context)
+  if (known.scope === undefined) return reply
+  if (name === 'keys') return correctListing(words, reply as Words, known.scope, context)
+  const [cursor, listed] = reply as Page
+  return [cursor, correctListing(words, listed, known.scope, context)]
+}
+
+export const isSameCommand = (left: Words, right: Words): boolean =>
+  left.length === right.length && left.every((word, at) => word === right[at])
+
+function requestReply(words: Words, { host, keys, program: { database } }: Context): Interruption {
+  const mark = database > 0 && isListing(words[0]) ? host.journal?.mark(database, keys.generation) : undefined
+  return new Interruption({ kind: 'command', words, mark })
+}
+
+/** A listing is right about each key that was not written since its mark, so only the others are read. */
+function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
+  const { host, keys, program } = context
+  const { mark, pattern, type, after, last, expiries } = scope
+  const applied = host.journal?.keysSince(program.database, keys.generation, mark)
+  if (applied === undefined) throw requestReply(words, context)
+  const written = [...applied, ...keys.writtenKeys]
+  keys.work.spend(COST.item * (written.length + listed.length))
+  const changed = new Set(written.filter((key) => key > after && (last === undefined || key <= last)))
+  const found = listed.filter((key, at) => {
+    const expiresAtMs = expiries[at] ?? 0
+    return !changed.has(key) && (expiresAtMs === 0 || !keys.moment.hasPassed(expiresAtMs))
+  })
+  const matches = createMatcher(pattern, keys.work)
+  for (const key of changed) {
+    const entry = matches(key) ? keys.peek(key) : undefined
+    if (entry !== undefined && (type ?? entry.type) === entry.type) found.push(key)
+  }
+  return changed.size === 0 ? found : found.sort()
+}
+
+/** For a `RANDOMKEY` whose key is gone by now, or that has found none. */
+function pickKey(context: Context): Reply {
+  for (let cursor = '0'; ;) {
+    const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)
+    if (isError(page)) return page
+    const [next, found] = page as Page
+    if (found.length > 0) return found[context.host.random.below(found.length)] as ByteString
+    if (next === '0') return null
+    cursor = next
+  }
+}
