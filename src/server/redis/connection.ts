@@ -173,7 +173,7 @@ export class Connection implements ReplyListener {
     this.#countUnsent()
     this.#replies.budget.wake()
     this.#read(nowMs)
-    if (!this.#isClosed || this.#replies.length > 0) return
+    if (!this.#isClosed || !this.#session.isEnding || this.#replies.length > 0) return
     this.#session.slot.release()
     this.#onGone?.()
     this.#onGone = undefined
@@ -199,6 +199,7 @@ export class Connection implements ReplyListener {
 
   destroy(): void {
     this.#socket.destroy()
+    if (this.#isClosed) this.#end()
   }
 
   /**
@@ -249,13 +250,15 @@ export class Connection implements ReplyListener {
     this.changed()
   }
 
-  readonly #onClose = (): void => {
+  readonly #onClose = (hadError: boolean): void => {
     this.#isClosed = true
     this.#left()
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
     this.#session.subscriptions.ended()
-    this.#end()
+    // A client that closes with unread replies resets the connection. As in Redis, what has arrived is still executed.
+    if (hadError) this.#onEnd()
+    else this.#end()
   }
 
   /** Commands that were read go on unless they are held up: a client may leave without waiting for its replies. */

@@ -73,4 +73,17 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.match(await client.reply(), /^-UNKNOWN /)
       await hasLeft(node)
     }))
+
+  test('a pipeline that has arrived is executed although its client resets the connection', () =>
+    withRedis({ database: 1 }, async ({ connect, node }) => {
+      const [client, other] = [connect(), connect()]
+      node.hold(({ kind }) => kind === 'scan')
+      client.send('KEYS *', 'SUBSCRIBE c', 'RPUSH jobs a', 'DBSIZE', 'RPUSH jobs b')
+      const scan = await node.nextHeld()
+      client.socket.resetAndDestroy()
+      await until('the node has noticed', () => scan.requester?.hasLeft?.() === true)
+      node.release()
+      scan.pass()
+      expect.equal(await other.pipeline(['BLPOP jobs 5', 'BLPOP jobs 5']), ['["jobs", "a"]', '["jobs", "b"]'])
+    }))
 })
