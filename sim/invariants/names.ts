@@ -165,6 +165,8 @@ export const RUN_PROMISES = {
 export const STORE_PROMISES = {
   program: 'a program runs at most once, between its call and its answer, with the replies and changes of the model',
   'reply-kept': 'the reply of a program is kept until its node has it',
+  watched: 'a transaction after WATCH commits only if its key was not written since',
+  'left-client': 'a blocking command takes no element that was pushed after it was cancelled',
   woken: 'no blocking command stays asleep beside an element',
   'in-line': 'a blocking command takes an element only if enough are left for those that arrived before it',
   'no-polling': 'commands that wait in a calm cluster cause no further request',

@@ -10,6 +10,8 @@ const WOKEN = {
   liveness: true
 } as const
 const FULL = { ...KIND, breaks: 'a full disk lets workers drain a queue', file: 'src/core/programs/run.ts' }
+const WATCHED = { ...KIND, breaks: 'WATCH notices a key that was created and deleted again' }
+const LISTED = { ...ATOMIC, file: 'src/core/programs/commands/origin-commands.ts' }
 const QUEUE = 'src/node/replicas/program-queue.ts'
 const WAITERS = 'src/node/replicas/waiters.ts'
 const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
@@ -132,6 +134,46 @@ export const programMutants: readonly Mutant[] = [
     find: 'if (after !== undefined || ',
     replace: 'if (after !== undefined || this.#waiters.count === 0 || ',
     scenario: 'queue-on-slow-disks'
+  },
+  {
+    ...WATCHED,
+    id: 'program-leaves-no-tombstone',
+    about: 'A key that a program deletes gets no tombstone.',
+    file: 'src/core/kv/entry-changes.ts',
+    find: 'deletions.add(database, key, revision)\n      else',
+    replace: 'deletions.add(database, key, 0)\n      else'
+  },
+  {
+    ...WATCHED,
+    id: 'watch-ignores-expired-record',
+    about: 'A key that was created and has expired counts as untouched until its record is removed.',
+    file: KEYSPACE,
+    find: '(expired?.revision ?? 0) > since',
+    replace: '(expired?.revision ?? 0) < 0'
+  },
+  {
+    ...LISTED,
+    id: 'listing-misses-other-writes',
+    about: 'A script uses its listing without the keys that were written since the scan.',
+    find: '[...applied, ...keys.writtenKeys]',
+    replace: '[...keys.writtenKeys]'
+  },
+  {
+    ...LISTED,
+    id: 'listing-misses-own-writes',
+    about: 'A script uses its listing without the keys that its own wave has written.',
+    find: '[...applied, ...keys.writtenKeys]',
+    replace: '[...applied]'
+  },
+  {
+    ...KIND,
+    id: 'late-claim-takes-element',
+    about: 'A claim takes an element although its offer has expired.',
+    breaks: 'a client that left before a push never gets its element',
+    file: WAITERS,
+    find: 'this.#claimed.get(claim)?.isSent === true',
+    replace: 'this.#claimed.get(claim)?.isSent !== false',
+    seedsMax: 200
   },
   {
     ...FULL,

@@ -6,7 +6,7 @@ import { checkExport } from './backups.js'
 import { checkBlocks } from './blocks.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
-import { checkPrograms, checkUnlogged, isUnlogged } from './programs.js'
+import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
@@ -36,6 +36,7 @@ export function checkAnswers(
   const placed = checkWrites(evidence, clients)
   checkBlocks(evidence, clients.blocks, placed)
   checkPrograms(evidence, clients.programs, placed)
+  checkWatched(evidence)
   add([...placed.keys()], ({ floors }, call) => {
     for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
   })

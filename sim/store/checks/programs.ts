@@ -6,7 +6,7 @@ import type { Model } from '../model/model.js'
 import { compare, isMarked, runSteps } from '../model/programs.js'
 import type { AppliedProgram } from '../model/programs.js'
 import type { Item } from '../model/timelines.js'
-import { show } from '../text.js'
+import { show, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
 import type { Evidence } from './evidence.js'
 import type { Placed } from './writes.js'
@@ -66,6 +66,26 @@ export function checkPrograms(
         `revision ${program.revision} replies ${show(program.output.replies)}, which none of these calls allows: ${program.calls.map(describeCall).join('; ')}`
       )
   }
+}
+
+/** A step that `WATCH` lets run has found no version of its key that is newer than the read. */
+export function checkWatched({ model, report, totals }: Evidence): void {
+  for (const {
+    calls: [call],
+    output,
+    step,
+    loggedUs
+  } of model.programs)
+    for (const [at, reply] of output.replies.entries()) {
+      const check = call?.request.steps[at]?.checks[0]
+      if (call === undefined || check?.since === undefined) continue
+      const { key, since } = check
+      const versions = model.timelines.find(call.request.database, textOf(key))?.versions ?? []
+      const isWritten = versions.some((version) => version.step < step && (version.item?.revision ?? 0) > since)
+      const isAborted = reply === '*-1\r\n'
+      if (isWritten && !isAborted) report('watched', loggedUs, `its key was written since: ${describeCall(call)}`)
+      totals.add(`WATCH of ${isWritten ? 'a written' : 'an unwritten'} key: ${isAborted ? 'aborted' : 'committed'}`)
+    }
 }
 
 /** A read, or a wait that has found nothing, must fit one step between call and answer, at the answer's revision. */

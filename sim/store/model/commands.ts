@@ -3,6 +3,7 @@
  * Redis, and shares no code with `src/core/programs`.
  */
 import type { ValueType, Words } from '../../../protocols/kv/index.js'
+import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'
 
 /** A reply in RESP2. A status begins with `+`. An error begins with `-`, and is only its first word. */
 export type Reply = null | number | string | readonly Reply[]
@@ -167,6 +168,7 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
   string: {
     get: (key) => values(key.pairs)[0] ?? null,
     set: ({ keys, name }, args) => (keys.set(name, { type: 'string', pairs: unnamed(args) }), '+OK'),
+    keys: ({ keys }) => LISTED_KEYS.filter((name) => keys.get(name) !== undefined),
     type: ({ keys, name }) => `+${keys.get(name)?.type ?? 'none'}`,
     del({ keys, name }) {
       const count = Number(keys.get(name) !== undefined)
@@ -258,8 +260,16 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
 
 const TYPES = Object.keys(COMMANDS) as ValueType[]
 
+function runScript(keys: Keys, commands: readonly Words[], told: Reply | undefined): Reply {
+  const each: ReadonlyArray<Reply | undefined> = Array.isArray(told) ? told : []
+  const replies = commands.map((words, at) => runCommand(keys, words, each[at]))
+  return commands.at(-1)?.[0] === RAISE ? '-ERR' : replies
+}
+
 /** Knows each command only with the options that the workload gives it. */
 export function runCommand(keys: Keys, words: Words, told: Reply | undefined): Reply {
+  const scripted = unpackScript(words)
+  if (scripted !== undefined) return runScript(keys, scripted, told)
   const name = words[0] ?? ''
   const type = TYPES.find((each) => name in COMMANDS[each])
   if (type === undefined) return '-ERR'

@@ -9,6 +9,7 @@ import type { ProgramCall } from '../clients.js'
 import { show, textOf } from '../text.js'
 import { parseReply, runCommand } from './commands.js'
 import type { Content, Keys, Reply } from './commands.js'
+import { LIST_KEYS } from './scripts.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
@@ -36,7 +37,7 @@ function contentOf(stored: Item | undefined): Content | undefined {
 class OtherTag extends Error {}
 
 /**
- * Runs as many steps as the store has, or one more if it has not stopped for lack of room.
+ * Runs as many steps as the store has, or one more if it has not stopped for lack of room or for a listing.
  * @param told the store's replies
  */
 export function runSteps(
@@ -62,7 +63,10 @@ export function runSteps(
     const given = told[replies.length]
     const each: readonly (Reply | undefined)[] = isTransaction && Array.isArray(given) ? given : [given]
     try {
-      const holds = checks.every(({ kind, key }) => (kind === 'absent') === (keys.get(textOf(key)) === undefined))
+      // `WATCH` may abort unnecessarily. `checkWatched` finds the aborts that are missing.
+      const isAborted = given === null && checks.some(({ since }) => since !== undefined)
+      const holds =
+        !isAborted && checks.every(({ kind, key }) => (kind === 'absent') === (keys.get(textOf(key)) === undefined))
       const all = holds ? commands.map((words, at) => runCommand(keys, words, each[at])) : null
       replies.push(isTransaction ? all : (all?.[0] ?? null))
     } catch (error) {
@@ -82,9 +86,10 @@ export function compare(
   output: ProgramOutput
 ): { written: Written; problem: (() => string) | undefined } {
   const told = output.replies.map(parseReply)
-  const isFull = output.stop?.kind === 'full'
+  const isListing = request.steps[told.length]?.commands.some((words) => words.includes(LIST_KEYS[1])) === true
+  const isFull = output.stop?.kind === 'full' || (output.stop?.kind === 'command' && isListing)
   const { replies, written } = runSteps(request, find, timeMs, told, isFull)
-  const stop = replies.length === request.steps.length ? undefined : isFull ? 'full' : 'key'
+  const stop = replies.length === request.steps.length ? undefined : isFull ? output.stop?.kind : 'key'
   if (stop === output.stop?.kind && isDeepStrictEqual(replies, told)) return { written, problem: undefined }
   const at = request.steps.findIndex((_, each) => !isDeepStrictEqual(replies[each], told[each]))
   const problem = (): string =>

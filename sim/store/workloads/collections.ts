@@ -1,14 +1,17 @@
 /**
- * The workload `collections`: programs and blocking commands on a few keys of all types, and plain writes over them.
+ * The workload `collections`: programs, scripts and blocking commands on a few keys of all types, and plain writes over them.
  */
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
-import { hasWrites } from '../../../src/core/programs/index.js'
+import { encodeReply, hasWrites } from '../../../src/core/programs/index.js'
 import type { ClearRequest } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
+import type { Report } from '../checks/evidence.js'
+import { describeCall } from '../clients.js'
 import type { ProgramCall, SentProgram } from '../clients.js'
 import { bucketFor } from '../model/model.js'
 import { markOf } from '../model/programs.js'
-import { bytesOf } from '../text.js'
+import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT } from '../model/scripts.js'
+import { bytesOf, textOf } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 
@@ -51,6 +54,7 @@ export const requestOf = (space: Space, steps: readonly ProgramStep[], isRead: b
   database: space.database,
   protocol: 2,
   steps,
+  scripts: steps.some(({ commands }) => commands.some((words) => words[1] === SCRIPT.sum)) ? [SCRIPT] : [],
   isRead,
   bucket: bucketFor(space.database, keyOf(space, ''))
 })
@@ -71,15 +75,18 @@ export class CollectionClients extends Actor {
   readonly #ids = ['0-0']
   /** Few, so that clients meet. */
   readonly #spaces: readonly Space[]
+  readonly #report: Report
   #openCount = 0
 
-  constructor(stage: Stage) {
+  constructor(stage: Stage, report: Report) {
     super(stage, 'collections')
+    this.#report = report
     this.#spaces = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
     for (const space of this.#spaces) this.#fill(space)
     this.keepSending(1, () => this.#sendProgram())
     this.keepSending(0.3, () => this.#produce(this.pick(this.#spaces), this.pick([1, 1, 2, 3])))
     this.keepSending(0.3, () => this.withNode((node) => this.#consume(node)))
+    this.keepSending(0.1, () => this.#watch(this.pick(this.#spaces)))
     this.keepSending(0.1, () => this.#overwrite())
     this.keepSending(0.01, () => this.#clear())
   }
@@ -137,7 +144,64 @@ export class CollectionClients extends Actor {
       this.stage.clients.run(node, request, this.options(), (call) => {
         const replies = call.answer?.kind === 'ran' && !isRead ? call.answer.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
+        if (call.answer?.kind === 'ran' && call.answer.stop?.kind === 'command')
+          this.#list(space, marked[call.answer.replies.length] as ProgramStep, call.answer.stop.mark as string)
         over?.(call)
+      })
+    })
+  }
+
+  /** Does what the Redis port does for a step that has stopped at `KEYS`: scans, and sends the step again. */
+  #list(space: Space, step: ProgramStep, mark: string): void {
+    if (this.stage.isClosing) return
+    const request = {
+      database: space.database,
+      reverse: false,
+      order: 'bytes',
+      withValues: false,
+      limit: 1000
+    } as const
+    this.withNode((node) =>
+      this.stage.clients.scan(node, request, this.options(), ({ answer: page }) => {
+        if (page?.kind !== 'page' || page.cursor !== undefined) return
+        const found = page.keys.filter(({ key }) => LISTED_KEYS.includes(textOf(key)))
+        const expiries = found.map(({ expiresAtMs = 0 }) => expiresAtMs)
+        const scope = { mark, pattern: LIST_KEYS[1], type: undefined, after: '', last: undefined, expiries }
+        const reply = encodeReply(
+          found.map(({ key }) => textOf(key)),
+          2
+        )
+        const steps = [{ ...step, answers: [{ command: LIST_KEYS, reply, scope }] }]
+        this.after(this.pick([100, 50_000]), () => {
+          if (!this.stage.isClosing) this.#run(space, steps, !hasWrites(steps))
+        })
+      })
+    )
+  }
+
+  /** Reads a key as `WATCH` does, and later writes if it is still absent. Often it is created and deleted in between. */
+  #watch(space: Space): void {
+    const name = keyOf(space, this.pick(['jobs', 'flag1', 'flag2', 'flag3']))
+    const key = bytesOf(name)
+    const transaction = { database: space.database, checks: [], onFailure: 'continue' } as const
+    const write = (words: Words, next?: () => void): void => {
+      if (!this.stage.isClosing) this.#run(space, [stepOf(space, [words])], false, next)
+    }
+    this.transact({ ...transaction, checks: [{ kind: 'absent', key }], operations: [] }, ({ answer }) => {
+      if (answer?.kind !== 'committed') return write(['lpop', name])
+      if (this.random.chance(1, 2))
+        write(['rpush', name, this.#element(name, 0)], () =>
+          write(
+            this.pick([
+              ['del', name],
+              ['pexpire', name, '1']
+            ])
+          )
+        )
+      const checks = [{ kind: 'absent', key, since: answer.revision } as const]
+      const step = { ...stepOf(space, this.#adding('set', space, 'set', 1, 0), true), checks }
+      this.after(this.pick([5000, 50_000, 500_000]), () => {
+        if (!this.stage.isClosing) this.#run(space, [step], false)
       })
     })
   }
@@ -275,6 +339,13 @@ export class CollectionClients extends Actor {
     ).flat()
     // A key with another tag stops the program, after the step has changed something.
     if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
+    if (space.database > 0 && random.chance(1, 5)) commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
+    if (random.chance(1, 3)) {
+      // The model needs the replies of the commands whose results are not determined.
+      if (random.chance(1, 8) && !commands.some(([name]) => name === 'xadd' || name === 'spop')) commands.push([RAISE])
+      this.stage.totals.add('programs: scripts')
+      return stepOf(space, [packScript(commands, isRead)])
+    }
     const step = stepOf(space, commands, commands.length > 1)
     if (!step.isTransaction || random.chance(7, 8)) return step
     return {
@@ -326,9 +397,13 @@ export class CollectionClients extends Actor {
     ])
     const step = stepOf(space, [words])
     const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }
-    const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) =>
+    /** An element that is pushed after the command is cancelled. */
+    const later = `${this.unique()}!`
+    const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) => {
       this.#blocked.delete(over)
-    )
+      if (over.answer?.kind === 'ran' && over.answer.replies[0]?.includes(later) === true)
+        this.#report('left-client', over.returnedUs, describeCall(over))
+    })
     this.#blocked.set(call, cancel)
     if (isLast || this.random.chance(3, 4)) return
     // Often just when an element arrives.
@@ -339,6 +414,8 @@ export class CollectionClients extends Actor {
         if (!this.#blocked.has(call)) return
         this.stage.totals.add('blocking commands: cancels')
         cancel()
+        if (type === 'list' && !this.stage.isClosing)
+          this.#run(space, [stepOf(space, [[words[0] === 'brpop' ? 'rpush' : 'lpush', jobs, later]])], false)
       })
     })
   }

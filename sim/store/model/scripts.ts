@@ -1,0 +1,38 @@
+/** The one Lua script that the workloads send. Its arguments are commands, so the model needs no interpreter. */
+import type { Script, Words } from '../../../protocols/kv/index.js'
+
+/** In place of a command: the script raises an error, and keeps its earlier writes. */
+export const RAISE = 'raise'
+
+export const SCRIPT: Script = {
+  sum: 'c'.repeat(40),
+  text: `local replies, at = {}, 1
+    while ARGV[at] do
+      local last = at + tonumber(ARGV[at])
+      if ARGV[at + 1] == '${RAISE}' then error('raised') end
+      replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, last))
+      at = last + 1
+    end
+    return replies`
+}
+
+/** The keys of a database above 0 that the pattern of `LIST_KEYS` matches, in order. No other workload has such keys. */
+export const LISTED_KEYS: Words = ['hash', 'jobs', 'list', 'mail', 'zset']
+export const LIST_KEYS = ['keys', '[hjlmz][aois][sbie][hslt]'] as const
+
+/** A call of `SCRIPT` that runs these commands, and returns their replies. */
+export const packScript = (commands: readonly Words[], isRead: boolean): Words => [
+  isRead ? 'evalsha_ro' : 'evalsha',
+  SCRIPT.sum,
+  '0',
+  ...commands.flatMap((words) => [String(words.length), ...words])
+]
+
+/** The commands of a call of `SCRIPT`, or undefined for any other command. */
+export function unpackScript(words: Words): Words[] | undefined {
+  if (words[1] !== SCRIPT.sum) return undefined
+  const commands: Words[] = []
+  for (let at = 3; at < words.length; at += 1 + Number(words[at]))
+    commands.push(words.slice(at + 1, at + 1 + Number(words[at])))
+  return commands
+}
