@@ -61,7 +61,6 @@ export function writeProgram(writer: Writer, program: Program): void {
     writer.latin1(6, rights.who)
     writeWords(writer, 7, rights.read)
     writeWords(writer, 8, rights.write)
-    writeWords(writer, 14, rights.publish)
   }
   if (ticket !== undefined) writer.uint(9, ticket)
   for (const sequence of program.received ?? []) writer.uint(10, sequence)
@@ -72,16 +71,17 @@ export function writeProgram(writer: Writer, program: Program): void {
     writer.end(begun)
   }
   if (replyBytesMax !== undefined) writer.uint(13, replyBytesMax)
+  if (rights !== undefined) writeWords(writer, 14, rights.publish)
 }
 
 function writeStep(writer: Writer, { commands, isTransaction, checks, tag, answers }: ProgramStep): void {
   const begun = writer.begin(4, wordsBytes(commands[0] ?? []))
   for (const words of commands) writeWords(writer, 1, words)
   for (const check of checks) writeCheck(writer, check)
-  if (checks.some(({ since }) => since !== undefined)) for (const { since = -1 } of checks) writer.uint(6, since + 1)
   if (isTransaction) writer.bool(3, true)
   if (tag !== undefined) writer.latin1(4, tag)
   for (const each of answers) writeOriginReply(writer, each)
+  if (checks.some(({ since }) => since !== undefined)) for (const { since = -1 } of checks) writer.uint(6, since + 1)
   writer.end(begun)
 }
 

@@ -92,7 +92,10 @@ export const programPlain = ({ steps, scripts, rights, received = [], block, ...
     'steps',
     steps.map(({ commands, checks, isTransaction, tag, answers }) => ({
       ...repeated('commands', commands.map(wordsPlain)),
-      ...repeated('checks', checks.map(checkPlain)),
+      ...repeated(
+        'checks',
+        checks.map(({ since: _since, ...check }) => checkPlain(check))
+      ),
       ...given({ isTransaction: isTransaction || undefined, tag: tag === undefined ? tag : bytesPlain(tag) }),
       ...repeated('answers', answers.map(originReplyPlain)),
       ...(checks.some(({ since }) => since !== undefined) && {
