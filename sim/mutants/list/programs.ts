@@ -173,7 +173,7 @@ export const programMutants: readonly Mutant[] = [
     file: WAITERS,
     find: 'this.#claimed.get(claim)?.isSent === true',
     replace: 'this.#claimed.get(claim)?.isSent !== false',
-    seedsMax: 200
+    scenario: 'late-claims'
   },
   {
     ...FULL,

@@ -397,7 +397,7 @@ export class CollectionClients extends Actor {
     ])
     const step = stepOf(space, [words])
     const request = { ...requestOf(space, [step], words[0] === 'xread'), step, keys, type, waitMs }
-    /** An element that is pushed after the command is cancelled. */
+    /** The prefix of the elements that are pushed after the command is cancelled. */
     const later = `${this.unique()}!`
     const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) => {
       this.#blocked.delete(over)
@@ -410,12 +410,14 @@ export class CollectionClients extends Actor {
     this.after(this.pick([1000, 200_000]), () => {
       if (!this.#blocked.has(call) || this.stage.isClosing) return
       if (this.random.chance(1, 2)) this.#produce(space, 1)
-      this.after(2000, () => {
+      this.after(this.pick([2000, 400_000]), () => {
         if (!this.#blocked.has(call)) return
         this.stage.totals.add('blocking commands: cancels')
         cancel()
-        if (type === 'list' && !this.stage.isClosing)
-          this.#run(space, [stepOf(space, [[words[0] === 'brpop' ? 'rpush' : 'lpush', jobs, later]])], false)
+        if (type !== 'list' || this.stage.isClosing) return
+        // Through several nodes, so that one push may overtake the command's claim.
+        const push = words[0] === 'brpop' ? 'rpush' : 'lpush'
+        for (const suffix of 'abc') this.#run(space, [stepOf(space, [[push, jobs, later + suffix]])], false)
       })
     })
   }
