@@ -26,10 +26,11 @@ export class Content {
 
   /**
    * Each use counts as work, because its bytes are then compared or copied.
+   * @param usedBytes how many of them the caller compares at most. Reading them from the disk counts in full
    * @throws what reading throws, and {LimitError}
    */
-  text(work: Work): ByteString {
-    work.spend(COST.byte * this.length)
+  text(work: Work, usedBytes = this.length): ByteString {
+    work.spend(COST.byte * (this.#text === undefined ? this.length : Math.min(this.length, usedBytes)))
     return (this.#text ??= keyText((this.#read as () => Uint8Array)()))
   }
 

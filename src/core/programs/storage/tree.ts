@@ -20,6 +20,9 @@ export interface Item {
   readonly value: ByteString
 }
 
+export const byKey = (left: Pick<Item, 'key'>, right: Pick<Item, 'key'>): number =>
+  left.key < right.key ? -1 : Number(left.key > right.key)
+
 /** Is told of a tree's changes. `Collection` implements it. */
 export interface TreeOwner {
   changed(hasShrunk: boolean): void
@@ -62,10 +65,12 @@ export class Tree {
     return this.#leafOf(rank).keyAt(rank - this.#leafRank)
   }
 
-  valueAt(rank: number): ByteString {
+  /** @param usedBytes see `Content.text` */
+  valueAt(rank: number, usedBytes?: number): ByteString {
     const leaf = this.#leafOf(rank)
     const at = rank - this.#leafRank
-    return leaf.isReferenceAt(at) ? this.#records.content(leaf.idAt(at)).text(this.#records.work) : leaf.valueAt(at)
+    if (!leaf.isReferenceAt(at)) return leaf.valueAt(at)
+    return this.#records.content(leaf.idAt(at)).text(this.#records.work, usedBytes)
   }
 
   /** The number of items whose key is below this one. */
@@ -118,10 +123,39 @@ export class Tree {
     let inserted = ''
     for (const item of items) inserted += this.#encode(item)
     this.#records.work.spend(COST.write + 4 * COST.item * items.length)
-    let root = new TreeNode(this.#spliced(this.root, rank, count, inserted, edit), this.root.height)
+    this.#setRoot(new TreeNode(this.#spliced(this.root, rank, count, inserted, edit), this.root.height), edit.end)
+  }
+
+  /**
+   * Appends items, and sorts all by key, stably. It rewrites every node, so it is for small trees. Stored values with
+   * records of their own are neither read nor written, so the cost does not depend on their size.
+   * @throws {LimitError} if a value is too large
+   */
+  sortWith(added: readonly Item[]): void {
+    const items: Array<{ readonly key: ByteString; readonly encoded: ByteString }> = []
+    const takeItems = (node: TreeNode): void => {
+      for (let at = 0; at < node.length; at++) {
+        if (node.height === 0) items.push({ key: node.keyAt(at), encoded: node.items(at, at + 1) })
+        else {
+          takeItems(this.#child(node, at))
+          this.#records.remove(node.idAt(at))
+        }
+      }
+    }
+    takeItems(this.root)
+    for (const item of added) items.push({ key: item.key, encoded: this.#encode(item) })
+    this.#owner.changed(false)
+    this.#leaf = undefined
+    this.#records.work.spend(COST.write + 4 * COST.item * items.length)
+    const sorted = items.sort(byKey).map(({ encoded }) => encoded)
+    this.#setRoot(new TreeNode(sorted.join(''), 0), undefined)
+  }
+
+  /** Adds levels above a root that is too long, and removes those with a single child. */
+  #setRoot(root: TreeNode, end: Edit['end']): void {
     while (root.text.length > NODE_BYTES_MAX)
       root = new TreeNode(
-        this.#place(root, [], root.text.length > 2 * NODE_BYTES_MAX ? edit.end : undefined),
+        this.#place(root, [], root.text.length > 2 * NODE_BYTES_MAX ? end : undefined),
         root.height + 1
       )
     while (root.height > 0 && root.length === 1) {

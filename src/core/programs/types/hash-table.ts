@@ -2,6 +2,7 @@ import { textHash } from '../../../base/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
+import { byKey } from '../storage/tree.js'
 import type { Item, Tree } from '../storage/tree.js'
 import { COST } from '../work.js'
 
@@ -17,8 +18,6 @@ const keyOf = (field: ByteString): ByteString => fixed(textHash(field), HASH_BYT
 const itemOf = (field: ByteString, value: ByteString): Item => ({ key: keyOf(field), value: sized(field) + value })
 /** The field and the value in an item's value. */
 export const pairOf = (element: ByteString): Pair => unsized(element, 1) as [ByteString, ByteString]
-export const byKey = (left: Pick<Item, 'key'>, right: Pick<Item, 'key'>): number =>
-  left.key < right.key ? -1 : Number(left.key > right.key)
 
 /** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
 export class HashTable {
@@ -51,7 +50,7 @@ export class HashTable {
     let rank = isSorted ? tree.rankOf(key) : 0
     for (; rank < size; rank++) {
       if (tree.keyAt(rank) === key) {
-        if (this.at(rank)[0] === field) return rank
+        if (pairOf(tree.valueAt(rank, field.length))[0] === field) return rank
       } else if (isSorted) break
     }
     return ~rank
@@ -78,9 +77,8 @@ export class HashTable {
     if (this.#isSorted) tree.insertAll(added.sort(byKey))
     else if (tree.size + added.length <= SMALL_COUNT_MAX) tree.splice(tree.size, 0, added)
     else {
-      const old = Array.from({ length: tree.size }, (_, rank) => ({ key: tree.keyAt(rank), value: tree.valueAt(rank) }))
       this.#collection.flags |= IS_SORTED
-      tree.splice(0, old.length, [...old, ...added].sort(byKey))
+      tree.sortWith(added)
     }
     return added.length
   }

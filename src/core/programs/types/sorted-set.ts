@@ -1,7 +1,8 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { Collection } from '../storage/collection.js'
+import { byKey } from '../storage/tree.js'
 import type { Item, Tree } from '../storage/tree.js'
-import { byKey, HashTable } from './hash-table.js'
+import { HashTable } from './hash-table.js'
 
 const SCORE_BYTES = 8
 /** So many bytes of a member are in its item's key. The rest is the item's value. */
@@ -80,7 +81,7 @@ export class SortedSet {
     if (value === '') return low
     for (let high = order.rankOf(`${key}\0`); low < high;) {
       const middle = Math.floor((low + high) / 2)
-      const other = seen?.get(middle) ?? order.valueAt(middle)
+      const other = seen?.get(middle) ?? order.valueAt(middle, value.length)
       seen?.set(middle, other)
       if (other < value) low = middle + 1
       else high = middle

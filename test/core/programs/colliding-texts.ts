@@ -1,0 +1,23 @@
+import { textHash } from '../../../src/base/index.js'
+
+/** Two texts after which the hash function is in the same state, found by a birthday search. */
+function findCollision(prefix: string): readonly [string, string] {
+  const seen = new Map<number, string>()
+  for (let count = 0; ; count++) {
+    const text = (Math.imul(count, 0x9e3779b1) >>> 0).toString(36)
+    const hash = textHash(prefix + text)
+    const other = seen.get(hash)
+    if (other !== undefined && textHash(`${prefix}${other}.`) === textHash(`${prefix}${text}.`)) return [other, text]
+    seen.set(hash, text)
+  }
+}
+
+/** 2 ** `exponent` texts with one `textHash`, which they also share after any common suffix. */
+export function collidingTexts(exponent: number): string[] {
+  let texts = ['']
+  for (let round = 0; round < exponent; round++) {
+    const endings = findCollision(texts[0] as string)
+    texts = texts.flatMap((text) => endings.map((ending) => text + ending))
+  }
+  return texts
+}
