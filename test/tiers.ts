@@ -11,6 +11,7 @@ const SLOW: readonly string[] = [
   'architecture/runner.',
   'architecture/harness.',
   'client/backup/commands.',
+  'client/backup/round-trip.',
   'client/database/conformance.',
   'client/transfer/commands.',
   'embedded/thread.',

@@ -56,6 +56,16 @@ export interface BlockCounts {
   readonly deleted: number
 }
 
+/** Why a master has rejected a block of collections. Nothing changed, and each retry gets the same rejection. */
+export interface BlockRejection {
+  /** The position in the block of the key at which it failed, from 0. */
+  readonly keyIndex: number
+  /** A part of a sentence about that key: `a score is not a number`. */
+  readonly reason: string
+  /** Whether the block exceeds a limit, so that its keys or elements may succeed in smaller blocks. */
+  readonly isTooLarge: boolean
+}
+
 export type BlockResult =
   /** `revision` is that of all changed keys. If there are none, it is the partition's newest. */
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)

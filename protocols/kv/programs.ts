@@ -83,7 +83,10 @@ export interface Program {
   readonly received?: readonly number[] | undefined
   /** Has the master read about this many records of deleted trees, and remove them. */
   readonly collectCount?: number | undefined
-  /** In place of steps: a block of collections. Its reply is `+` and an encoded result, or `-` and a message. */
+  /**
+   * In place of steps: a block of collections. Its reply is `+` and an encoded result. For a `BlockRejection`, that is
+   * the result of a program whose reply is `-KEY_INDEX large|invalid REASON`.
+   */
   readonly block?: Block | undefined
 }
 

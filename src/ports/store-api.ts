@@ -6,6 +6,7 @@
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type {
   Block,
+  BlockRejection,
   BlockResult,
   ByteString,
   CollectionType,
@@ -81,6 +82,7 @@ export type TransactionAnswer =
 export type BlockAnswer =
   | (BlockResult & { readonly kind: 'block' })
   | { readonly kind: 'late'; readonly timeMs: number }
+  | (BlockRejection & { readonly kind: 'rejected' })
   | Failed
 
 /** Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps must have the same bucket. */

@@ -66,6 +66,16 @@ suite('blocks of parts', ({ test }) => {
     expect.ok(await world.until(() => !hasTrees(world), 60_000))
   })
 
+  test('a rejection is final: neither a duplicate nor an older block of its slot is applied afterwards', async () => {
+    const world = await grown('rejected', 'a', 1)
+    const deadlineMs = await deadlineIn(world)
+    const last = partOf(1, true, deadlineMs)
+    const rejection = await write(world, 'a', last)
+    expect.is(rejection.kind, 'rejected')
+    expect.is((await write(world, 'a', partOf(0, false, deadlineMs))).kind, 'failed')
+    expect.equal(await write(world, 'a', last), rejection)
+  })
+
   test('a collection without its last part expires with its trees, and cannot be ended then', async () => {
     const world = await grown('abandoned', 'a', 1, { tuning: { lazyFlushMs: 10 } })
     expect.is((await write(world, 'a', partOf(0, false, await deadlineIn(world)))).kind, 'block')

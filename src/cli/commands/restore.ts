@@ -1,6 +1,7 @@
 import { restore } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
 import { BackupRun, CLUSTER_FLAGS, readCluster, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { EXIT } from '../data/exit-codes.js'
 import { lostLines } from '../data/lost-keys.js'
 import { countText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
@@ -14,7 +15,7 @@ All files are checked before anything is changed. Stop the clients first.
 Revisions and tokens are not restored: see docs/how-to/backup.md.
 
 Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it with
---replace.`,
+--replace, 6 done, except for the keys that are named on stderr.`,
   completes: 'file',
   flags: {
     replace: { help: 'OVERWRITES or DELETES all keys of all databases; without it, the cluster must be empty' },
@@ -25,10 +26,18 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     new BackupRun(context).perform(async (run) => {
       refuseTerminal(paths, context.stdio.stdin)
       const nodes = await run.connect(cluster)
-      const { chain, keyCount, endedCount } = await restore(nodes, run.files, { paths, replace }, run.progress)
+      const { chain, keyCount, endedCount, rejected } = await restore(
+        nodes,
+        run.files,
+        { paths, replace },
+        run.progress
+      )
       const names = chain.map(({ name }) => name).join(' + ')
       const expired = endedCount === 0 ? '' : `; ${endedCount} more had expired`
       run.say(`restored ${countText(keyCount, 'key')} from ${names} ${run.took}${expired}`)
       for (const line of lostLines((chain.at(-1) as Backup).lost, chain.length > 1)) run.say(line)
+      if (rejected.size === 0) return EXIT.done
+      run.say(`${countText(rejected.size, 'key')} could not be restored; keep this backup`, 'stderr')
+      return EXIT.partly
     })
 })

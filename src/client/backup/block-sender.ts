@@ -1,13 +1,20 @@
 /** `POST /v1/blocks`, repeated until each block has its result (`DESIGN.md`, "Writing blocks"). */
 import { randomUUID } from 'node:crypto'
-import { BLOCK_DEADLINE_MS_MAX, encodeSentBlocks } from '../../../protocols/kv/index.js'
-import type { BlockCounts, SentBlock } from '../../../protocols/kv/index.js'
+import {
+  BLOCK_DEADLINE_MS_MAX,
+  decodeSavedKeys,
+  encodeSavedKeys,
+  encodeSentBlocks
+} from '../../../protocols/kv/index.js'
+import type { BlockCounts, BlockRejection, SavedKey, SentBlock } from '../../../protocols/kv/index.js'
 import { GoKeyDbError, isTemporary, nowMs, pauseMs, sleep } from '../database/index.js'
 import { errorIn, isObject, parseObject } from '../http/index.js'
 import type { JsonObject } from '../http/index.js'
 import type { Cluster } from './cluster.js'
 import { BackupError } from './errors.js'
 import { shaped } from './format.js'
+import { EMPTY_OUTCOME, retryRejected } from './rejected-blocks.js'
+import type { BlockOutcome } from './rejected-blocks.js'
 
 /** How far a deadline is ahead, in ms. The rest of `BLOCK_DEADLINE_MS_MAX` allows for errors in the time. */
 const DEADLINE_MS = 2 * 60_000
@@ -22,7 +29,21 @@ const ROUNDS_PER_BLOCK_MAX = 8
 export interface Unsent {
   readonly bucket: number
   readonly keys: Buffer
+  /** Set by `discardBlock`. */
+  readonly isDiscard?: boolean
 }
+
+/**
+ * A block that deletes the parts of an unfinished collection: a last part that has expired. It is sent in the mode
+ * `keep`, so the key itself stays as it is.
+ */
+export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' | 'database' | 'key'>): Unsent {
+  const part = { type: 'list', number: 1, isLast: true } as const
+  const keys = encodeSavedKeys([{ bucket, database, key, value: Buffer.alloc(0), expiresAtMs: 0, part }])
+  return { bucket, keys, isDiscard: true }
+}
+
+type Result = BlockCounts | BlockRejection
 
 interface Open extends Unsent, Omit<SentBlock, 'keys'> {
   deadlineMs: number
@@ -68,23 +89,48 @@ export class BlockSender {
   }
 
   /**
-   * Resolves once each block has been applied, and none of its copies can take effect any more.
+   * Resolves once each block has been applied, except for rejected keys, and no duplicate can take effect any more.
    * @param applied is called once for each block
    * @returns false if some blocks had to be sent again, or an attempt had an unknown outcome
    * @throws {GoKeyDbError | BackupError}
    */
-  async send(blocks: readonly Unsent[], applied: (bucket: number, counts: BlockCounts) => void): Promise<boolean> {
-    let open = blocks.map((block) => this.#open(block))
+  async send(blocks: readonly Unsent[], applied: (bucket: number, outcome: BlockOutcome) => void): Promise<boolean> {
+    const finish = ({ bucket, slot, isDiscard }: Open, outcome: BlockOutcome): void => {
+      this.#busySlots.get(bucket)?.delete(slot)
+      applied(bucket, isDiscard === true ? EMPTY_OUTCOME : outcome)
+    }
+    const rejections = new Map<Open, BlockRejection>()
+    const open = blocks.map((block) => this.#open(block, this.#takeSlot(block.bucket)))
+    const isSmooth = await this.#deliver(open, (block, result) => {
+      if ('reason' in result) rejections.set(block, result)
+      else finish(block, { ...result, rejected: [] })
+    })
+    for (const [block, rejection] of rejections) finish(block, await this.#retry(block, rejection))
+    return isSmooth
+  }
+
+  #retry({ bucket, slot, keys }: Open, rejection: BlockRejection): Promise<BlockOutcome> {
+    const deliver = (block: Unsent): Promise<Result> =>
+      new Promise((resolve, reject) => {
+        this.#deliver([this.#open(block, slot)], (_block, result) => resolve(result)).catch(reject)
+      })
+    return retryRejected(decodeSavedKeys(keys), rejection, {
+      write: (some) => deliver({ bucket, keys: encodeSavedKeys(some) }),
+      discard: (saved) => deliver(discardBlock(saved))
+    })
+  }
+
+  /** Repeats blocks until each has a result. @returns as `send` does */
+  async #deliver(blocks: readonly Open[], onResult: (block: Open, result: Result) => void): Promise<boolean> {
+    let open = blocks
     // Each round gets a result or a new deadline for at least one block, or fails after the cluster's timeout.
     for (let round = 1; round <= ROUNDS_PER_BLOCK_MAX * blocks.length; round++) {
       const results = await this.#post(open)
       const isSmooth = round === 1 && !open.some(({ isInDoubt }) => isInDoubt)
       open = open.filter((block, at) => {
-        const counts = countsOf(block, results[at] as JsonObject)
-        if (counts === undefined) return true
-        this.#busySlots.get(block.bucket)?.delete(block.slot)
-        applied(block.bucket, counts)
-        return false
+        const result = readResult(block, results[at] as JsonObject)
+        if (result !== undefined) onResult(block, result)
+        return result === undefined
       })
       if (open.length === 0) return isSmooth
       await sleep(pauseMs(round), this.#signal)
@@ -93,13 +139,18 @@ export class BlockSender {
   }
 
   /** Takes the lowest free slot, because the cluster keeps a record for each. */
-  #open({ bucket, keys }: Unsent): Open {
+  #takeSlot(bucket: number): number {
     const busy = this.#busySlots.get(bucket) ?? new Set()
     let slot = 0
     while (busy.has(slot)) slot++
     this.#busySlots.set(bucket, busy.add(slot))
+    return slot
+  }
+
+  #open(block: Unsent, slot: number): Open {
+    const mode = block.isDiscard === true ? 'keep' : this.#mode
     const deadlineMs = this.timeMs + DEADLINE_MS
-    return { bucket, keys, slot, sequence: ++this.#sequence, mode: this.#mode, deadlineMs, isInDoubt: false }
+    return { ...block, slot, sequence: ++this.#sequence, mode, deadlineMs, isInDoubt: false }
   }
 
   async #post(blocks: readonly Open[]): Promise<readonly JsonObject[]> {
@@ -127,14 +178,16 @@ export class BlockSender {
 }
 
 /** Undefined if the block has to be sent again, for which this prepares it. */
-function countsOf(block: Open, result: JsonObject): BlockCounts | undefined {
+function readResult(block: Open, result: JsonObject): Result | undefined {
   const error = errorIn(result)
   if (error !== undefined) {
     block.isInDoubt ||= error.outcome === 'unknown'
     if (isTemporary(error)) return undefined
     throw error as GoKeyDbError
   }
-  const { lateAtMs } = result
+  const { lateAtMs, rejected, keyIndex, tooLarge } = result
+  if (typeof rejected === 'string' && typeof keyIndex === 'number')
+    return { keyIndex, reason: rejected, isTooLarge: tooLarge === true }
   if (typeof lateAtMs !== 'number') {
     const counts = shaped<BlockCounts>(result, ['written', 'kept', 'expired', 'deleted'])
     if (counts === undefined) throw notOurs()

@@ -11,13 +11,16 @@ import {
   savedKeyBytes,
   writeSavedKey
 } from '../../../protocols/kv/index.js'
-import type { BlockCounts, SavedKey } from '../../../protocols/kv/index.js'
+import type { Part, SavedKey } from '../../../protocols/kv/index.js'
 import { nowMs } from '../database/index.js'
-import { BlockSender } from './block-sender.js'
+import { BlockSender, discardBlock } from './block-sender.js'
 import type { Unsent } from './block-sender.js'
 import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
+import { keyName } from './lost-keys.js'
+import type { KeyName } from './lost-keys.js'
 import { countKeys } from './pages.js'
+import type { BlockOutcome } from './rejected-blocks.js'
 
 const MIB = 1024 * 1024
 /**
@@ -54,7 +57,7 @@ export type NewKey = Omit<SavedKey, 'bucket'>
 
 /**
  * What has become of the keys so far. After `end`, the four add up to all added keys, except for deletions that found
- * nothing.
+ * nothing, and rejected keys.
  */
 export interface BlockTotals {
   readonly writtenCount: number
@@ -65,12 +68,28 @@ export interface BlockTotals {
   readonly deletedCount: number
 }
 
+export interface BlockWriterOptions {
+  /** Whether existing keys are overwritten, and of two equal keys the later wins. Otherwise the first wins. */
+  readonly replace: boolean
+  /**
+   * Called once for each collection that the cluster rejects, after its last part was added. Its key stays as it was,
+   * and the writer continues. By default the writer fails.
+   */
+  readonly onRejected?: ((name: KeyName, reason: string) => void) | undefined
+}
+
+function throwRejected(name: KeyName, reason: string): never {
+  throw new Error(`the key ${keyName(name)} cannot be written: ${reason}`)
+}
+
 /** A bucket's keys that are in no block yet, encoded in the order of their arrival. */
 interface Gathered {
   bytes: Buffer
   sizeBytes: number
   /** The bucket's blocks that have no result yet. */
   openCount: number
+  /** The collection whose last part has not been added yet. After a rejection, its parts are skipped. */
+  unfinished?: { readonly discard: Unsent; rejection?: string } | undefined
 }
 
 /** Where a gathered key is, from `start` to `end`. */
@@ -81,6 +100,7 @@ interface Place extends Pick<SavedKeyCursor, 'database' | 'keyAt' | 'valueAt' | 
 /** One caller at a time: wait for each call before the next. Only `abort` may be called at any time. */
 export class BlockWriter {
   readonly #replaces: boolean
+  readonly #onRejected: NonNullable<BlockWriterOptions['onRejected']>
   readonly #sender: BlockSender
   readonly #aborted = new AbortController()
   readonly #buckets = Array.from({ length: BUCKET_COUNT }, (): Gathered => ({
@@ -102,8 +122,8 @@ export class BlockWriter {
   #failure: BackupError | undefined
   #wake = (): void => {}
 
-  /** With `replace`, existing keys are overwritten, and of two equal keys the later wins. Otherwise the first wins. */
-  constructor(cluster: Cluster, { replace }: { readonly replace: boolean }) {
+  constructor(cluster: Cluster, { replace, onRejected = throwRejected }: BlockWriterOptions) {
+    this.#onRejected = onRejected
     this.#replaces = replace
     this.#sender = new BlockSender(cluster, replace ? 'replace' : 'keep', this.#aborted.signal)
   }
@@ -114,7 +134,8 @@ export class BlockWriter {
 
   /**
    * Takes keys in any order, best some hundreds at a time, and copies them. Waits while its memory is full. The parts
-   * of a collection come in their order. Without its last one, the key stays as it was.
+   * of a collection come in their order, with no parts of another between them. Without its last one, the key stays as
+   * it was, and the other parts are deleted.
    * @param keys within the limits of the store (`protocols/kv/limits.ts`)
    * @throws {BackupError} if a block has failed, with the cluster's error as its cause. Nothing is sent after that
    */
@@ -154,12 +175,30 @@ export class BlockWriter {
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket] as Gathered
+    const { number, isLast } = saved.part as Part
+    if (number === 0) await this.#discardUnfinished(gathered)
+    await this.#drain(gathered)
+    const rejection = gathered.unfinished?.rejection
+    gathered.unfinished = isLast ? undefined : (gathered.unfinished ?? { discard: discardBlock(saved) })
+    if (rejection === undefined) this.#cut(encodeSavedKeys([saved]))
+    else if (isLast) this.#onRejected(saved, rejection)
+    this.#pump()
+  }
+
+  /** Waits until all keys of a bucket are applied. */
+  async #drain(gathered: Gathered): Promise<void> {
     while (gathered.openCount > 0 || gathered.sizeBytes > 0) {
       if (gathered.openCount === 0) this.#release(gathered)
       await this.#until(() => gathered.openCount === 0)
     }
-    this.#cut(encodeSavedKeys([saved]))
-    this.#pump()
+  }
+
+  async #discardUnfinished(gathered: Gathered): Promise<void> {
+    if (gathered.unfinished === undefined) return
+    await this.#drain(gathered)
+    this.#unsent.push({ ...gathered.unfinished.discard, keyCount: 1 })
+    gathered.openCount++
+    gathered.unfinished = undefined
   }
 
   /**
@@ -168,6 +207,7 @@ export class BlockWriter {
    */
   async end(): Promise<BlockTotals> {
     clearTimeout(this.#idleTimer)
+    for (const gathered of this.#buckets) await this.#discardUnfinished(gathered)
     this.#dueCount = Infinity
     await this.#until(() => this.#runningCount === 0)
     return this.totals
@@ -332,7 +372,7 @@ export class BlockWriter {
   async #send(request: readonly Unsent[]): Promise<void> {
     const [beganMs, load] = [nowMs(), this.#load]
     try {
-      const wasSmooth = await this.#sender.send(request, (bucket, counts) => this.#applied(bucket, counts))
+      const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#applied(bucket, outcome))
       // Requests that are slow together halve the load once.
       this.#load =
         wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
@@ -346,8 +386,13 @@ export class BlockWriter {
     this.#wake()
   }
 
-  #applied(bucket: number, { written, kept, expired, deleted }: BlockCounts): void {
-    ;(this.#buckets[bucket] as Gathered).openCount--
+  #applied(bucket: number, { written, kept, expired, deleted, rejected }: BlockOutcome): void {
+    const gathered = this.#buckets[bucket] as Gathered
+    gathered.openCount--
+    for (const { saved, reason } of rejected) {
+      if (saved.part?.isLast === false && gathered.unfinished !== undefined) gathered.unfinished.rejection = reason
+      else this.#onRejected(saved, reason)
+    }
     this.#totals.writtenCount += written
     this.#totals.keptCount += kept
     this.#totals.expiredCount += expired

@@ -2,7 +2,7 @@ import { GoKeyDbError } from '../database/index.js'
 import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BlockWriter } from './block-writer.js'
-import type { BlockTotals } from './block-writer.js'
+import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
 import { openChain, pagesOf } from './chain.js'
 import type { Backup, Chain } from './chain.js'
 import { isMark, RESTORE_MARK, survey } from './cluster.js'
@@ -16,6 +16,9 @@ import { timeText } from './progress.js'
 import type { Observer } from './progress.js'
 import { walk } from './walk.js'
 
+/** The names of at most this many rejected keys are kept in memory, so that reading back can skip them. */
+const REJECTED_COUNT_MAX = 10_000
+
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
   readonly paths: readonly string[]
@@ -28,6 +31,8 @@ export interface RestoreResult {
   readonly keyCount: number
   /** The keys that were left out because their time is over. */
   readonly endedCount: number
+  /** The keys that the cluster has rejected, by `keyName`. They stay as they were. The observer got a note for each. */
+  readonly rejected: ReadonlySet<string>
 }
 
 /**
@@ -57,10 +62,10 @@ export async function restore(
     await changeMark(cluster, text)
     isMarked = true
     if (found.keyCount > 0) await deleteOthers(cluster, chain, found, observer)
-    const counts = await load(cluster, chain, found, observer)
-    await compare(cluster, chain, found.clusterId, observer)
+    const loaded = await load(cluster, chain, found, observer)
+    await compare(cluster, chain, found.clusterId, loaded.rejected, observer)
     await changeMark(cluster, undefined)
-    return { chain, ...counts }
+    return { chain, ...loaded }
   } catch (cause) {
     const refusal = cause instanceof BackupError ? cause.cause : undefined
     if (!isMarked && refusal instanceof GoKeyDbError && refusal.outcome === 'unchanged')
@@ -73,8 +78,12 @@ export async function restore(
 }
 
 /** Returns once all that `write` has added is applied. */
-async function written(cluster: Cluster, write: (writer: BlockWriter) => Promise<void>): Promise<BlockTotals> {
-  const writer = new BlockWriter(cluster, { replace: true })
+async function written(
+  cluster: Cluster,
+  write: (writer: BlockWriter) => Promise<void>,
+  onRejected?: BlockWriterOptions['onRejected']
+): Promise<BlockTotals> {
+  const writer = new BlockWriter(cluster, { replace: true, onRejected })
   try {
     await write(writer)
     return await writer.end()
@@ -150,7 +159,7 @@ async function load(
   const { sizeBytes, keyCount: fullCount, recordCount } = chain[0] as Backup
   const hasParts = recordCount > fullCount
   let [endedCount, doneBytes] = [0, 0]
-  const { writtenCount, expiredCount } = await written(cluster, async (writer) => {
+  const addPages = async (writer: BlockWriter): Promise<void> => {
     for await (const page of pagesOf(chain)) {
       const count = countKeys(page, (at) => hasEnded(at, found.timeMs))
       if (count > 0) endedCount += countKeys(page, (at) => beginsKey(at) && hasEnded(at, found.timeMs))
@@ -163,12 +172,27 @@ async function load(
       if (hasParts) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
       else observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
     }
+  }
+  const rejected = new Set<string>()
+  const { writtenCount, expiredCount } = await written(cluster, addPages, (name, reason) => {
+    if (rejected.size <= REJECTED_COUNT_MAX) rejected.add(keyName(name))
+    observer.note(`not restored: ${keyName(name)}: ${reason}`)
   })
-  return { keyCount: writtenCount, endedCount: endedCount + expiredCount }
+  if (rejected.size > REJECTED_COUNT_MAX)
+    throw new BackupError(
+      `more than ${REJECTED_COUNT_MAX} keys were rejected; the others were written, but not read back`
+    )
+  return { keyCount: writtenCount, endedCount: endedCount + expiredCount, rejected }
 }
 
 /** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
-async function compare(cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
+async function compare(
+  cluster: Cluster,
+  chain: Chain,
+  clusterId: string,
+  rejected: ReadonlySet<string>,
+  observer: Observer
+): Promise<void> {
   let [doneCount, count] = [0, 0]
   let foreign: string | undefined
   await walk(
@@ -188,6 +212,7 @@ async function compare(cluster: Cluster, chain: Chain, clusterId: string, observ
             hasSameValue(wanted, found) &&
             (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
         const wrongs = joinDiffering(counted, live, (wanted, found) => {
+          if (rejected.size > 0 && rejected.has(keyName((wanted ?? found) as SavedKey))) return undefined
           if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
           return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
         })

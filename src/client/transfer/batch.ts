@@ -19,7 +19,8 @@ export const REASONS = {
   type_unsupported: 'of the type of a module',
   changed: 'changed while being read',
   incomplete: 'incomplete',
-  malformed: 'malformed'
+  malformed: 'malformed',
+  rejected: 'rejected by the cluster'
 } as const
 
 export type Reason = keyof typeof REASONS

@@ -1,5 +1,5 @@
 import { BlockWriter } from '../backup/index.js'
-import type { Cluster, Observer } from '../backup/index.js'
+import type { Cluster, KeyName, Observer } from '../backup/index.js'
 import type { Reason, Refusal } from './batch.js'
 import type { Batches } from './sources/source.js'
 
@@ -29,9 +29,18 @@ export async function importKeys(
   { cluster, replace, onRefusal }: ImportRequest,
   observer: Observer
 ): Promise<ImportResult> {
-  const writer = cluster && new BlockWriter(cluster, { replace })
   const refusedCounts: Partial<Record<Reason, number>> = {}
   let [readCount, vanishedCount, seenCount] = [0, 0, 0]
+  const report = (refusal: Refusal): void => {
+    refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
+    onRefusal(refusal)
+  }
+  const onRejected = ({ database, key }: KeyName, problem: string): void => {
+    readCount--
+    // Copied, because the key is a view of its block.
+    report({ database, key: Buffer.from(key), reason: 'rejected', problem })
+  }
+  const writer = cluster && new BlockWriter(cluster, { replace, onRejected })
   let side: 'source' | 'cluster' = 'source'
   const result = (): ImportResult => {
     const { writtenCount = 0, keptCount = 0, expiredCount = 0 } = writer?.totals ?? {}
@@ -39,10 +48,7 @@ export async function importKeys(
   }
   try {
     for await (const { entries, refusals, share, inside, vanishedCount: count } of batches) {
-      for (const refusal of refusals) {
-        refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
-        onRefusal(refusal)
-      }
+      for (const refusal of refusals) report(refusal)
       const keyCount = entries.filter(({ part }) => part?.isLast !== false).length
       readCount += keyCount
       vanishedCount += count

@@ -7,7 +7,15 @@ import {
   encodeElement,
   STEP_SIZE_BYTES_MAX
 } from '../../../protocols/kv/index.js'
-import type { Block, BlockCounts, ByteString, CollectionType, Element, SavedKey } from '../../../protocols/kv/index.js'
+import type {
+  Block,
+  BlockCounts,
+  BlockRejection,
+  ByteString,
+  CollectionType,
+  Element,
+  SavedKey
+} from '../../../protocols/kv/index.js'
 import { floatOf, integer } from './commands/arguments.js'
 import { idOf, idText } from './commands/stream-ids.js'
 import { CommandError, LimitError } from './errors.js'
@@ -137,14 +145,14 @@ export function writeParts(
   { keys: encoded, mode }: Block,
   keys: Keyspace,
   unfinishedName: (key: Uint8Array) => ByteString
-): BlockCounts | { readonly key: Uint8Array; readonly problem: string } {
+): BlockCounts | BlockRejection {
   const counts = { written: 0, kept: 0, expired: 0, deleted: 0 }
-  let key: Uint8Array = encoded
+  let keyIndex = 0
   keys.beginStep(ANY_TAG)
   keys.work.beginStep()
   try {
-    for (const saved of decodeSavedKeys(encoded)) {
-      key = saved.key
+    for (const [index, saved] of decodeSavedKeys(encoded).entries()) {
+      keyIndex = index
       const outcome = writePart(saved as Required<SavedKey>, mode, keys, unfinishedName)
       if (outcome !== undefined) counts[outcome]++
     }
@@ -154,8 +162,11 @@ export function writeParts(
     return counts
   } catch (error) {
     keys.undoStep()
-    if (!(error instanceof CommandError || error instanceof LimitError)) throw error
-    return { key, problem: error.message.replace(/^(?:ERR|LIMIT) /, '') }
+    if (error instanceof CommandError)
+      return { keyIndex, reason: error.message.replace(/^(?:ERR|LIMIT) /, ''), isTooLarge: false }
+    if (!(error instanceof LimitError)) throw error
+    const reason = error.limit === 'work' ? 'adding its elements exceeds the work limit' : error.what
+    return { keyIndex, reason, isTooLarge: true }
   } finally {
     keys.work.endStep()
   }

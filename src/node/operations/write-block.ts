@@ -61,9 +61,10 @@ function blockProblem(block: Block): KvErrorDetail | undefined {
 function programAnswer(block: Block, output: Uint8Array | undefined): BlockAnswer {
   if (output === undefined) return failure({ code: 'write_unknown', reason: 'its result is no longer kept' })
   const [reply = ''] = decodeProgramOutput(output).replies
-  const rest = bytesOf(reply.slice(1))
-  if (reply.startsWith('+')) return answerOf(block, decodeStoreResult(rest))
-  return failure({ code: 'bad_request', field: 'block', reason: rest.toString() })
+  const rest = reply.slice(1)
+  if (reply.startsWith('+')) return answerOf(block, decodeStoreResult(bytesOf(rest)))
+  const [keyIndex, cause, ...reason] = rest.split(' ')
+  return { kind: 'rejected', keyIndex: Number(keyIndex), isTooLarge: cause === 'large', reason: reason.join(' ') }
 }
 
 function answerOf(block: Block, result: StoreResult): BlockAnswer {

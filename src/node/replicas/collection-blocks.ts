@@ -5,9 +5,16 @@ import { blockObstacle, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../c
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, writeParts } from '../../core/programs/index.js'
 import type { Keyspace } from '../../core/programs/index.js'
-import { encodeStoreResult } from '../../../protocols/kv/index.js'
-import type { Block, ByteString, Effects, Program, ProgramOutput, StoreResult } from '../../../protocols/kv/index.js'
-import { readableKey } from '../../ports/index.js'
+import { encodeProgramOutput, encodeStoreResult } from '../../../protocols/kv/index.js'
+import type {
+  Block,
+  BlockRejection,
+  ByteString,
+  Effects,
+  Program,
+  ProgramOutput,
+  StoreResult
+} from '../../../protocols/kv/index.js'
 import type { FreeSpace } from '../../ports/index.js'
 import type { KvMachine } from './kv-machine.js'
 
@@ -22,6 +29,12 @@ function unfinishedName({ bucket, database }: Program, { slot }: Block, key: Uin
 
 const outputOf = (reply: ByteString): ProgramOutput => ({ replies: [reply], messages: [], stop: undefined })
 const resultOutput = (result: StoreResult): ProgramOutput => outputOf(`+${keyText(encodeStoreResult(result))}`)
+const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revision: number): StoreResult => ({
+  kind: 'program',
+  revision: toRevision(revision),
+  output: encodeProgramOutput(outputOf(`-${keyIndex} ${isTooLarge ? 'large' : 'invalid'} ${reason}`)),
+  hasOffers: false
+})
 
 /**
  * Writes a program's block, unless its slot or its deadline forbids that.
@@ -44,8 +57,10 @@ export function runBlock(
   if (obstacle !== undefined) return { output: resultOutput(obstacle) }
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
-  if ('problem' in done)
-    return { output: outputOf(`-${keyText(Buffer.from(`the collection ${readableKey(done.key)}: ${done.problem}`))}`) }
-  const result = { kind: 'block', revision: toRevision(revision + Math.min(1, done.written)), ...done } as const
+  // The slot keeps a rejection too. Otherwise a late duplicate could succeed while the client resends the elements.
+  const result: StoreResult =
+    'reason' in done
+      ? rejectionResult(done, revision)
+      : { kind: 'block', revision: toRevision(revision + Math.min(1, done.written)), ...done }
   return { output: resultOutput(result), slot: { name: block.slot, value: encodeFirstResult(block, result, Infinity) } }
 }

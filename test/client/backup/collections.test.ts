@@ -7,7 +7,6 @@ import type { NewKey } from '../../../src/client/backup/index.js'
 import { exportKeys, parseSource } from '../../../src/client/transfer/index.js'
 import type { Source } from '../../../src/client/transfer/index.js'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
-import type { RunningNode } from '../../../src/program/start-node.js'
 import {
   decodeSavedKeys,
   encodeElement,
@@ -15,33 +14,16 @@ import {
   TREE_RECORD_SIZE_BYTES_MAX,
   VALUE_SIZE_BYTES_MAX
 } from '../../../protocols/kv/index.js'
-import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import { startRealNode } from '../../server/http/real-node.js'
-import { RespClient } from '../../server/redis/resp-client.js'
 import { fillCollections, readCollections } from './collections.js'
 import { isLaterPage, isPage, keysSent, meddled } from './helpers.js'
 import type { Meddler } from './helpers.js'
+import { run, start } from './sides.js'
+import type { Side } from './sides.js'
 
 const COUNT = 1300
 const KEY_COUNT = 2 * 7 + 5 + 3
-
-interface Side {
-  readonly node: RunningNode
-  readonly redis: RespClient
-}
-
-async function start(name: string, partitionCount: number): Promise<Side> {
-  const node = await startRealNode(name, `--partitions=${partitionCount}`)
-  return { node, redis: new RespClient(Number(new URL(node.http).port)) }
-}
-
-async function run({ node }: Side, line: string, stdin = '', code = 0): Promise<string> {
-  const ran = await runInProcess([...line.split(' '), `--url=${node.http}`], { stdin })
-  expect.is(ran.code, code, ran.err)
-  return Buffer.from(ran.out, 'latin1').toString() + (code === 0 ? '' : ran.err)
-}
 
 const passed: Meddler = (_request, send) => send()
 

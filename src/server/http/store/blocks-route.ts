@@ -30,6 +30,11 @@ const resultSchema = s.named(
       deleted: s.whole()
     }),
     s.object({ lateAtMs: s.whole('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
+    s.object({
+      rejected: s.text('Why a collection cannot be written. Nothing was changed.'),
+      keyIndex: s.whole('The position of its key in the block, from 0.'),
+      tooLarge: s.flag('Whether the same keys and elements may succeed in smaller blocks.')
+    }),
     s.object({ error: s.errorDetailSchema })
   )
 )
@@ -126,6 +131,8 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
 function resultText(answer: BlockAnswer): string {
   if (answer.kind === 'failed') return errorText(answer.detail)
   if (answer.kind === 'late') return `{"lateAtMs":${answer.timeMs}}`
+  if (answer.kind === 'rejected')
+    return JSON.stringify({ rejected: answer.reason, keyIndex: answer.keyIndex, tooLarge: answer.isTooLarge })
   const { revision, written, kept, expired, deleted } = answer
   return JSON.stringify({ revision, written, kept, expired, deleted })
 }
