@@ -57,10 +57,11 @@ export function runBlock(
   if (obstacle !== undefined) return { output: resultOutput(obstacle) }
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
+  const { hasAdded, hasRemoved } = keys.stepCost
   // The slot keeps a rejection too. Otherwise a late duplicate could succeed while the client resends the elements.
   const result: StoreResult =
     'reason' in done
       ? rejectionResult(done, revision)
-      : { kind: 'block', revision: toRevision(revision + Math.min(1, done.written)), ...done }
+      : { kind: 'block', revision: toRevision(revision + Number(hasAdded || hasRemoved)), ...done }
   return { output: resultOutput(result), slot: { name: block.slot, value: encodeFirstResult(block, result, Infinity) } }
 }
