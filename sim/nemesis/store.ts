@@ -17,6 +17,7 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   locks: ['locks'],
   upgrade: ['upgrade', 'expiry', 'counters'],
   backups: ['backups', 'transactions', 'expiry'],
+  restores: ['restores', 'transactions', 'expiry'],
   slots: ['slots'],
   blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups'],
   collections: ['collections'],

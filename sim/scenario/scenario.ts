@@ -143,6 +143,7 @@ export const WORKLOADS = [
   'locks',
   'upgrade',
   'backups',
+  'restores',
   'slots',
   'blocks',
   'collections',

@@ -28,6 +28,7 @@ import { Finale } from './workloads/finale.js'
 import { runLocks } from './workloads/locks.js'
 import type { Lock } from './workloads/locks.js'
 import { isOrderly, QueueClients } from './workloads/queues.js'
+import { RestoreClient } from './workloads/restores.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
 import { runSlots } from './workloads/slots.js'
@@ -66,7 +67,7 @@ export class StoreRun {
   readonly #disks = new DiskSamples()
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
-  #readExports: readonly ReadExport[] = []
+  readonly #readExports: ReadExport[] = []
   #blockClients: BlockClients | undefined
   #collectionClients: CollectionClients | undefined
   #queueClients: QueueClients | undefined
@@ -88,7 +89,7 @@ export class StoreRun {
       busyCount: 0
     }
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
-    this.#model = new Model(this.#logs, scenario.partitions, this.totals, this.#stage.clients.programs)
+    this.#model = new Model(this.#logs, scenario.partitions, this.totals, this.#stage.clients)
     if (!this.#has('upgrade')) return
     // A node that comes late is of the next version, because an older one could not join after the upgrade.
     world.knownClusterVersion = NEXT_CLUSTER_VERSION
@@ -123,10 +124,9 @@ export class StoreRun {
     if (this.#has('transactions', 'expiry')) runTransactions(stage)
     if (this.#has('transactions', 'clears')) runClears(stage)
     if (this.#has('scans')) runScans(stage, this.#scans)
-    if (this.#has('backups'))
-      this.#readExports = runBackups(stage, (text) => {
-        this.#reportAny('backup', text)
-      })
+    const reportBackup = (text: string): void => this.#reportAny('backup', text)
+    if (this.#has('backups')) runBackups(stage, this.#readExports, reportBackup)
+    if (this.#has('restores')) new RestoreClient(stage, this.#readExports, reportBackup).start()
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
@@ -224,7 +224,8 @@ export class StoreRun {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     if (isHealed) await this.#settles('expiry', () => this.#unremoved(time))
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
-    if (isHealed && this.#has('collections')) await this.#settles('trees', () => this.#disks.garbage(present()))
+    if (isHealed && this.#has('collections', 'restores'))
+      await this.#settles('trees', () => this.#disks.garbage(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
     if (this.#has('blocks')) this.#checkScrubs()

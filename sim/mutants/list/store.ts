@@ -1,6 +1,13 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
+const RESTORE = {
+  area: 'store',
+  breaks: 'backup: a restore gives back exactly what was stored',
+  scenarioKind: 'store=restores',
+  seedsMax: 20
+} as const
+
 /**
  * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the promise of `STORE_PROMISES` that
  * must fire.
@@ -259,5 +266,29 @@ export const storeMutants: readonly Mutant[] = [
     scenario: 'store-backups',
     scenarioKind: 'store=backups',
     seedsMax: 20
+  },
+  {
+    ...RESTORE,
+    id: 'restore-repeats-a-part',
+    about: 'A master does not look at the slot of a block of collections, so a duplicate adds its elements again.',
+    file: 'src/node/replicas/collection-blocks.ts',
+    find: 'machine.idempotencyRecord(program.bucket, block)',
+    replace: 'undefined'
+  },
+  {
+    ...RESTORE,
+    id: 'restore-drops-stream-history',
+    about: 'A restored stream forgets how many entries it has ever had.',
+    file: 'src/core/programs/parts.ts',
+    find: 'stream.history = history',
+    replace: 'stream.history = { ...history, addedCount: stream.entries.size }'
+  },
+  {
+    ...RESTORE,
+    id: 'backup-skips-an-element',
+    about: 'The next part of a collection begins one element too late.',
+    file: 'src/core/programs/parts.ts',
+    find: 'nextRank: end }',
+    replace: 'nextRank: end + 1 }'
   }
 ]

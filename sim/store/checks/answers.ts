@@ -2,7 +2,7 @@ import type { Call, StoreClients } from '../clients.js'
 import type { ReadExport } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import { checkExport } from './backups.js'
+import { checkExport, checkRestore } from './backups.js'
 import { checkBlocks } from './blocks.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
@@ -51,5 +51,6 @@ export function checkAnswers(
   for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
   for (const scan of scans) checkScan(evidence, scan)
   for (const exported of readExports) checkExport(evidence, exported)
+  for (const exported of readExports) checkRestore(evidence, exported)
   return placed
 }

@@ -1,8 +1,31 @@
 /** Checks the exports of backups against the model. */
+import type { SavedKey } from '../../../protocols/kv/index.js'
+import type { Content } from '../model/commands.js'
+import { appendPart } from '../model/parts.js'
 import { visible } from '../model/timelines.js'
 import { nameOf, show, textOf } from '../text.js'
+import { lostNames, savedName } from '../workloads/backups.js'
 import type { ReadExport } from '../workloads/backups.js'
 import type { Evidence } from './evidence.js'
+
+/** A collection in a form that can be compared. A hash or a set may have any order. */
+const describeCollection = ({ type, pairs, lastId }: Content): unknown => [
+  type,
+  lastId,
+  type === 'hash' || type === 'set' ? pairs.toSorted(([a], [b]) => (a < b ? -1 : 1)) : pairs
+]
+
+/** A text for each key. The parts of a collection are joined. */
+function describeKeys(keys: readonly SavedKey[]): string[] {
+  let content: Content | undefined
+  return keys.flatMap((saved) => {
+    const { bucket, database, key, value, expiresAtMs, part } = saved
+    content = part && value && appendPart(part.number === 0 ? undefined : content, saved)
+    if (part?.isLast === false) return []
+    const described = content === undefined ? value && textOf(value) : describeCollection(content)
+    return JSON.stringify([bucket, database, textOf(key), described, expiresAtMs])
+  })
+}
 
 /**
  * An export has exactly the keys that were visible after the log entry that it names, in order, and is no older than
@@ -23,17 +46,17 @@ export function checkExport(
     .filter(({ bucket }) => bucket >= first && bucket <= position.last)
     .sort((a, b) => a.bucket - b.bucket || a.database - b.database || (a.key < b.key ? -1 : 1))
   // The run has checked that these values were destroyed.
-  const lost = new Set(keys.flatMap(({ database, key, value }) => (value ? [] : nameOf(database, textOf(key)))))
+  const lost = lostNames(keys)
   const expected = timelines.flatMap((timeline) => {
     const item = visible(timeline.at(position.step))
-    const value = lost.has(nameOf(timeline.database, timeline.key)) ? undefined : item?.value
+    const stored =
+      item?.content === undefined || item.content.type === 'string' ? item?.value : describeCollection(item.content)
+    const value = lost.has(nameOf(timeline.database, timeline.key)) ? undefined : stored
     return item === undefined
       ? []
       : JSON.stringify([timeline.bucket, timeline.database, timeline.key, value, item.expiresAtMs])
   })
-  const found = keys.map(({ bucket, database, key, value, expiresAtMs }) =>
-    JSON.stringify([bucket, database, textOf(key), value && textOf(value), expiresAtMs])
-  )
+  const found = describeKeys(keys)
   const wrong = (found.length > expected.length ? found : expected).findIndex((_, at) => found[at] !== expected[at])
   if (wrong !== -1) fail(`has ${show(found[wrong])} instead of ${show(expected[wrong])}`)
   const stale = timelines.find((timeline) =>
@@ -43,4 +66,34 @@ export function checkExport(
   const unlisted = keys.find(({ database }) => !held.databases.includes(database))
   if (unlisted !== undefined) fail(`does not list database ${unlisted.database}`)
   totals.addAll({ 'backups: exports': 1, 'backups: keys': keys.length })
+}
+
+/**
+ * What is read back after a restore has the bytes of the backup, part for part, as `gokeydb restore` demands. A key may
+ * be missing only if it has expired, or if all databases were cleared meanwhile.
+ */
+export function checkRestore(
+  { model, report, totals }: Evidence,
+  { calledUs, held, keys, restored }: ReadExport
+): void {
+  if (restored === undefined) return
+  const partName = (saved: SavedKey): string => `part ${saved.part?.number ?? 0} of ${show(savedName(saved))}`
+  const describe = ({ value, part, expiresAtMs }: SavedKey): string =>
+    JSON.stringify([part, expiresAtMs !== undefined, value && textOf(value)])
+  const readBack = new Map(keys.map((saved) => [partName(saved), describe(saved)]))
+  const isCleared = model.clears.some(({ database, loggedUs }) => database === 'all' && loggedUs >= restored.beganUs)
+  for (const saved of restored.keys) {
+    const found = readBack.get(partName(saved))
+    if (found === undefined && (isCleared || (saved.expiresAtMs ?? Infinity) <= held.timeMs)) continue
+    if (found !== describe(saved))
+      return report(
+        'backup',
+        calledUs,
+        `${partName(saved)} is restored as ${show(found)}, not as ${show(describe(saved))}`
+      )
+    totals.add(
+      `restores: ${saved.part === undefined ? 'strings' : saved.part.number === 0 ? 'collections' : 'later parts'} compared`
+    )
+  }
+  totals.add('restores: read back')
 }

@@ -25,7 +25,7 @@ export interface AppliedDeletions extends Moment {
 }
 
 /** The same for all copies of a block. The workload uses no sequence number twice, in any bucket. */
-export const blockName = ({ slot, sequence }: Block): string => `${textOf(slot)} ${sequence}`
+export const blockName = ({ slot, sequence }: Pick<Block, 'slot' | 'sequence'>): string => `${textOf(slot)} ${sequence}`
 
 /** The partition before the block. */
 interface Before {

@@ -1,7 +1,14 @@
 import { toPartitionId, toRevision } from '../../../src/base/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
 import { bucketOf, bucketRange } from '../../../src/core/placement/index.js'
-import { blockBucket, decodeCommandEntry, decodeSavedKeys, decodeSliceCommand } from '../../../protocols/kv/index.js'
+import {
+  blockBucket,
+  databaseOfParts,
+  decodeCommandEntry,
+  decodeProgramOutput,
+  decodeSavedKeys,
+  decodeSliceCommand
+} from '../../../protocols/kv/index.js'
 import type {
   Block,
   BlockResult,
@@ -13,7 +20,7 @@ import type {
   Transaction,
   TransactionResult
 } from '../../../protocols/kv/index.js'
-import type { ProgramCall } from '../clients.js'
+import type { BlockCall, ProgramCall, StoreClients } from '../clients.js'
 import type { LoggedEntry, Logs } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
@@ -22,7 +29,8 @@ import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
-import { evaluateEffects } from './programs.js'
+import { PartsModel } from './parts.js'
+import { evaluateEffects, matchEffects } from './programs.js'
 import type { AppliedProgram } from './programs.js'
 import { listed, Timelines, visible } from './timelines.js'
 import type { Item, Moment, Timeline } from './timelines.js'
@@ -94,6 +102,8 @@ export class Model {
   readonly #logs: Logs
   readonly #totals: Totals
   readonly #programCalls: readonly ProgramCall[]
+  readonly #blockCalls: readonly BlockCall[]
+  readonly #parts = new PartsModel()
   readonly #partitions = new Map<number, Partition>()
   /** All commands that have taken effect. Unlike a session, the model never forgets one. */
   readonly #applied = new Set<string>()
@@ -118,8 +128,9 @@ export class Model {
   #stepCount = 0
 
   /** @param partitionCount the number of partitions with which the cluster was founded */
-  constructor(logs: Logs, partitionCount: number, totals: Totals, programCalls: readonly ProgramCall[] = []) {
-    this.#programCalls = programCalls
+  constructor(logs: Logs, partitionCount: number, totals: Totals, calls?: Pick<StoreClients, 'programs' | 'blocks'>) {
+    this.#programCalls = calls?.programs ?? []
+    this.#blockCalls = calls?.blocks ?? []
     this.#logs = logs
     this.#totals = totals
     for (let id = 0; id < partitionCount; id++)
@@ -228,7 +239,7 @@ export class Model {
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
         // Later effects build on these, so they count whatever the session says.
-        if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects)
+        if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
           sequence >= floor &&
@@ -288,9 +299,10 @@ export class Model {
     return true
   }
 
-  #effects(partition: Partition, peer: string, effects: Effects): void {
+  #effects(partition: Partition, peer: string, effects: Effects, aheadMs: number): void {
     const { bucket, database, result } = effects
     if (!partition.holds(bucket)) return
+    if (this.#isOfBlock(effects)) return this.#blockEffects(partition, peer, effects, aheadMs)
     const moment = this.#step(partition)
     const possible = this.#programCalls.filter(
       ({ request, ...call }) =>
@@ -310,6 +322,35 @@ export class Model {
       })
     if (output.replies.length > 0) this.programs.push({ ...moment, bucket, revision: result.revision, output, calls })
     partition.revision = result.revision
+    for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
+  }
+
+  /** No client runs programs in a database into which collections are restored. The master's own have no replies. */
+  #isOfBlock({ database, result }: Effects): boolean {
+    return (
+      this.#blockCalls.some(({ request }) => databaseOfParts(request) === database) &&
+      decodeProgramOutput(result.output as Uint8Array).replies.length > 0
+    )
+  }
+
+  /** The effects of a block of collections. Without a record for its slot, it is a duplicate, and changes nothing. */
+  #blockEffects(partition: Partition, peer: string, effects: Effects, aheadMs: number): void {
+    const { bucket, database, slot } = effects
+    const { revision } = effects.result
+    const moment = this.#step(partition)
+    // A slot's record begins with the sequence number.
+    const name = slot && blockName({ slot: slot.name, sequence: Buffer.from(slot.value).readDoubleBE() })
+    const block = this.#blockCalls.find(({ request }) => blockName(request) === name)?.request
+    const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
+    const before = { find, revision: partition.revision, timeMs: partition.timeMs, aheadMs }
+    const applied = block && this.#parts.evaluate(block, effects, before)
+    const { items, problem } = matchEffects(effects, applied?.written ?? new Map(), before)
+    if (problem !== undefined) this.programProblems.push({ ...moment, text: `in block ${name}, ${problem}` })
+    if (name !== undefined && applied !== undefined) {
+      const result = { kind: 'block', revision, ...applied.counts } as const
+      this.blocks.push({ ...moment, peer, bucket, name, result, isApplied: true })
+    }
+    partition.revision = revision
     for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
   }
 

@@ -106,11 +106,12 @@ interface Before {
 
 /** @param possible the calls that the origin had sent to this bucket and database by then */
 export function evaluateEffects(
-  { keys, result }: Effects,
+  effects: Effects,
   possible: readonly ProgramCall[],
-  { find, revision, timeMs }: Before
+  before: Before
 ): { output: ProgramOutput; calls: ProgramCall[]; items: Map<string, Item | undefined>; problem: string | undefined } {
-  const output = decodeProgramOutput(result.output as Uint8Array)
+  const { find, timeMs } = before
+  const output = decodeProgramOutput(effects.result.output as Uint8Array)
   const [first] = output.replies
   const mark = /^-ERR unknown command '(mark:.*)'/.exec(first ?? '')?.[1]
   // Without a reply, it has collected garbage, or is a blocking command that has found nothing.
@@ -119,10 +120,21 @@ export function evaluateEffects(
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
   const fitting = tries.filter((each) => each.problem === undefined)
   const written: Written = (fitting[0] ?? tries.at(-1))?.written ?? new Map()
-  let problem =
+  const problem =
     first !== undefined && fitting.length === 0
       ? (tries.at(-1)?.problem?.() ?? `no client has sent what replies ${show(output.replies)}`)
       : undefined
+  const { items, problem: mismatch } = matchEffects(effects, written, before)
+  return { output, calls: fitting.map(({ call }) => call), items, problem: problem ?? mismatch }
+}
+
+/** The keys after the effects. `problem` says how they differ from what the model has `written`. */
+export function matchEffects(
+  { keys, result }: Effects,
+  written: Written,
+  { find, revision }: Before
+): { items: Map<string, Item | undefined>; problem: string | undefined } {
+  let problem: string | undefined
   const items = new Map<string, Item | undefined>()
   for (const { key: bytes, patch, typeTag, expiresAtMs, keepsRevision } of keys) {
     const key = textOf(bytes)
@@ -150,5 +162,5 @@ export function evaluateEffects(
   const least = revision + Number(keys.some(({ keepsRevision }) => !keepsRevision))
   if (result.revision < least || result.revision > revision + 1)
     problem ??= `the revision ${result.revision} follows ${revision}`
-  return { output, calls: fitting.map(({ call }) => call), items, problem }
+  return { items, problem }
 }

@@ -3,10 +3,11 @@
  * workloads change the keys.
  */
 import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
+import type { Bucket } from '../../../src/base/index.js'
 import type { ExportAnswer, ExportRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
-import { textOf } from '../text.js'
+import { nameOf, textOf } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 
@@ -16,9 +17,26 @@ export interface ReadExport {
   readonly bucket: number
   readonly held: ExportAnswer & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
+  /** Set if it reads a restore back: the keys that were written, and when that began, in virtual µs. */
+  readonly restored?: { readonly keys: readonly SavedKey[]; readonly beganUs: number }
 }
 
-function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) => void, over: () => void): void {
+export const savedName = ({ database, key }: SavedKey): string => nameOf(database, textOf(key))
+
+/** The names of the keys whose value, or one of whose parts, is lost. */
+export const lostNames = (keys: readonly SavedKey[]): Set<string> =>
+  new Set(keys.filter(({ value }) => value === undefined).map(savedName))
+
+/**
+ * Reads an export from `bucket` on, with one of `pausesUs` on average before each page.
+ * @param over gets nothing if the export could not be held, or was lost
+ */
+export function backUp(
+  actor: Actor,
+  { bucket, pausesUs }: { readonly bucket: Bucket; readonly pausesUs: readonly number[] },
+  broken: (text: string) => void,
+  over: (exported?: ReadExport) => void
+): void {
   const { stage } = actor
   const ask = (request: ExportRequest, answered: (answer: ExportAnswer | undefined) => void): void => {
     actor.withNode((node) => {
@@ -28,12 +46,11 @@ function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) 
     })
   }
   const calledUs = stage.world.events.nowUs
-  const bucket = toBucket(actor.pick([0, 0, BUCKET_COUNT / 2, actor.random.below(BUCKET_COUNT)]))
   ask({ step: 'hold', bucket }, (held) => {
     if (held?.kind !== 'held') return over()
     const keys: SavedKey[] = []
     const read = (cursor: Uint8Array | undefined): void => {
-      actor.after(stage.isClosing ? 1000 : actor.pick([100, 50_000, 500_000]), () => {
+      actor.after(stage.isClosing ? 1000 : actor.pick(pausesUs), () => {
         ask({ step: 'read', id: held.id, cursor }, (page) => {
           if (page?.kind === 'failed' && page.detail.code === 'export_gone') {
             if (page.detail.reason.includes('keys of bucket'))
@@ -46,8 +63,7 @@ function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) 
           for (const { key, value } of saved) if (value === undefined) stage.world.onValueLost(textOf(key))
           keys.push(...saved)
           if (page.cursor !== undefined) return read(page.cursor)
-          readExports.push({ calledUs, bucket, held, keys })
-          ask({ step: 'release', id: held.id }, over)
+          ask({ step: 'release', id: held.id }, () => over({ calledUs, bucket, held, keys }))
         })
       })
     }
@@ -55,14 +71,16 @@ function backUp(actor: Actor, readExports: ReadExport[], broken: (text: string) 
   })
 }
 
-/** @returns the list to which the exports are added */
-export function runBackups(stage: Stage, broken: (text: string) => void): readonly ReadExport[] {
-  const readExports: ReadExport[] = []
+/** Starts the workload, which adds its exports to `readExports`. */
+export function runBackups(stage: Stage, readExports: ReadExport[], broken: (text: string) => void): void {
   for (const name of ['backup1', 'backup2']) {
     const actor = new Actor(stage, name)
     actor.loop(1 / 10, (again) => {
-      backUp(actor, readExports, broken, again)
+      const bucket = toBucket(actor.pick([0, 0, BUCKET_COUNT / 2, actor.random.below(BUCKET_COUNT)]))
+      backUp(actor, { bucket, pausesUs: [100, 50_000, 500_000] }, broken, (exported) => {
+        if (exported !== undefined) readExports.push(exported)
+        again()
+      })
     })
   }
-  return readExports
 }

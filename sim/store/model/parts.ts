@@ -1,0 +1,64 @@
+/** What a block of collections does, written from `src/core/kv/BLOCKS.md`, "Collections". Only the mode `replace`. */
+import { decodeElements, decodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { Block, BlockCounts, Effects, SavedKey } from '../../../protocols/kv/index.js'
+import { textOf } from '../text.js'
+import type { Content } from './commands.js'
+import { visible } from './timelines.js'
+import type { Item } from './timelines.js'
+
+const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
+const UNFINISHED_MS = 600_000
+
+/** The collection of the earlier parts, with the elements of one more. */
+export function appendPart(earlier: Content | undefined, saved: SavedKey): Content {
+  const { value, part } = saved as Required<SavedKey>
+  const { type, isLast } = part
+  const elements = decodeElements(value as Uint8Array)
+  const lastId = (type !== 'stream' ? undefined : isLast ? elements.pop() : elements.at(-1))?.[0]
+  const added = elements.map(([first = '', ...rest]): [string, string] =>
+    type === 'list' ? ['', first] : [first, rest.at(-1) ?? '']
+  )
+  return { type, pairs: [...(earlier?.pairs ?? []), ...added], ...(lastId !== undefined && { lastId }) }
+}
+
+/** The block's database before it. */
+interface Before {
+  readonly find: (key: string) => Item | undefined
+  readonly timeMs: number
+  readonly aheadMs: number
+}
+
+export class PartsModel {
+  /** The keys under which collections grow, by slot and key. The store chooses them. */
+  readonly #unfinishedNames = new Map<string, string>()
+
+  /** Undefined if the block must be rejected, because a clear has deleted the earlier parts. */
+  evaluate(
+    block: Block,
+    effects: Effects,
+    { find, timeMs, aheadMs }: Before
+  ): { counts: BlockCounts; written: Map<string, Content | undefined> } | undefined {
+    const counts = { written: 0, kept: 0, expired: 0, deleted: 0 }
+    const written = new Map<string, Content | undefined>()
+    for (const saved of decodeSavedKeys(block.keys) as Array<Required<SavedKey>>) {
+      const { number, isLast } = saved.part
+      const key = textOf(saved.key)
+      const name = number === 0 && isLast ? key : this.#unfinishedName(`${textOf(block.slot)} ${key}`, effects)
+      const expiresAtMs = isLast ? saved.expiresAtMs && saved.expiresAtMs + aheadMs : timeMs + UNFINISHED_MS
+      const hasExpired = (expiresAtMs ?? Infinity) <= timeMs
+      const earlier = number === 0 ? undefined : visible(find(name))?.content
+      if (number > 0 && earlier === undefined && !hasExpired) return undefined
+      written.set(name, undefined)
+      written.set(isLast ? key : name, hasExpired ? undefined : { ...appendPart(earlier, saved), expiresAtMs })
+      if (isLast) counts[hasExpired ? 'expired' : 'written']++
+    }
+    return { counts, written }
+  }
+
+  #unfinishedName(id: string, { keys }: Effects): string {
+    const logged = keys.map(({ key }) => textOf(key)).find((key) => key.startsWith(UNFINISHED_PREFIX))
+    const name = this.#unfinishedNames.get(id) ?? logged ?? UNFINISHED_PREFIX
+    this.#unfinishedNames.set(id, name)
+    return name
+  }
+}

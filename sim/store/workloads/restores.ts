@@ -1,0 +1,133 @@
+/**
+ * The workload `restores`: a client backs up a partition, restores it by blocks into a database of its own, and reads
+ * that back, all during the faults. It also writes collections of several parts, so that every run has some.
+ */
+import { toBucket } from '../../../src/base/index.js'
+import { compareSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
+import type { Block, SavedKey, Words } from '../../../protocols/kv/index.js'
+import { DEADLINE_MS_MAX } from '../model/blocks.js'
+import { bucketFor } from '../model/model.js'
+import { markOf } from '../model/programs.js'
+import { bytesOf } from '../text.js'
+import { trueWallMs } from '../wall-time.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import { backUp, lostNames, savedName } from './backups.js'
+import type { ReadExport } from './backups.js'
+import { requestOf, stepOf } from './collections.js'
+
+/** No other workload uses these databases. */
+const SOURCE = { database: 21, tag: undefined }
+const TARGET_DATABASE = 22
+const ROUND_COUNT_MAX = 3
+const BLOCK_KEY_COUNT = 32
+const RETRY_AFTER_US = 50_000
+/** Below and above the 128 elements of a small table, and the 512 of a part. */
+const COUNTS = [3, 3, 130, 520, 1030]
+
+const ADDING = {
+  list: (texts) => [['rpush', 'list', ...texts]],
+  hash: (texts) => [['hset', 'hash', ...texts.flatMap((text) => [text, 'v'])]],
+  set: (texts) => [['sadd', 'set', ...texts]],
+  zset: (texts) => [['zadd', 'zset', ...texts.flatMap((text, at) => [String(at % 7), text])]],
+  stream: (texts) => texts.slice(0, 520).map((text) => ['xadd', 'stream', '*', 'f', text])
+} satisfies Record<string, (texts: string[]) => Words[]>
+
+/** Strings and collections of one part share blocks. Each part of a longer collection is a block of its own. */
+function cutBlocks(keys: readonly SavedKey[]): SavedKey[][] {
+  const inChunks = (some: readonly SavedKey[], size: number): SavedKey[][] =>
+    some.flatMap((_, at) => (at % size === 0 ? [some.slice(at, at + size)] : []))
+  const isSmall = ({ value, part }: SavedKey): boolean =>
+    (value?.length ?? 0) < 8192 && (part === undefined || (part.number === 0 && part.isLast))
+  const strings = keys.filter((saved) => isSmall(saved) && saved.part === undefined)
+  const collections = keys.filter((saved) => isSmall(saved) && saved.part !== undefined)
+  const others = keys.filter((saved) => !isSmall(saved))
+  return [...inChunks(strings, BLOCK_KEY_COUNT), ...inChunks(collections, BLOCK_KEY_COUNT), ...inChunks(others, 1)]
+}
+
+export class RestoreClient extends Actor {
+  readonly #readExports: ReadExport[]
+  readonly #broken: (text: string) => void
+  #sequence = 0
+  #addedCount = 0
+
+  /** Its exports are added to `readExports`, so that they are checked like all others. */
+  constructor(stage: Stage, readExports: ReadExport[], broken: (text: string) => void) {
+    super(stage, 'restore')
+    this.#readExports = readExports
+    this.#broken = broken
+  }
+
+  start(): void {
+    let roundCount = 0
+    this.loop(1, (again) => {
+      if (roundCount++ < ROUND_COUNT_MAX) this.#write(roundCount === 1 ? COUNTS : [1, 3], () => this.#round(again))
+      else again()
+    })
+  }
+
+  #write(counts: readonly number[], over: () => void): void {
+    const text = (): string => String(this.#addedCount++).padEnd(this.random.chance(1, 200) ? 600 : 0, '\xfe')
+    const commands: Words[] = Object.values(ADDING).flatMap((adding) =>
+      adding(Array.from({ length: this.pick(counts) }, text))
+    )
+    if (this.random.chance(1, 4)) commands.push(['xtrim', 'stream', 'maxlen', this.pick(['0', '2'])])
+    if (this.random.chance(1, 2))
+      commands.push(['pexpire', this.pick(Object.keys(ADDING)), this.pick(['100', '500', '86400000'])])
+    const steps = [stepOf(SOURCE, [[markOf(this.unique())]]), stepOf(SOURCE, commands, true)]
+    this.withNode((node) => this.stage.clients.run(node, requestOf(SOURCE, steps, false), this.options(), over))
+  }
+
+  #round(over: () => void): void {
+    const bucket = bucketFor(TARGET_DATABASE, '')
+    this.after(20_000, () => this.#write([1], () => {}))
+    this.#export(this.pick([0, bucketFor(SOURCE.database, '')]), (backup) => {
+      this.#readExports.push(backup)
+      const lost = lostNames(backup.keys)
+      const keys = backup.keys
+        .filter((saved) => saved.database !== TARGET_DATABASE && !lost.has(savedName(saved)))
+        .map((saved) => ({ ...saved, bucket, database: TARGET_DATABASE, key: bytesOf(savedName(saved)) }))
+        .sort(compareSavedKeys)
+      const beganUs = this.stage.world.events.nowUs
+      this.#restore(cutBlocks(keys), () =>
+        this.#export(bucket, (readBack) => {
+          this.#readExports.push({ ...readBack, restored: { keys, beganUs } })
+          over()
+        })
+      )
+    })
+  }
+
+  /** Retries until an export is read to its end. */
+  #export(bucket: number, over: (exported: ReadExport) => void): void {
+    backUp(this, { bucket: toBucket(bucket), pausesUs: [100, 20_000] }, this.#broken, (exported) => {
+      if (exported === undefined) this.after(RETRY_AFTER_US, () => this.#export(bucket, over))
+      else over(exported)
+    })
+  }
+
+  /** Writes the blocks one after the other, in one slot. Duplicates of some arrive at once, or late. */
+  #restore([keys, ...rest]: readonly SavedKey[][], over: () => void): void {
+    if (keys === undefined) return over()
+    const { world, clients } = this.stage
+    const block: Block = {
+      slot: bytesOf(this.name),
+      sequence: ++this.#sequence,
+      deadlineMs: Math.round(trueWallMs(world.events.nowUs)) + DEADLINE_MS_MAX / 2,
+      mode: 'replace',
+      keys: encodeSavedKeys(keys)
+    }
+    if (this.random.chance(1, 4))
+      this.after(this.pick([1, 3000, 100_000]), () => {
+        if (!this.stage.isClosing) this.withNode((node) => clients.writeBlock(node, block, this.options(), () => {}))
+      })
+    const send = (avoided?: string): void =>
+      this.withNode((node) => {
+        clients.writeBlock(node, block, this.options(), ({ answer, through }) => {
+          if (answer === undefined || answer.kind === 'failed') this.after(RETRY_AFTER_US, () => send(through))
+          else this.#restore(rest, over)
+        })
+      }, avoided)
+    send()
+  }
+}
