@@ -28,6 +28,7 @@ import { losingScenario } from './losses.js'
 import { namingScenario } from './names.js'
 import { addPubSub, pubSubScenario } from './pubsub.js'
 import { relayingScenario } from './relays.js'
+import { addRestores, restoresScenario } from './restores.js'
 import { onSegments } from './segments.js'
 import { addStore, storeScenario } from './store.js'
 import { addMembersWithoutCopies, withoutCopiesScenario } from './without-copies.js'
@@ -197,6 +198,14 @@ const ROWS = [
     seeds: 24,
     decorate: addCollections,
     percent: 15
+  },
+  {
+    name: 'restores',
+    help: 'backups with collections are taken, restored and compared during the faults; mostly at most 1.5s',
+    generate: restoresScenario,
+    seeds: 8,
+    decorate: addRestores,
+    percent: 10
   },
   {
     name: 'no-copies',

@@ -48,6 +48,13 @@ suite('seeds of the store', ({ test }) => {
     { limitMs: 120_000 }
   )
 
+  test('restore backups with collections of several parts', async () => {
+    const options = { ...OPTIONS, durationUs: 1_000_000, nodes: 1, operationsPerSecond: 20 }
+    const { violations, totals } = await runScenario(storeScenario('1', options, 'restores'), { seed: '1' })
+    expect.equal(violations, [])
+    expect.ok((totals['restores: later parts compared'] ?? 0) > 0)
+  })
+
   test('can be written to a file and read again', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const drawn = storeScenario(String(seed), OPTIONS, undefined)

@@ -4,7 +4,7 @@ import type { Mutant } from '../mutant.js'
 const RESTORE = {
   area: 'store',
   breaks: 'backup: a restore gives back exactly what was stored',
-  scenarioKind: 'store=restores',
+  scenarioKind: 'restores',
   seedsMax: 20
 } as const
 

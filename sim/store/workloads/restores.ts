@@ -19,7 +19,8 @@ import { requestOf, stepOf } from './collections.js'
 /** No other workload uses these databases. */
 const SOURCE = { database: 21, tag: undefined }
 const TARGET_DATABASE = 22
-const ROUND_COUNT_MAX = 3
+/** At most, whatever the rate of the other workloads: a round costs as much as hundreds of their requests. */
+const ROUNDS_PER_SECOND = 2
 const BLOCK_KEY_COUNT = 32
 const RETRY_AFTER_US = 50_000
 /** Below and above the 128 elements of a small table, and the 512 of a part. */
@@ -60,10 +61,9 @@ export class RestoreClient extends Actor {
 
   start(): void {
     let roundCount = 0
-    this.loop(1, (again) => {
-      if (roundCount++ < ROUND_COUNT_MAX) this.#write(roundCount === 1 ? COUNTS : [1, 3], () => this.#round(again))
-      else again()
-    })
+    const round = (again: () => void): void =>
+      this.#write(roundCount++ === 0 ? COUNTS : [1, 3], () => this.#round(again))
+    this.loop(ROUNDS_PER_SECOND / this.stage.load.operationsPerSecond, round)
   }
 
   #write(counts: readonly number[], over: () => void): void {

@@ -1,0 +1,16 @@
+import type { Scenario } from '../scenario/index.js'
+import { collectionsScenario } from './collections.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { withWideLinks } from './segments.js'
+import { addWorkloads } from './store.js'
+
+/** Adds a client that backs up what the other workloads write, restores it, and reads it back. */
+export const addRestores = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
+  addWorkloads(withWideLinks(base), ['restores'], options.operationsPerSecond ?? base.store?.operationsPerSecond ?? 15)
+
+/** That client, among the clients and faults of `collectionsScenario`. */
+export const restoresScenario = (seed: string, options: DrawOptions): Scenario => ({
+  ...addRestores(seed, collectionsScenario(seed, options), options),
+  name: `restores ${seed}`,
+  about: 'Backups are taken and restored while clients use collections.'
+})
