@@ -193,7 +193,7 @@ const ROWS = [
   },
   {
     name: 'collections',
-    help: 'programs and blocking commands on all types; mostly at most 1.5s',
+    help: 'programs, Lua scripts and blocking commands on all types; mostly at most 1.5s',
     generate: collectionsScenario,
     seeds: 24,
     decorate: addCollections,
