@@ -33,6 +33,7 @@ const SLOW: readonly string[] = [
   'node/newcomer.',
   'node/other-clusters.',
   'node/pubsub/cluster.',
+  'node/pubsub/gaps.',
   'node/repair/clusters.',
   'node/scrub/clusters.',
   'node/survey.',

@@ -77,6 +77,7 @@ export const pubSubFrameCodec = message<PubSubFrame>('pub sub frame', {
       newer: 'refuse'
     },
     { number: 10, name: 'to', codec: text(FORMATS.PeerId), absent: 'undefined' },
-    { number: 11, name: 'from', codec: text(FORMATS.PeerId), absent: 'undefined' }
+    { number: 11, name: 'from', codec: text(FORMATS.PeerId), absent: 'undefined' },
+    { number: 12, name: 'hasNeverPublished', codec: bool, absent: 'zero' }
   ]
 })

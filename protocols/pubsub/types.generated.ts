@@ -63,4 +63,6 @@ export interface PubSubFrame {
   readonly to: PeerId | undefined
   /** Set by the member that has passed the frame on. */
   readonly from: PeerId | undefined
+  /** Set until the sender's process accepts its first publication. Until then, no subscriber can have missed one. */
+  readonly hasNeverPublished: boolean
 }

@@ -152,6 +152,8 @@ export const RUN_PROMISES = {
   'pubsub-order': 'the messages of one node arrive in the order in which they were published',
   'pubsub-once': 'a subscriber gets a message at most once for each of its topics',
   'pubsub-promise': 'after SUBSCRIBE, every message arrives whose node has confirmed and has stayed connected',
+  'pubsub-gap': 'every message that a subscriber misses is followed by a gap',
+  'pubsub-needless-gap': 'no subscriber gets a gap in a healthy cluster',
   'pubsub-needless': 'a message is sent only to nodes that have a subscriber, or just had one',
   'pubsub-count': 'the reply of PUBLISH and the counts of subscribers cover exactly the connected nodes',
   'pubsub-answer': 'every call is answered once, SUBSCRIBE and UNSUBSCRIBE within 2 s',

@@ -38,10 +38,12 @@ export class Checks {
       for (const [to, atUs] of message.arrivals) reached.set(to, atUs)
       const matching = subscriptions.filter(({ topic }) => matches(topic, message.channel))
       for (const each of matching) this.#checkPromise(message, each, reached.get(each.process) ?? Infinity)
+      for (const each of matching) this.#checkGap(message, each)
       this.#checkReceivers(message, matching)
       if (receiverCount !== undefined)
         this.#checkCount(process, message, matching, receiverCount, () => `the reply to ${messageText(message)}`)
     }
+    for (const each of subscriptions) this.#checkNeedlessGaps(each)
     for (const { process, topic, atUs, count } of counts) {
       const same = subscriptions.filter((each) => each.topic === topic)
       this.#checkCount(process, { calledUs: atUs, answeredUs: atUs }, same, count, () => countText(topic, atUs))
@@ -85,6 +87,35 @@ export class Checks {
     if (got.has(message)) return
     const subscriber = `the subscriber of ${topicText(topic)} since ${timeText(begin.answeredUs)}`
     this.#violate('pubsub-promise', `${subscriber} (${known}) did not get ${messageText(message)}`, process.node.name)
+  }
+
+  /** The gap has to come after the message, or a subscriber that reloads at each gap would stay out of date. */
+  #checkGap(message: Message, { process, topic, begin, end, got, gapsUs }: Subscription): void {
+    if (got.has(message) || message.receiverCount === undefined || message.calledUs < begin.answeredUs) return
+    const dueUs = this.#findGapDeadlineUs(message, process)
+    if (dueUs > (end?.calledUs ?? Infinity) || dueUs === Infinity) return
+    this.#totals.add('pubsub: missed messages that need a gap')
+    if (gapsUs.some((atUs) => atUs > message.calledUs && atUs <= dueUs)) return
+    const text = `the subscriber of ${topicText(topic)} missed ${messageText(message)}, and got no gap by ${timeText(dueUs)}`
+    this.#violate('pubsub-gap', text, process.node.name)
+  }
+
+  /** When `at` has lost its connection to the publisher's process, or has caught up with that or a later one. */
+  #findGapDeadlineUs({ process: from, calledUs }: Message, at: Process): number {
+    const links = this.#links
+    const processes = [...links.seen.keys()].filter(({ node }) => node === from.node)
+    const wasLinked = links.caughtUpUs(at, from, calledUs) === calledUs
+    return Math.min(
+      wasLinked ? links.apartUs(at, from, calledUs) : Infinity,
+      ...processes.map((each) => links.caughtUpUs(each, at, calledUs + ARRIVAL_US))
+    )
+  }
+
+  #checkNeedlessGaps({ process, topic, gapsUs }: Subscription): void {
+    const atUs = gapsUs.find((each) => this.#links.wasHealthyUntil(each))
+    if (atUs === undefined) return
+    const text = `the subscriber of ${topicText(topic)} got a gap at ${timeText(atUs)}, before any fault`
+    this.#violate('pubsub-needless-gap', text, process.node.name)
   }
 
   #checkReceivers(message: Message, matching: readonly Subscription[]): void {

@@ -31,6 +31,7 @@ export class PubSubClients {
   readonly #totals: Totals
   readonly #violate: Violate
   readonly #clients = new Map<Process, Client[]>()
+  readonly #permanentClients: Client[] = []
   #lastUs = 0
 
   constructor(world: World, random: Prng, totals: Totals, violate: Violate) {
@@ -120,7 +121,11 @@ export class PubSubClients {
       this.#totals.add('pubsub: deliveries')
       if (process.node.hasNoCopies) this.#totals.add('pubsub: deliveries on members without copies')
     }
-    return { process, active, deliver }
+    const gap: Subscriber['gap'] = (cause) => {
+      for (const { gapsUs } of active.values()) gapsUs.push(this.#nowUs())
+      this.#totals.add(`pubsub gaps: ${cause}`)
+    }
+    return { process, active, deliver, gap }
   }
 
   /** The messages whose payloads these bytes contain. */
@@ -165,7 +170,7 @@ export class PubSubClients {
     const [begin, answered] = this.#timed(process, 'SUBSCRIBE', then)
     for (const topic of topics) {
       if (active.has(topic)) continue
-      const subscription: Subscription = { process, topic, begin, end: undefined, got: new Set() }
+      const subscription: Subscription = { process, topic, begin, end: undefined, got: new Set(), gapsUs: [] }
       active.set(topic, subscription)
       this.history.subscriptions.push(subscription)
     }
@@ -197,9 +202,16 @@ export class PubSubClients {
     )
   }
 
+  /** Gives the process a subscriber that keeps its topics to the end, and so through every fault. */
+  addPermanentSubscriber(process: Process): void {
+    const client = this.#newClient(process)
+    this.#permanentClients.push(client)
+    this.#subscribe(client, [pick(this.#random, TOPICS), pick(this.#random, TOPICS)], () => {})
+  }
+
   unsubscribeAll(process: Process): void {
-    for (const client of this.#clientsOf(process))
-      if (client.active.size > 0) this.#unsubscribe(client, 'all', () => {})
+    for (const client of [...this.#clientsOf(process), ...this.#permanentClients])
+      if (client.process === process && client.active.size > 0) this.#unsubscribe(client, 'all', () => {})
   }
 
   publish(process: Process, channel: Message['channel'], sizeBytes = 0): void {

@@ -7,6 +7,8 @@ import type { VirtualNode } from '../world/world.js'
 export interface Process {
   readonly node: VirtualNode
   readonly transport: VirtualTransport
+  /** When it was first seen running. */
+  readonly startedUs: number
   /** The end of its last pause. Healing resets the node's value, but a turn that was put off stays so. */
   pausedUntilUs: number
 }
@@ -31,6 +33,8 @@ export interface Subscription {
   readonly begin: Call
   end: Call | undefined
   readonly got: Set<Message>
+  /** When its subscriber was told of a gap. */
+  readonly gapsUs: number[]
 }
 
 export interface Message extends Call {

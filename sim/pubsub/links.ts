@@ -75,6 +75,20 @@ export class Links {
     return Infinity
   }
 
+  /** The first time after `fromUs` at which `at` had been apart from `of` for `ARRIVAL_US`, or Infinity. */
+  apartUs(at: Process, of: Process, fromUs: number): number {
+    const span = this.#way(at, of).spans.apart.find(
+      (each) => each.fromUs > fromUs && each.untilUs >= each.fromUs + ARRIVAL_US
+    )
+    return (span?.fromUs ?? Infinity) + ARRIVAL_US
+  }
+
+  /** Whether all processes that had started by then have had steady links from the first look on. */
+  wasHealthyUntil(atUs: number): boolean {
+    const started = [...this.seen.keys()].filter(({ startedUs }) => startedUs <= atUs + LOOK_EVERY_US)
+    return started.every((at) => started.every((of) => at === of || this.since('steady', at, of, atUs) === -Infinity))
+  }
+
   sent(from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const [sender, receiver] = isWatched(channel) ? [this.running.get(from), this.#find(to)] : []
     if (sender && receiver) this.#way(sender, receiver).inFlight.push({ payload, sentUs: this.#world.events.nowUs })
@@ -111,7 +125,7 @@ export class Links {
     for (const node of [...nodes.values(), ...withoutCopies]) {
       const { transport } = node
       if (transport === undefined) continue
-      const process = this.running.get(transport) ?? { node, transport, pausedUntilUs: 0 }
+      const process = this.running.get(transport) ?? { node, transport, startedUs: nowUs, pausedUntilUs: 0 }
       this.running.set(transport, process)
       const awakeUs = pauseEndUs(process) <= Math.max(0, this.lookedUs) ? nowUs : (this.seen.get(process)?.awakeUs ?? 0)
       this.seen.set(process, { runningUs: nowUs, awakeUs })

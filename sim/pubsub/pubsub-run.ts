@@ -68,6 +68,8 @@ export class PubSubRun {
   /** Starts the clients. @returns what stops them */
   start(operationsPerSecond: number): () => void {
     let isOver = operationsPerSecond === 0
+    // Not on all nodes, because one without subscribers handles its links differently.
+    for (const process of this.#running().filter((_, at) => at % 2 === 0)) this.#clients.addPermanentSubscriber(process)
     const next = (): void => {
       if (isOver) return
       if (this.#running().length > 0) this.#act()

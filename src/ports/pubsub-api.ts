@@ -29,6 +29,12 @@ export interface Publication {
 /** A subscriber over HTTP or in the library is cut off when so many bytes of messages wait for it. */
 export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
 
+/**
+ * Where messages may have been lost. `local`: the subscriber's own node was cut off, or has lost keyspace
+ * notifications. `remote`: another node has failed, or has learned of the subscription late.
+ */
+export type GapCause = 'local' | 'remote'
+
 /** One client. The node tells subscribers apart by their identity. */
 export interface Subscriber {
   readonly requester?: Requester | undefined
@@ -37,6 +43,11 @@ export interface Subscriber {
    * subscribers. It must not wait or throw: a door cuts off a subscriber that is too slow.
    */
   deliver(publication: Publication, topic: Topic): void
+  /**
+   * It may have missed messages that were published before now. Called when an interruption is detected, and again when
+   * it is over, but never before its first `subscribe` is done. It must not wait or throw.
+   */
+  gap(cause: GapCause): void
   /**
    * Called in place of `deliver` once `requester` has lapsed. All its topics are removed by then. To learn of it also
    * while nothing is published, a door uses `Gate.whenLapsed`.

@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../base/index.js'
 import { isTemporary, pauseMs, refusal, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
-import type { SubscribeRequest, WatchRequest } from '../client/database/index.js'
+import type { ChannelEvent, SubscribeRequest, WatchRequest } from '../client/database/index.js'
 import type { Command, Notice } from '../embedded/index.js'
 import { UNREAD_MESSAGES_BYTES_MAX } from '../ports/index.js'
 import type { Subscriber, WatchEvent, WatchHandle } from '../ports/index.js'
@@ -84,18 +84,23 @@ export class HostRequests {
     /** The messages that come before the confirmation. Undefined from then on. */
     let early: Notice[] | undefined = []
     const cancel = (): void => pubsub.unsubscribe(subscriber, 'all')
-    const subscriber: Subscriber = {
-      deliver: (publication, topic) => {
-        if (open.unreadBytes >= UNREAD_MESSAGES_BYTES_MAX) {
-          cancel()
-          return this.#retryOrFail(id, { code: 'reader_too_slow', of: 'messages' }, undefined)
-        }
-        const sizeBytes = OVERHEAD_BYTES + topic.name.length + publication.channel.length + publication.payload.length
-        const notice = { kind: 'event', id, event: messageEventOf(publication, topic), sizeBytes } as const
-        open.unreadBytes += sizeBytes
-        if (early === undefined) this.#send(notice)
-        else early.push(notice)
+    const send = (event: ChannelEvent, contentBytes: number): void => {
+      if (open.unreadBytes >= UNREAD_MESSAGES_BYTES_MAX) {
+        cancel()
+        return this.#retryOrFail(id, { code: 'reader_too_slow', of: 'messages' }, undefined)
       }
+      const notice = { kind: 'event', id, event, sizeBytes: OVERHEAD_BYTES + contentBytes } as const
+      open.unreadBytes += notice.sizeBytes
+      if (early === undefined) this.#send(notice)
+      else early.push(notice)
+    }
+    const subscriber: Subscriber = {
+      deliver: (publication, topic) =>
+        send(
+          messageEventOf(publication, topic),
+          topic.name.length + publication.channel.length + publication.payload.length
+        ),
+      gap: () => send({ kind: 'gap' }, 0)
     }
     open.handle = { cancel, resume: () => {} }
     const attempt = (): void => {

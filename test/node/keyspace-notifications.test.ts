@@ -15,6 +15,12 @@ class Listener implements Subscriber {
   readonly got: string[] = []
   failure: Failed | undefined
   waitedMs = 0
+  /** How often it was told that its own node has lost events. */
+  gapCount = 0
+
+  gap: Subscriber['gap'] = (cause) => {
+    if (cause === 'local') this.gapCount++
+  }
 
   deliver: Subscriber['deliver'] = ({ channel, payload }) => {
     this.got.push(`${text(channel)} ${text(payload)}`)
@@ -118,6 +124,7 @@ suite('keyspace notifications', ({ test }) => {
     }
     expect.equal(star.got, ['__keyevent@0__:del k', '__keyspace@0__:k set'])
     expect.equal(named.got, ['__keyspace@0__:k set'])
+    expect.equal([star.gapCount, named.gapCount], [0, 0])
     expect.is(watchCount(world, 'a'), 0)
   })
 
@@ -156,7 +163,17 @@ suite('keyspace notifications', ({ test }) => {
     await world.run(6000)
     await world.set('c', 'new', '1')
     await world.run(100)
-    for (const { got } of listeners) expect.equal(got, ['__keyevent@0__:set new'])
+    for (const { got, gapCount } of listeners) expect.equal([got, gapCount], [['__keyevent@0__:set new'], 1])
+  })
+
+  test('a watch that begins after the subscription was confirmed causes a gap', async () => {
+    const world = await grown('notify-late', 'abc', 1)
+    for (const name of 'ab') world.crash(name)
+    await world.run(3000)
+    const listener = await subscribed(world, 'c', '__keyevent@0__:set')
+    expect.is(listener.gapCount, 0)
+    world.start('a')
+    expect.ok(await world.until(() => listener.gapCount === 1, 20_000))
   })
 
   test('subscriptions leave half of the memory for watches to other clients', async () => {

@@ -32,5 +32,6 @@ export const pubSubFrame: Arbitrary<PubSubFrame> = fc.record({
   isUrgent: fc.boolean(),
   items: fc.array(item, { maxLength: 5 }),
   to: optionalPeer,
-  from: optionalPeer
+  from: optionalPeer,
+  hasNeverPublished: fc.boolean()
 })

@@ -3,6 +3,7 @@ import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'pubsub', scenarioKind: 'pubsub', seedsMax: 30 } as const
 const PROMISE = 'after SUBSCRIBE, every message arrives whose node has confirmed and has stayed connected'
+const GAP = 'every message that a subscriber misses is followed by a gap'
 
 /** Bugs in publish/subscribe. */
 export const pubSubMutants: readonly Mutant[] = [
@@ -119,5 +120,44 @@ export const pubSubMutants: readonly Mutant[] = [
     file: 'src/node/pubsub/peer-table.ts',
     find: 'this.#topics.release(entry)',
     replace: ''
+  },
+  {
+    ...KIND,
+    id: 'no-gap-when-a-link-ends',
+    about: 'Subscribers are not told when a link ends, but only when it is back.',
+    breaks: GAP,
+    file: 'src/node/pubsub/outage-tracker.ts',
+    find: "this.#gaps.reportAll('remote')",
+    replace: '',
+    scenario: 'pubsub-gaps'
+  },
+  {
+    ...KIND,
+    id: 'no-gap-after-a-restart',
+    about: 'Subscribers are not told when a node returns that was cut off, has published, and has crashed.',
+    breaks: GAP,
+    file: 'src/node/pubsub/outage-tracker.ts',
+    find: "this.#gaps.reportAll(outage.isLocal && wasRunning ? 'local' : 'remote')",
+    replace: '',
+    scenario: 'pubsub-gaps'
+  },
+  {
+    ...KIND,
+    id: 'no-gap-after-a-late-confirmation',
+    about: 'A subscriber is not told that a node has learned of it only after SUBSCRIBE was done.',
+    breaks: GAP,
+    file: 'src/node/pubsub/links.ts',
+    find: 'if (!frame.hasNeverPublished)',
+    replace: 'if (frame.hasNeverPublished)',
+    scenario: 'pubsub-gaps'
+  },
+  {
+    ...KIND,
+    id: 'gap-at-each-confirmation',
+    about: 'A confirmation causes a gap for subscribers that the node knew already.',
+    breaks: 'no subscriber gets a gap in a healthy cluster',
+    file: 'src/node/pubsub/links.ts',
+    find: 'reportNewerThan(confirmedVersion)',
+    replace: 'reportNewerThan(confirmedVersion - 1)'
   }
 ]

@@ -51,6 +51,9 @@ async function subscribe({ request, limit }: SubscribeAction, { backend, json, s
       streams.tell(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
       if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break
       hasBegun = true
+    } else if (event.kind === 'gap') {
+      streams.tell('messages may have been missed')
+      if (json && !(await streams.print(jsonLine(event)))) break
     } else {
       const { kind, channel, pattern, value } = event
       const text = json

@@ -143,9 +143,10 @@ export interface SubscribeRequest {
   readonly patterns: readonly Bytes[]
 }
 
-/** A subscription begins with `subscribed`. */
+/** A subscription begins with `subscribed`. Messages may have been missed before a `gap`. */
 export type ChannelEvent =
   | { readonly kind: 'subscribed' }
+  | { readonly kind: 'gap' }
   | (Message & { readonly kind: 'message'; readonly pattern: Bytes | undefined })
 
 /** A node of the cluster, as the node that answers sees it. */

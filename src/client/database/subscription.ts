@@ -12,7 +12,7 @@ type Messages = AsyncGenerator<ChannelEvent | Interruption, void>
 
 /**
  * The events of a subscription, until the signal aborts. Once it has begun, it subscribes again for as long as it
- * takes. Messages may have been missed before each further `subscribed`.
+ * takes. Messages may have been missed before a `gap`, and before each further `subscribed`.
  * @throws {GoKeyDbError} if it is refused, or cannot begin in time
  */
 export const followMessages = (backend: Backend, request: SubscribeRequest, signal: AbortSignal): Messages =>
@@ -24,8 +24,9 @@ export const followMessages = (backend: Backend, request: SubscribeRequest, sign
 
 /**
  * The messages of some channels, for one `for await` loop; `db.subscribe()` makes one. Each comes at most once. If its
- * node fails, or the loop falls 16 MiB behind, it subscribes again and reports a `gap`. It ends without an error when
- * the loop is left, its signal aborts, or the database is closed.
+ * node fails, or the loop falls 16 MiB behind, it subscribes again and reports a `gap`. It also reports one if
+ * messages may have been lost between nodes. It ends without an error when the loop is left, its signal aborts, or the
+ * database is closed.
  */
 export class Subscription<Value = string, Key = string>
   implements AsyncIterable<SubscriptionEvent<Value, Key>>, AsyncDisposable
@@ -83,7 +84,7 @@ export class Subscription<Value = string, Key = string>
       for await (const event of await begun) {
         if (event.kind === 'interrupted') continue
         const decoded: SubscriptionEvent<Value, Key> =
-          event.kind === 'subscribed'
+          event.kind !== 'message'
             ? { type: 'gap' }
             : {
                 type: 'message',

@@ -182,5 +182,5 @@ export interface SubscribeOptions {
 export type SubscriptionEvent<Value = string, Key = string> =
   /** It comes once for each channel and pattern that matches. `pattern` is undefined for the channel itself. */
   | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
-  /** The subscription was interrupted, and is confirmed again. Messages in between may have been missed. */
+  /** Earlier messages may have been missed: reload what depends on them. One failure may cause several gaps. */
   | { readonly type: 'gap'; readonly channel?: undefined; readonly pattern?: undefined; readonly value?: undefined }

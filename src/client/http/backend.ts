@@ -157,7 +157,7 @@ export class HttpBackend implements Backend {
       for (const { name, data } of events) {
         const body = parseObject(data) ?? {}
         const [channel, pattern, value] = [bytesIn(body, 'channel'), bytesIn(body, 'pattern'), bytesIn(body, 'value')]
-        if (name === 'subscribed') yield { kind: name }
+        if (name === 'subscribed' || name === 'gap') yield { kind: name }
         else if (channel !== undefined && value !== undefined) yield { kind: 'message', channel, pattern, value }
         ending ??= errorIn(body)
       }

@@ -16,6 +16,8 @@ export interface PeerHealth {
    * member counts as gone.
    */
   isRunning(member: MemberId): boolean
+  /** Whether a peer is known not to run: it has announced its stop, or its host rejects connections. */
+  isStopped(peer: PeerId): boolean
   /**
    * Whether this node is connected to a member. Undefined in a large cluster, where connections are only opened on
    * demand.

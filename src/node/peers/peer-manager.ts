@@ -413,6 +413,10 @@ export class PeerManager implements PeerHealth {
     return this.#down.has(peer) && !this.#reachedByOthers.has(peer)
   }
 
+  isStopped(peer: PeerId): boolean {
+    return this.isDown(peer) || this.#membership.get(peer)?.record.health === 'left'
+  }
+
   /** Called when a peer has answered a probe only through another node. Warns once if this goes on. */
   #reachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)

@@ -15,10 +15,13 @@ const CHANGES_MAX = 1024
 /** How much may be unconfirmed. As large as the transport's largest window. */
 const WINDOW_BYTES = 2 * 1024 * 1024
 
+/** A peer forgets a link when its connection ends, so it does no harm that the generation wraps around. */
+export const sessionNumber = (generation: number, count: number): number => (generation % 2 ** 20) * 2 ** 32 + count
+
 export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
 
-/** A frame without what only its route decides. */
-export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from'>
+/** A frame without the fields that `Links` adds. */
+export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from' | 'hasNeverPublished'>
 
 /**
  * This node's end of a link: it carries items in both directions, in order, once and without gaps, although frames may
@@ -60,6 +63,21 @@ export class Link {
 
   get isFull(): boolean {
     return this.queuedBytes > WINDOW_BYTES
+  }
+
+  /** Whether the peer has confirmed a complete table, and so sends the publications that match it. */
+  get isEstablished(): boolean {
+    return this.confirmedVersion >= 0
+  }
+
+  /** Whether a confirmation is overdue. */
+  get isLate(): boolean {
+    return this.quietChecks >= ASK_CHECKS
+  }
+
+  /** Undefined until the other end is known. See `sessionNumber`. */
+  get peerGeneration(): number | undefined {
+    return this.peerSession === 0 ? undefined : Math.floor(this.peerSession / 2 ** 32)
   }
 
   get isStuck(): boolean {

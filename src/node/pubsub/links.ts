@@ -4,8 +4,9 @@ import { encodePubSubFrame, PUBSUB_FRAME_SIZE_BYTES_MAX } from '../../../protoco
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { CHECK_EVERY_MS, Link } from './link.js'
+import { CHECK_EVERY_MS, Link, sessionNumber } from './link.js'
 import type { TopicChange } from './link.js'
+import { OutageTracker } from './outage-tracker.js'
 import { PeerTable } from './peer-table.js'
 import type { Subscriptions } from './subscriptions.js'
 import type { Entry, Topics } from './topics.js'
@@ -17,6 +18,8 @@ export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
  * no connection counts as idle.
  */
 const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10, linkCount / 5))
+/** A check that is this many ms late means that this node was paused. */
+const PAUSE_MS_MIN = 1000
 
 /** A node to which this one has a link. */
 interface Partner {
@@ -36,7 +39,7 @@ const changeOf = ({ topic, subscribers }: Entry): TopicChange => ({
 
 /** The links to other nodes: which are needed, the way to each, and the tables that they exchange (`DESIGN.md`). */
 export class Links {
-  readonly counts = { sent: 0, received: 0, linksGivenUp: 0 }
+  readonly counts = { published: 0, sent: 0, received: 0, linksGivenUp: 0 }
   /** Grows with each change of this node's table. */
   version = 0
   /** Infinity while there is nothing to check. */
@@ -44,6 +47,7 @@ export class Links {
   readonly #node: ClusterContext
   readonly #topics: Topics
   readonly #own: Subscriptions
+  readonly #outages: OutageTracker
   readonly #partners = new Map<PeerId, Partner>()
   /** The members without copies that are connected to this node. */
   readonly #guests = new Set<PeerId>()
@@ -57,6 +61,7 @@ export class Links {
     this.#node = node
     this.#topics = topics
     this.#own = own
+    this.#outages = new OutageTracker(node, own.gaps, (peer) => this.#partners.get(peer)?.link)
   }
 
   get perPeer(): Readonly<Record<string, number>> {
@@ -99,6 +104,7 @@ export class Links {
 
   send(publication: Publication, links: readonly Link[]): void {
     for (const link of links) link.push(publication)
+    this.counts.published++
     this.counts.sent += links.length
     if (links.length > 0) this.#touch()
   }
@@ -152,7 +158,16 @@ export class Links {
       if (!this.#partners.has(sender)) this.#open(sender)
     }
     if (frame.peerSession !== partner.link.session) partner.link.answer()
-    else for (const item of partner.link.take(frame)) this.#apply(partner, item)
+    else this.#receive(partner, frame)
+  }
+
+  #receive(partner: Partner, frame: PubSubFrame): void {
+    const { link } = partner
+    const { confirmedVersion, isEstablished } = link
+    for (const item of link.take(frame)) this.#apply(partner, item)
+    if (link.confirmedVersion === confirmedVersion) return
+    if (!frame.hasNeverPublished) this.#own.gaps.reportNewerThan(confirmedVersion)
+    if (!isEstablished) this.#outages.needsUpdate = true
   }
 
   /** Pairs the two ends of a link (`DESIGN.md`, "Sessions"). @returns undefined if the frame's end is outdated */
@@ -178,7 +193,12 @@ export class Links {
     } else {
       this.#isStale ||= item.kind === 'guest' || !table.isComplete
       if (item.kind === 'table-end') table.isComplete = true
-      else if (this.#node.cluster.isMember(peer)) table.setGuest(item.peer, item.isConnected)
+      else if (this.#node.cluster.isMember(peer)) {
+        table.setGuest(item.peer, item.isConnected)
+        // A guest may publish and leave before this node has a link to it.
+        if (!item.isConnected && item.peer !== this.#node.options.peer && !this.#partners.has(item.peer))
+          this.#own.gaps.reportAll('remote')
+      }
     }
   }
 
@@ -188,14 +208,20 @@ export class Links {
     if (!isCheckDue && !this.#isTouched) return false
     if (isCheckDue) this.#check()
     if (isCheckDue || this.#isStale) this.#refresh()
+    if (nowMs - this.checkAtMs >= PAUSE_MS_MIN) this.#outages.notePause(nowMs)
+    if (this.#own.count > 0 && (isCheckDue || this.#outages.needsUpdate)) this.#outages.update(nowMs)
     this.#isTouched = false
     const { outbox, cluster } = this.#node
     const { revokedEpoch } = cluster.entry
+    const hasNeverPublished = this.counts.published === 0
     let needsChecks = this.#own.count > 0
     for (const { peer, link, table, via } of this.#partners.values()) {
       const to = via === undefined ? undefined : peer
       for (let frame = link.nextFrame(); frame !== undefined; frame = link.nextFrame())
-        outbox.pubsub(via ?? peer, encodePubSubFrame(Object.assign(frame, { revokedEpoch, to, from: undefined })))
+        outbox.pubsub(
+          via ?? peer,
+          encodePubSubFrame(Object.assign(frame, { revokedEpoch, to, from: undefined, hasNeverPublished }))
+        )
       needsChecks ||= link.needsChecks || table.hasTopics
     }
     if (isCheckDue || this.checkAtMs === Infinity) this.checkAtMs = needsChecks ? nowMs + CHECK_EVERY_MS : Infinity
@@ -229,7 +255,7 @@ export class Links {
     const need = (peer: PeerId): void => {
       if (peer === options.peer || this.#partners.has(peer)) return
       const partner = this.#open(peer)
-      if (!this.#route(partner)) this.#close(partner)
+      if (!this.#route(partner)) this.#partners.delete(peer)
     }
     for (const peer of cluster.acceptedPeers) if (this.#isDirect(peer)) need(peer)
     for (const { peer } of cluster.map?.members ?? []) if (peer !== undefined && this.#isPresent(peer)) need(peer)
@@ -270,8 +296,7 @@ export class Links {
   }
 
   #open(peer: PeerId): Partner {
-    // A peer forgets a link when its connection ends, so it does no harm that the generation wraps around.
-    const link = new Link((this.#node.boot.generation % 2 ** 20) * 2 ** 32 + ++this.#sessionCount)
+    const link = new Link(sessionNumber(this.#node.boot.generation, ++this.#sessionCount))
     const partner = { peer, link, table: new PeerTable(peer, this.#topics), via: undefined }
     this.#partners.set(peer, partner)
     this.#touch()
@@ -279,6 +304,7 @@ export class Links {
   }
 
   #close({ peer, link, table }: Partner): void {
+    if (this.#own.count > 0) this.#outages.noteLoss(peer, link)
     table.clear()
     link.close()
     this.#partners.delete(peer)

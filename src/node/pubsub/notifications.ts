@@ -24,6 +24,8 @@ interface Feed {
   position: string | undefined
   /** Whether every change from now on will be delivered, at once or later from the history. */
   hasBegun: boolean
+  /** Whether subscribers expect its events: it has begun before, or a `subscribe` has stopped waiting for that. */
+  isExpected: boolean
 }
 
 const nameOf = ({ database, kind, key }: WatchTarget): string => `${database} ${kind} ${keyText(key)}`
@@ -92,13 +94,23 @@ export class Notifications {
 
   /** @returns a test of whether the watches that these topics need have begun */
   begun(topics: readonly Topic[]): () => boolean {
+    const feeds = this.#findStartingFeeds(topics)
+    return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
+  }
+
+  /** A `subscribe` is done. A watch for its topics that begins only later causes a gap. */
+  confirm(topics: readonly Topic[]): void {
+    for (const feed of this.#findStartingFeeds(topics)) feed.isExpected = true
+  }
+
+  #findStartingFeeds(topics: readonly Topic[]): Feed[] {
     const feeds: Feed[] = []
     for (const topic of topics) {
       const keys = this.#keysOf(topic)
       const feed = keys !== undefined && this.#isOn(keys) ? this.#feeds.get(nameOf(keys.target)) : undefined
       if (feed?.hasBegun === false) feeds.push(feed)
     }
-    return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
+    return feeds
   }
 
   #serve(entry: Entry, { target }: NotifiedKeys, isOn: boolean): void {
@@ -106,7 +118,14 @@ export class Notifications {
     let feed = this.#feeds.get(name)
     if (isOn) {
       if (feed === undefined) {
-        feed = { target, entries: new Set(), reader: undefined, position: undefined, hasBegun: false }
+        feed = {
+          target,
+          entries: new Set(),
+          reader: undefined,
+          position: undefined,
+          hasBegun: false,
+          isExpected: false
+        }
         this.#feeds.set(name, feed)
         this.#open(feed)
       }
@@ -133,9 +152,10 @@ export class Notifications {
 
   #take(feed: Feed, event: WatchEvent): void {
     if (event.kind === 'changes') for (const change of event.changes) this.#notify(feed, change)
-    else if (event.kind === 'reset')
+    else if (event.kind === 'reset') {
+      feed.hasBegun = false
       this.#node.log.warn('subscribers have missed keyspace notifications, because the history of changes is gone')
-    else if (event.kind === 'ended') {
+    } else if (event.kind === 'ended') {
       feed.reader = undefined
       feed.position = event.position
       feed.hasBegun = event.position !== undefined && event.position !== 'start'
@@ -143,6 +163,10 @@ export class Notifications {
       this.#checkSoon()
     } else if (!feed.hasBegun) {
       feed.hasBegun = true
+      if (feed.isExpected)
+        for (const { subscribers } of feed.entries)
+          for (const subscriber of subscribers) this.#subscriptions.gaps.report(subscriber, 'local')
+      feed.isExpected = true
       this.#checkSoon()
     }
   }

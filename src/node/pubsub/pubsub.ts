@@ -63,7 +63,6 @@ export class PubSub implements PubSubApi {
   readonly #topics = new Topics()
   readonly #subscriptions: Subscriptions
   readonly notifications: Notifications
-  #publishedCount = 0
   #waiters: Waiter[] = []
   /** The earliest deadline of the waiters, or 0 if one of them has none yet. */
   #waitersDueMs = Infinity
@@ -87,7 +86,13 @@ export class PubSub implements PubSubApi {
     if (isFirst) this.links.openAll()
     // A client in Sentinel mode subscribes just when a node has failed, and sends no command until this is answered.
     if (topics.length > 0 && topics.every(isSentinelEvent)) return done(undefined)
-    this.#whenConfirmed(() => done(undefined), this.notifications.begun(topics))
+    const { version } = this.links
+    const confirm = (): void => {
+      if (this.#subscriptions.has(subscriber)) this.#subscriptions.gaps.add(subscriber, version)
+      this.notifications.confirm(topics)
+      done(undefined)
+    }
+    this.#whenConfirmed(confirm, this.notifications.begun(topics))
   }
 
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void {
@@ -109,7 +114,6 @@ export class PubSub implements PubSubApi {
     const entries = this.#topics.matching(publication)
     const links = this.links.to(entries)
     if (links.some(isOverloaded)) return answer({ kind: 'failed', detail: QUEUE_FULL })
-    this.#publishedCount++
     this.links.send(publication, links)
     let receiverCount = this.#subscriptions.deliver(publication, entries)
     for (const { remoteCount } of entries) receiverCount += remoteCount
@@ -128,6 +132,7 @@ export class PubSub implements PubSubApi {
   endTurn(nowMs: number): void {
     const mayHaveBegun = this.notifications.endTurn(nowMs)
     const mayHaveChanged = this.links.endTurn(nowMs) || mayHaveBegun
+    this.#subscriptions.gaps.flush()
     if (this.#waiters.length === 0 || (!mayHaveChanged && nowMs < this.#waitersDueMs)) return
     const waiters = this.#waiters
     const ready: Waiter[] = []
@@ -185,12 +190,6 @@ export class PubSub implements PubSubApi {
 
   get measurement(): PubSubMeasurement {
     const { deliveredCount, size, count } = this.#subscriptions
-    return {
-      published: this.#publishedCount,
-      delivered: deliveredCount,
-      ...this.links.counts,
-      topics: size.topicCount,
-      subscriptions: count
-    }
+    return { delivered: deliveredCount, ...this.links.counts, topics: size.topicCount, subscriptions: count }
   }
 }

@@ -1,6 +1,7 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { SUBSCRIPTION_COUNT_MAX } from '../../../protocols/pubsub/index.js'
 import type { Publication, Subscriber, Topic } from '../../ports/index.js'
+import { GapNotifier } from './gap-notifier.js'
 import { TableSize } from './table-size.js'
 import type { Entry, Topics } from './topics.js'
 
@@ -16,6 +17,7 @@ const TOO_MANY_TOPICS: KvErrorDetail = {
 /** The subscribers of this node. */
 export class Subscriptions {
   readonly size = new TableSize()
+  readonly gaps = new GapNotifier()
   count = 0
   deliveredCount = 0
   readonly #topics: Topics
@@ -61,6 +63,10 @@ export class Subscriptions {
     return undefined
   }
 
+  has(subscriber: Subscriber): boolean {
+    return this.#entriesOf.has(subscriber)
+  }
+
   get #excess(): KvErrorDetail | undefined {
     const reason =
       this.count > SUBSCRIPTION_COUNT_MAX
@@ -77,7 +83,9 @@ export class Subscriptions {
       this.#delete(subscriber, own, entry)
       this.#changed(entry, -1)
     }
-    if (own.size === 0) this.#entriesOf.delete(subscriber)
+    if (own.size > 0) return
+    this.#entriesOf.delete(subscriber)
+    this.gaps.delete(subscriber)
   }
 
   #delete(subscriber: Subscriber, own: Set<Entry>, entry: Entry): void {

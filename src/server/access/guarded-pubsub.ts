@@ -16,6 +16,7 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
       const guarded = guardedSubscribers.get(subscriber) ?? {
         requester,
         deliver: (publication, topic) => subscriber.deliver(publication, topic),
+        gap: (cause) => subscriber.gap(cause),
         ended: (lapse) => subscriber.ended?.(lapse)
       }
       guardedSubscribers.set(subscriber, guarded)

@@ -1,4 +1,4 @@
-import type { PublishAnswer, PubSubApi, Requester, Subscriber, TopicKind } from '../../../src/ports/index.js'
+import type { GapCause, PublishAnswer, PubSubApi, Requester, Subscriber, TopicKind } from '../../../src/ports/index.js'
 import { leftBehind } from '../../../sim/run/verify.js'
 import type { VirtualNode, World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
@@ -11,6 +11,7 @@ export const nodesOf = (world: World) => [world.node('a'), world.node('b'), worl
 
 interface Client extends Subscriber {
   readonly got: string[]
+  readonly gaps: GapCause[]
   /** How long `subscribe` took. */
   waitedMs: number
 }
@@ -24,6 +25,8 @@ export async function subscribe(
   const got: string[] = []
   const client: Client = {
     got,
+    gaps: [],
+    gap: (cause) => client.gaps.push(cause),
     requester,
     waitedMs: -1,
     deliver: ({ payload }) => got.push(Buffer.from(payload.subarray(0, 8)).toString().trim()),

@@ -60,7 +60,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
       await world.run(2)
     }
     await world.until(() => client.got.length >= 200, 5000)
-    expect.equal(client.got, numbers(200))
+    expect.equal([client.got, client.gaps], [numbers(200), []])
   })
 
   test('catches up after a restart, a reset and a half-open connection, and forgets a node that has crashed', async () => {
@@ -194,7 +194,14 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     const client = await subscribe(world, b, undefined, { client: ownHolder(), lapse: () => lapse })
     // Without its epoch, this frame would replace the link.
     const frame = { session: 2 ** 52, peerSession: 0, receivedCount: 0, sentCount: 0, round: 1, lostRound: 0 }
-    const rest = { revokedEpoch: 1000, isUrgent: false, items: [], to: undefined, from: undefined }
+    const rest = {
+      revokedEpoch: 1000,
+      isUrgent: false,
+      items: [],
+      to: undefined,
+      from: undefined,
+      hasNeverPublished: false
+    }
     world.network.forge(a.address, b.address, 'pubsub', encodePubSubFrame({ ...frame, ...rest }))
     for (const text of ['before', 'after', 'later']) {
       publish(a, text)

@@ -9,7 +9,7 @@ const topicsOf = (kind: TopicKind, count: number, nameOf: (index: number) => str
 function problemOf(pubsub: PubSubApi, topics: readonly Topic[]): string {
   let problem = ''
   pubsub.subscribe(
-    { deliver: () => {} },
+    { deliver: () => {}, gap: () => {} },
     topics,
     (failure) => (problem = failure ? describeKvError(failure.detail) : '')
   )

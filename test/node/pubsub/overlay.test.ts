@@ -10,6 +10,6 @@ suite('publish/subscribe in a large cluster', ({ test }) => {
     await world.run(80_000)
     for (const node of world.running()) publish(node, 'late')
     await world.run(100)
-    expect.is(client.got.length, 12)
+    expect.equal([client.got.length, client.gaps], [12, []])
   })
 })

@@ -96,4 +96,13 @@ suite('channels over HTTP', ({ test }) => {
           message
         )
     }))
+
+  test('report a gap to an EventSource that reconnects', () =>
+    withFixture({}, async ({ url, server }) => {
+      const first = await fetch(`${url}/v1/subscribe?channel=news`)
+      const second = await fetch(`${url}/v1/subscribe?channel=news`, { headers: { 'last-event-id': '1' } })
+      await server.stop(1000)
+      expect.match(await first.text(), /^id: 1\nevent: subscribed(?!.*gap)/s)
+      expect.match(await second.text(), /event: subscribed.*event: gap/s)
+    }))
 })

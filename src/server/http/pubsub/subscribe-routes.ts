@@ -32,7 +32,7 @@ const fields = {
 const eventDataSchema = s.named(
   'SubscriptionData',
   s.anyOf(
-    s.object({}, 'Of `subscribed`.'),
+    s.object({}, 'Of `subscribed` and `gap`.'),
     s.object(
       {
         pattern: s.optional(s.text('The pattern that has matched. Absent for a subscription to the channel itself.')),
@@ -58,7 +58,8 @@ export const subscribeRoutes: Route[] = [
     summary: 'Receive the messages of channels',
     description:
       'Server-sent events. `subscribed` comes first: messages that are published from then on arrive. ' +
-      'One without a name is a message. `ended`: the last event, with the reason.',
+      'One without a name is a message. `gap`: earlier messages may have been missed. ' +
+      '`ended`: the last event, with the reason.',
     fields,
     answers,
     handle: begin
@@ -123,9 +124,13 @@ class MessageStream implements Subscriber, StreamOwner {
   /** The messages that came before the confirmation, or while the stream was full. They count as unread answers. */
   readonly #waiting = new Set<WaitingMessage>()
   #waitingBytes = 0
+  /** Whether a `gap` waits for capacity. It overtakes waiting messages, so that a backlog cannot delay it. */
+  #hasGap: boolean
 
   constructor(exchange: Exchange) {
     this.#exchange = exchange
+    // An `EventSource` that reconnects sends the id of `subscribed`.
+    this.#hasGap = exchange.request.headers['last-event-id'] !== undefined
   }
 
   start(topics: readonly Topic[]): void {
@@ -147,7 +152,7 @@ class MessageStream implements Subscriber, StreamOwner {
         if (failure !== undefined) exchange.fail(failure.detail)
         if (exchange.settled) return
         this.#stream = new AnswerStream(exchange, eventHeaders, this)
-        this.#stream.writeText('event: subscribed\ndata: {}\n\n')
+        this.#stream.writeText('id: 1\nevent: subscribed\ndata: {}\n\n')
         this.onDrain()
       })
     )
@@ -166,11 +171,20 @@ class MessageStream implements Subscriber, StreamOwner {
     this.#waiting.add({ piece, topic })
   }
 
+  gap(): void {
+    this.#hasGap = true
+    if (!this.#exchange.settled) this.onDrain()
+  }
+
   ended(detail: KvErrorDetail): void {
     this.#exchange.fail(detail)
   }
 
   onDrain(): void {
+    if (this.#hasGap && this.#stream?.hasCapacity() === true) {
+      this.#hasGap = false
+      this.#stream.writeText('event: gap\ndata: {}\n\n')
+    }
     for (const message of this.#waiting) {
       if (this.#stream?.hasCapacity() !== true) return
       this.#write(message.piece, message.topic)

@@ -1,6 +1,6 @@
 import type { Gate, Principal, Slot } from '../../access/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
-import type { Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
+import type { GapCause, Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
 import { failureReply } from '../errors.js'
 import { EncodedReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -64,6 +64,14 @@ export class Subscriptions implements Subscriber {
     // The node has counted this client as a receiver, so the message is kept. Later ones wait behind it.
     if (this.#unconfirmed?.kind === topic.kind && this.#unconfirmed.names.has(latin1(topic.name))) this.outbox.hold()
     this.outbox.add(messageHead(topic, this.#owner.protocol), messageBody(publication))
+  }
+
+  /**
+   * A disconnect is Redis' only way to report a gap. If each failure of another node caused one, all subscribers of the
+   * cluster would also miss the messages of the healthy nodes.
+   */
+  gap(cause: GapCause): void {
+    if (cause === 'local') this.ended()
   }
 
   /** The client is gone, or its rights have ended. Then it is disconnected, as in Redis. */

@@ -20,7 +20,7 @@ suite('publish/subscribe over libp2p', ({ test }) => {
         const deliver = ({ payload }: Publication): number =>
           got.push([Buffer.from(payload).readUInt32BE(), payload.length])
         await new Promise((resolve) =>
-          second.api.pubsub.subscribe({ deliver }, [{ kind: 'channel', name: channel }], resolve)
+          second.api.pubsub.subscribe({ deliver, gap: () => {} }, [{ kind: 'channel', name: channel }], resolve)
         )
         const sent = Array.from({ length: COUNT }, (_, index) => [index, sizeOf(index)] as const)
         for (const [index, size] of sent) {

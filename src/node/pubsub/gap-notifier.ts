@@ -1,0 +1,43 @@
+import type { GapCause, Subscriber } from '../../ports/index.js'
+
+/** Tells subscribers that they may have missed messages (`DESIGN.md`, "Gaps"). */
+export class GapNotifier {
+  /** For each subscriber, the version of this node's table at its last completed `subscribe`. */
+  readonly #versions = new Map<Subscriber, number>()
+  #versionMax = -1
+  readonly #pending = new Map<Subscriber, GapCause>()
+
+  /** The subscriber was told that it is subscribed, so it expects all messages from now on. */
+  add(subscriber: Subscriber, version: number): void {
+    this.#versions.set(subscriber, Math.max(version, this.#versions.get(subscriber) ?? 0))
+    this.#versionMax = Math.max(this.#versionMax, version)
+  }
+
+  delete(subscriber: Subscriber): void {
+    this.#versions.delete(subscriber)
+    this.#pending.delete(subscriber)
+  }
+
+  /** Queues a gap until `flush`, unless the subscriber's first `subscribe` is still in flight. */
+  report(subscriber: Subscriber, cause: GapCause): void {
+    if (this.#versions.has(subscriber) && this.#pending.get(subscriber) !== 'local')
+      this.#pending.set(subscriber, cause)
+  }
+
+  reportAll(cause: GapCause): void {
+    for (const subscriber of this.#versions.keys()) this.report(subscriber, cause)
+  }
+
+  /** Reports a gap to the subscribers that a peer with only this version of the table did not know. */
+  reportNewerThan(knownVersion: number): void {
+    if (knownVersion >= this.#versionMax) return
+    for (const [subscriber, version] of this.#versions) if (version > knownVersion) this.report(subscriber, 'remote')
+  }
+
+  /** To be called at the end of each turn, so that all causes of one turn make one gap. */
+  flush(): void {
+    if (this.#pending.size === 0) return
+    for (const [subscriber, cause] of this.#pending) subscriber.gap(cause)
+    this.#pending.clear()
+  }
+}

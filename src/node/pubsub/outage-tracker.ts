@@ -1,0 +1,88 @@
+import type { PeerId } from '../../base/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { GapNotifier } from './gap-notifier.js'
+import type { Link } from './link.js'
+
+/** An outage counts as this node's own if it begins within this many ms of a pause, or of a majority's silence. */
+const ATTRIBUTION_MS = 5000
+
+/** A period without an established link to a member. */
+interface Outage {
+  readonly sinceMs: number
+  /** That of the member's process before the outage. Undefined if there was no link. */
+  readonly generation: number | undefined
+  /** Whether the fault seems to be at this node. */
+  isLocal: boolean
+}
+
+/** Tracks the members whose messages do not arrive, and whether this node is the one that is cut off (`DESIGN.md`). */
+export class OutageTracker {
+  readonly #node: ClusterContext
+  readonly #gaps: GapNotifier
+  readonly #linkTo: (peer: PeerId) => Link | undefined
+  readonly #outages = new Map<PeerId, Outage>()
+  #localFaultAtMs = -Infinity
+  #isIsolated = false
+  /** Whether an outage has begun, or may have ended, since the last `update`. */
+  needsUpdate = false
+
+  constructor(node: ClusterContext, gaps: GapNotifier, linkTo: (peer: PeerId) => Link | undefined) {
+    this.#node = node
+    this.#gaps = gaps
+    this.#linkTo = linkTo
+  }
+
+  /** This node's process has just resumed after a pause. */
+  notePause(nowMs: number): void {
+    this.#localFaultAtMs = nowMs
+  }
+
+  /** A peer's link has ended, or cannot be established. Members without copies are not tracked: they need not return. */
+  noteLoss(peer: PeerId, link: Link | undefined): void {
+    if (this.#outages.has(peer)) return
+    this.#gaps.reportAll('remote')
+    if (!this.#node.cluster.isMember(peer)) return
+    this.#outages.set(peer, { sinceMs: this.#node.turn.nowMs, generation: link?.peerGeneration, isLocal: false })
+    this.needsUpdate = true
+  }
+
+  /** To be called at each check of the links, and if `needsUpdate`, while this node has subscribers. */
+  update(nowMs: number): void {
+    const { cluster, options } = this.#node
+    const peers = (cluster.map?.members ?? []).flatMap(({ peer }) =>
+      peer === undefined || peer === options.peer ? [] : peer
+    )
+    for (const peer of peers) if (this.#isUnreachable(peer)) this.noteLoss(peer, this.#linkTo(peer))
+    this.#detectIsolation(peers, nowMs)
+    for (const [peer, outage] of this.#outages) {
+      outage.isLocal ||= this.#isIsolated || Math.abs(outage.sinceMs - this.#localFaultAtMs) <= ATTRIBUTION_MS
+      const link = this.#linkTo(peer)
+      if (link?.isEstablished !== true && cluster.isMember(peer)) continue
+      this.#outages.delete(peer)
+      const wasRunning = outage.generation !== undefined && outage.generation === link?.peerGeneration
+      this.#gaps.reportAll(outage.isLocal && wasRunning ? 'local' : 'remote')
+    }
+    this.needsUpdate = false
+  }
+
+  #isUnreachable(peer: PeerId): boolean {
+    const link = this.#linkTo(peer)
+    return link === undefined || (!link.isEstablished && link.isStuck)
+  }
+
+  /** Members that are known to have stopped count for neither side. */
+  #detectIsolation(peers: readonly PeerId[], nowMs: number): void {
+    const { options, peerManager } = this.#node
+    const running = peers.filter((peer) => this.#linkTo(peer)?.isEstablished === true || !peerManager.isStopped(peer))
+    const half = (running.length + (options.hasNoCopies === true ? 0 : 1)) / 2
+    const silent = running.filter((peer) => this.#outages.has(peer) || this.#linkTo(peer)?.isLate === true)
+    if (silent.length >= half) this.#localFaultAtMs = nowMs
+    // Only established links end isolation. Otherwise a client that reconnects would be disconnected again and again.
+    const missing = running.filter((peer) =>
+      this.#isIsolated ? this.#linkTo(peer)?.isEstablished !== true : this.#isUnreachable(peer)
+    )
+    const isIsolated = missing.length > half
+    if (isIsolated !== this.#isIsolated) this.#gaps.reportAll('local')
+    this.#isIsolated = isIsolated
+  }
+}

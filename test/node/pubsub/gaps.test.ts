@@ -1,0 +1,106 @@
+import type { World } from '../../../sim/world/world.js'
+import { expect, suite } from '../../harness.js'
+import { grown } from '../scaling-world.js'
+import { countAt, guestOf, nodesOf, publish, pubsubOf, subscribe, topicOf } from './clients.js'
+
+/** Publishes through `a` every 100 ms. @returns the number of messages */
+async function publishFor(world: World, durationMs: number): Promise<number> {
+  for (let ms = 0; ms < durationMs; ms += 100) {
+    publish(world.node('a'), 'x')
+    await world.run(100)
+  }
+  return durationMs / 100
+}
+
+suite('gaps in subscriptions', ({ test }) => {
+  test('do not occur while nodes join, and clients come and go', async () => {
+    const world = await grown('healthy', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    publish(a, 'x')
+    const client = await subscribe(world, b)
+    const guest = await guestOf(world, 'guest-x')
+    world.add('d', { kind: 'joiner' }, [a.address])
+    world.start('d')
+    await publishFor(world, 3000)
+    pubsubOf(b).unsubscribe(await subscribe(world, b), 'all')
+    const other = await subscribe(world, guest)
+    await publishFor(world, 3000)
+    expect.equal([client.gaps, other.gaps, countAt(world.node('d'))], [[], [], 2])
+  })
+
+  for (const fault of ['paused', 'cut off'])
+    test(`are local only at the node that was ${fault}, however briefly`, async () => {
+      const world = await grown(fault, 'abc', 1)
+      const [healthy, victim] = [await subscribe(world, world.node('b')), await subscribe(world, world.node('c'))]
+      for (const durationMs of [1500, 2000, 2500, 8000]) {
+        victim.got.length = victim.gaps.length = 0
+        if (fault === 'paused') world.pause('c', durationMs * 1000)
+        else world.partition(['a', 'b'], ['c'])
+        const count = await publishFor(world, durationMs - 100)
+        victim.gaps.length = 0
+        world.network.heal()
+        await world.run(12_000)
+        expect.ok(victim.got.length === count || victim.gaps.includes('local'), `${durationMs} ms`)
+      }
+      expect.equal([victim.gaps.includes('local'), new Set(healthy.gaps)], [true, new Set(['remote'])])
+    })
+
+  test('are local once when isolation begins, and again when it ends', async () => {
+    const world = await grown('isolated', 'abc', 1)
+    const c = world.node('c')
+    const first = await subscribe(world, c)
+    world.partition(['a', 'b'], ['c'])
+    expect.ok(await world.until(() => first.gaps.includes('local'), 6000))
+    pubsubOf(c).unsubscribe(first, 'all')
+    await world.run(200)
+    const second = await subscribe(world, c)
+    await world.run(10_000)
+    expect.equal(second.gaps, [])
+    world.network.heal()
+    expect.ok(await world.until(() => second.gaps.includes('local'), 20_000))
+  })
+
+  test('are remote when other nodes crash, and again when they return', async () => {
+    for (const [names, crashing] of [
+      ['ab', 'b'],
+      ['abc', 'b'],
+      ['abc', 'bc']
+    ] as const) {
+      const world = await grown('crashes', names, 1)
+      const { gaps } = await subscribe(world, world.node('a'))
+      for (const name of crashing) world.crash(name)
+      await world.run(15_000)
+      expect.ok(gaps.length <= crashing.length)
+      expect.equal(new Set(gaps.splice(0)), new Set(['remote']), names)
+      for (const name of crashing) world.start(name)
+      await world.run(4000)
+      expect.equal(new Set(gaps), new Set(['remote']), names)
+    }
+  })
+
+  test('follow a late confirmation, only for the subscriber that the peer did not know', async () => {
+    const world = await grown('late', 'abc', 1)
+    const [a, b] = nodesOf(world)
+    const known = await subscribe(world, b, [topicOf('other')])
+    world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === a.transport?.self
+    const late = await subscribe(world, b)
+    publish(a, 'missed')
+    world.network.isLost = () => false
+    await world.run(2000)
+    expect.equal([late.got, late.gaps, known.gaps], [[], ['remote'], []])
+  })
+
+  test('follow a member without copies that has published and left before it was linked', async () => {
+    const world = await grown('brief', 'abc', 1)
+    const x = await guestOf(world, 'guest-x')
+    const client = await subscribe(world, x)
+    world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === x.transport?.self
+    const y = await guestOf(world, 'guest-y')
+    publish(y, 'missed')
+    world.endWithoutCopies(y)
+    await world.run(100)
+    world.network.isLost = () => false
+    await world.run(2000)
+    expect.equal([client.got, new Set(client.gaps)], [[], new Set(['remote'])])
+  })
+})
