@@ -23,7 +23,7 @@ import {
   notAtomic,
   wrongArity
 } from './errors.js'
-import { plainAction, strayKey, wordsOf } from './execution/action.js'
+import { actionBytes, plainAction, strayKey, wordsOf } from './execution/action.js'
 import type { Action } from './execution/action.js'
 import { firstKey, stepOf } from './execution/batch.js'
 import type { Job } from './execution/batch.js'
@@ -436,7 +436,10 @@ export class Dispatcher implements Context, JobHost {
         : () =>
             command.kind === 'local' ? attempt(() => command.reply(args, { session, server, isQueued: true })) : null
     if (isError(entry) && WRONG_SUBCOMMAND.test(entry.text)) return this.#refuse(pending, entry.text)
-    const problem = isError(entry) || typeof entry === 'function' ? undefined : this.#actionProblem(entry)
+    const problem =
+      isError(entry) || typeof entry === 'function'
+        ? undefined
+        : (this.#actionProblem(entry) ?? this.#addToStep(queued, entry))
     if (problem !== undefined) return this.#refuse(pending, problem)
     queued.entries.push(isError(entry) ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes
@@ -448,12 +451,37 @@ export class Dispatcher implements Context, JobHost {
     pending.done(QUEUED)
   }
 
+  /**
+   * Finds a transaction that cannot be atomic before `EXEC` does, because phpredis does not raise an error of `EXEC`.
+   * @returns the error, if there is one
+   */
+  #addToStep(queued: Queued, action: Action): string | undefined {
+    const { database, watched } = this.session
+    if (database === 0) {
+      const earlier =
+        queued.firstKey === undefined ? Array.from(watched?.checks.values() ?? [], ({ key }) => key) : [queued.firstKey]
+      const keys = [...earlier, ...action.keys]
+      const first = (queued.firstKey = keys[0])
+      const stray = strayKey(keys)
+      if (first !== undefined && stray !== undefined) queued.abortError = this.crossSlot(first, stray).text
+    }
+    const count = (queued.stepBytes += actionBytes(action))
+    if (count > STEP_SIZE_BYTES_MAX)
+      queued.abortError = failureReply({
+        code: 'batch_too_large',
+        what: 'bytes',
+        count,
+        countMax: STEP_SIZE_BYTES_MAX
+      }).text
+    return queued.abortError
+  }
+
   #exec(pending: PendingCommand): void {
     const { queued, watched, database } = this.session
     if (queued === undefined) throw new CommandError('ERR EXEC without MULTI')
     this.session.endTransaction()
     if (queued.isAborted || watched?.hasFailed === true)
-      throw new CommandError('EXECABORT Transaction discarded because of previous errors.')
+      throw new CommandError(queued.abortError ?? 'EXECABORT Transaction discarded because of previous errors.')
     const { entries, publications, localCount } = queued
     const actions = entries.filter((entry) => typeof entry !== 'function')
     if (actions.length > 0 && watched !== undefined && watched.database !== database)

@@ -27,6 +27,12 @@ export interface Queued {
   sizeBytes: number
   /** Whether a command was refused, so that `EXEC` will be too. */
   isAborted: boolean
+  /** What `EXEC` replies in place of `EXECABORT`. Some clients show only that reply. */
+  abortError?: string
+  /** In database 0, the key whose tag all others need. */
+  firstKey?: Uint8Array | undefined
+  /** A lower bound on the size of its step. */
+  stepBytes: number
 }
 
 /** The keys since `WATCH`. */

@@ -3,6 +3,12 @@ import { hostAndPort } from './checks.js'
 import type { Check } from './checks.js'
 import { run } from './programs.js'
 
+/** In a transaction these fail `EXEC` itself, and phpredis ignores such an error, also one of Redis. */
+const ABORTING_SCRIPTS = [
+  `eval("for i = 1, 1e6 do redis.call('INCR', 'a') end")`,
+  `eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`
+]
+
 /** Calls that Redis executes and GoKeyDB rejects, with the prefix of the error. */
 const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`set('a', str_repeat('x', 2 << 20))`, 'LIMIT'],
@@ -13,8 +19,7 @@ const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`sAdd('a', ...range(0, 100000))`, 'LIMIT'],
   [`publish(str_repeat('c', 2000), 'x')`, 'LIMIT'],
   [`eval("redis.call('SET', 'a', ('x'):rep(2e6))")`, 'LIMIT'],
-  [`eval("for i = 1, 1e6 do redis.call('INCR', 'a') end")`, 'LIMIT'],
-  [`eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`, 'LIMIT'],
+  ...ABORTING_SCRIPTS.map((call) => [call, 'LIMIT'] as const),
   [`eval("redis.call('FLUSHDB')")`, 'UNSUPPORTED'],
   [`eval("redis.call('SETBIT', 'a', 1, 1)")`, 'UNSUPPORTED'],
   [`pfAdd('a', ['x'])`, 'UNSUPPORTED'],
@@ -44,10 +49,9 @@ export const PHPREDIS_CHECK: Check = {
     for (const [call, prefix] of REJECTED) {
       await check(call, `raised ${prefix} `)
       await check(`pipeline()->${call}->exec()`, `raised ${prefix} `)
-      // If EXEC itself fails, phpredis raises with a message of its own.
-      await check(`multi()->${call}->exec()`, 'raised ')
+      if (!ABORTING_SCRIPTS.includes(call)) await check(`multi()->${call}->exec()`, `raised ${prefix} `)
     }
     await check(`exists('a')`, 'returned 0')
-    return `${REJECTED.length} writes, each alone, in a pipeline and in a transaction`
+    return `${REJECTED.length} writes, alone, in pipelines and in transactions`
   }
 }

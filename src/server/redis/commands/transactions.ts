@@ -71,6 +71,7 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
       scripts: new Set(),
       localCount: 0,
       sizeBytes: 0,
+      stepBytes: 0,
       isAborted: false
     }
     return OK
