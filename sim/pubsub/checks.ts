@@ -104,7 +104,7 @@ export class Checks {
   #findGapDeadlineUs({ process: from, calledUs }: Message, at: Process): number {
     const links = this.#links
     const processes = [...links.seen.keys()].filter(({ node }) => node === from.node)
-    const wasLinked = links.caughtUpUs(at, from, calledUs) === calledUs
+    const wasLinked = links.caughtUpUs(at, from, links.since('connected', at, from, calledUs)) <= calledUs
     return Math.min(
       wasLinked ? links.apartUs(at, from, calledUs) : Infinity,
       ...processes.map((each) => links.caughtUpUs(each, at, calledUs + ARRIVAL_US))
