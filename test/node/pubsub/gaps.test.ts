@@ -45,6 +45,16 @@ suite('gaps in subscriptions', ({ test }) => {
       expect.equal([victim.gaps.includes('local'), new Set(healthy.gaps)], [true, new Set(['remote'])])
     })
 
+  test('are local if a pause has broken only one link', async () => {
+    const world = await grown('one link', 'abcde', 1)
+    const [a, , c] = nodesOf(world)
+    const [healthy, victim] = [await subscribe(world, a), await subscribe(world, c)]
+    world.pause('c', 1_200_000)
+    world.network.reset(a.address, c.address)
+    await world.run(5000)
+    expect.equal([victim.gaps.includes('local'), new Set(healthy.gaps)], [true, new Set(['remote'])])
+  })
+
   test('are local once when isolation begins, and again when it ends', async () => {
     const world = await grown('isolated', 'abc', 1)
     const c = world.node('c')

@@ -1,4 +1,4 @@
-import type { PubSubApi } from '../../../src/ports/index.js'
+import type { PubSubApi, Subscriber } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withGuarded } from '../access/fixture.js'
@@ -11,6 +11,7 @@ import { CLOSED } from './resp-client.js'
 class LateNode extends GatedNode {
   /** While defined, it gathers them. */
   late: Array<() => void> | undefined
+  lastSubscriber: Subscriber | undefined
 
   override get pubsub(): PubSubApi {
     const real = super.pubsub
@@ -23,7 +24,7 @@ class LateNode extends GatedNode {
         })
       }
     return {
-      subscribe: (subscriber, topics, done) => real.subscribe(subscriber, topics, later(done)),
+      subscribe: (subscriber, topics, done) => real.subscribe((this.lastSubscriber = subscriber), topics, later(done)),
       publish: (publication, options, answer) => real.publish(publication, options, later(answer)),
       unsubscribe: real.unsubscribe.bind(real),
       subscriberCount: real.subscriberCount.bind(real),
@@ -59,6 +60,16 @@ async function withNode(body: (guarded: Guarded, node: LateNode) => Promise<void
 }
 
 suite('publish/subscribe over the Redis protocol', ({ test }) => {
+  test('a subscriber is disconnected by a gap at its own node, but not by one at another', () =>
+    withNode(async ({ connect }, node) => {
+      const reader = connect()
+      await reader.ask('SUBSCRIBE a')
+      node.lastSubscriber?.gap('remote')
+      expect.is(await reader.ask('PING'), '["pong", ""]')
+      node.lastSubscriber?.gap('local')
+      expect.is(await reader.ask('PING'), CLOSED)
+    }))
+
   test('a subscriber in RESP2 gets messages of all three kinds, and may only manage its subscriptions', () =>
     withNode(async ({ connect }) => {
       const [reader, writer] = [connect(), connect()]
