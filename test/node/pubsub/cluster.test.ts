@@ -167,6 +167,16 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     expect.equal([stuck.got, healthy.got], [numbers(4), [...numbers(4), ...numbers(4), 'next']])
   })
 
+  test('links a member without copies that no other member lists', async () => {
+    const world = await grown('own guest', 'a', 1)
+    const client = await subscribe(world, world.node('a'))
+    const guest = await guestOf(world, 'guest-x')
+    await world.run(100)
+    publish(guest, 'one')
+    await world.run(100)
+    expect.equal(client.got, ['one'])
+  })
+
   test('lets members without copies reach each other, also after any member has crashed', async () => {
     const world = await grown('guests', 'abc', 1)
     const [x, y] = [await guestOf(world, 'guest-x'), await guestOf(world, 'guest-y')]
