@@ -13,7 +13,7 @@ const ALL_KEYS = ''
 const hashOf = (database: number, key: ByteString): number => textHash(key) ^ (Math.imul(database, 0x9e3779b1) >>> 2)
 
 /**
- * Recent changes that leave no revision in a key's record, for `WATCH` (`DESIGN.md`, "Tombstones"). It is in memory
+ * Recent changes that leave no revision in a key's record, for `WATCH` (`TOMBSTONES.md`). It is in memory
  * only and differs between replicas, so applying an entry must never depend on it.
  */
 export class TombstoneCache {
