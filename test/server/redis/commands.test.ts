@@ -416,14 +416,14 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['RPUSH l 1', '1'],
     ['DEL l h x', '2']
   ]),
-  'KEYS and SCAN in a transaction follow its commit': [
+  'KEYS and SCAN in a transaction of a database above 0 run at their position': [
     ['MULTI', OK],
     ['KEYS *', QUEUED],
     ['ZADD z 1 m', QUEUED],
     ['SCAN 0', QUEUED],
     ['SCAN x', QUEUED],
     ['ZRANGE z 0 -1 WITHSCORES', QUEUED],
-    ['EXEC', '[["z"], 1, ["0", ["z"]], -ERR invalid cursor, ["m", "1"]]']
+    ['EXEC', '[[], 1, ["0", ["z"]], -ERR invalid cursor, ["m", "1"]]']
   ],
   'what GoKeyDB lacks is refused by its name': [
     ['XREADGROUP GROUP g c STREAMS s >', /^-UNSUPPORTED unknown command 'XREADGROUP', .*no consumer groups/],

@@ -170,7 +170,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
           call.fail({ code: 'disk_full', reason: '' })
         else call.pass()
       }
-      expect.match((await connect().pipeline(['SET a 1', 'DEL a'])).join('\n'), /^-OOM .*\n0$/)
+      expect.match((await connect().pipeline(['SET a 1', 'DEL {a}2'])).join('\n'), /^-OOM .*\n0$/)
     }))
 })
 
