@@ -29,6 +29,12 @@ const SCRIPTS_SHARE = 1 / 4
 /** Unread messages may take this share of `repliesBytesMax`, in addition, so that they never hold up a reply. */
 const MESSAGES_SHARE = 1 / 2
 
+/** A committed script or transaction that still has messages to publish. */
+export interface Unpublished {
+  /** Publishes its connection's next message. @returns false if that has to wait, or the command has none left */
+  advance(): boolean
+}
+
 /** What all connections of a node share. */
 export class ServerState {
   readonly node: RedisNode
@@ -48,6 +54,8 @@ export class ServerState {
   readonly outboxes: Outboxes
   readonly outlooks: Outlooks
   readonly sessions = new Set<Session>()
+  /** In the order of their commits. */
+  readonly unpublished = new Set<Unpublished>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
   isDraining = false

@@ -95,6 +95,28 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     }
   })
 
+  test('of different connections publish in the order of their commits', async () => {
+    const subscriber = fixture.connect()
+    await subscriber.ask('SUBSCRIBE count')
+    const { pubsub } = fixture.node
+    const publish = pubsub.publish.bind(pubsub)
+    pubsub.publish = (publication, options, done) => {
+      for (const endMs = performance.now() + 11; performance.now() < endMs;); // longer than any time slice
+      publish(publication, options, done)
+    }
+    const script: Words = [
+      'EVAL',
+      "for _ = 1, 3 do redis.call('publish', 'count', redis.call('incr', 'n')) end",
+      1,
+      'n'
+    ]
+    const clients = [fixture.connect(), fixture.connect(), fixture.connect()]
+    await Promise.all(clients.map((each) => each.ask('PING')))
+    await Promise.all(clients.map((each) => each.ask(script)))
+    pubsub.publish = publish
+    expect.is((await subscriber.replies(9)).join().replace(/\D/g, ''), '123456789')
+  })
+
   test('yield the event loop between messages, and retry those that an overloaded node rejects', async () => {
     const { pubsub } = fixture.node
     const publish = pubsub.publish.bind(pubsub)

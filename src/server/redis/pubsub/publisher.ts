@@ -5,7 +5,7 @@ import type { ProgramMessage } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'
 import type { PendingCommand, ReplyQueue } from '../reply-queue.js'
 import type { Reply } from '../resp/outgoing.js'
-import type { ServerState } from '../server-state.js'
+import type { ServerState, Unpublished } from '../server-state.js'
 import type { Session } from '../session.js'
 
 /** A committed message that the node rejects as overloaded is retried at this interval, in ms. */
@@ -20,7 +20,7 @@ export interface CommittedMessage {
 }
 
 /** The messages of one such command. They are published one at a time, so a full link throttles them. */
-interface Committed {
+interface Committed extends Unpublished {
   readonly pending: PendingCommand
   /** The next one is last. */
   readonly messages: CommittedMessage[]
@@ -28,6 +28,8 @@ interface Committed {
   /** Until when rejections are retried, by `performance.now()`. */
   retryUntilMs?: number
 }
+
+type Waiting = { readonly pending: PendingCommand; readonly publication: Publication } | Committed
 
 export const publishReply = (result: PublishAnswer): Reply =>
   result.kind === 'published' ? result.receiverCount : failureReply(result.detail)
@@ -60,7 +62,9 @@ export class Publisher {
   readonly #server: ServerState
   readonly #session: Session
   readonly #replies: ReplyQueue
-  readonly #waiting: Array<{ readonly pending: PendingCommand; readonly publication: Publication } | Committed> = []
+  readonly #waiting: Waiting[] = []
+  /** The commands up to this position wait for no earlier one. */
+  #readyOrder = -1
   /** The `PUBLISH` commands in flight. */
   #begunCount = 0
   /** Whether a committed message is in flight. */
@@ -86,28 +90,53 @@ export class Publisher {
     if (messages.length === 0) return done()
     for (const message of messages) this.#replies.budget.hold(heldBytes(message))
     const at = this.#waiting.findLastIndex((other) => other.pending.order < pending.order) + 1
-    this.#waiting.splice(at, 0, { pending, messages: messages.toReversed(), done })
+    const committed: Committed = {
+      pending,
+      messages: messages.toReversed(),
+      done,
+      advance: () => committed.messages.length > 0 && this.#advance()
+    }
+    this.#waiting.splice(at, 0, committed)
+    this.#server.unpublished.add(committed)
     this.#replies.changed()
   }
 
   /** To be called when a command has got its reply. */
   readonly proceed = (): void => {
-    let endOrder = -1
-    for (let next = this.#waiting[0]; next !== undefined && !this.#isThrottled; next = this.#waiting[0]) {
-      if (next.pending.order > endOrder) endOrder = this.#replies.firstUnanswered(isOther)?.order ?? Infinity
-      if (next.pending.order > endOrder) return
-      const { slice } = this.#server.gate.limits
+    if (this.#waiting.length === 0) return
+    const { slice } = this.#server.gate.limits
+    const commits = this.#server.unpublished.values()
+    let oldest = commits.next().value
+    for (let next = this.#findReady(); next !== undefined; next = this.#findReady()) {
       if (slice.isOver) return this.#session.slot.awaitSlice(this.proceed, 'wait')
       const sinceMs = performance.now()
-      if ('messages' in next) this.#publishNext(next)
-      else {
-        this.#waiting.shift()
-        // A write before it may have been dropped. A stopping node has answered it already.
-        if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
-        else this.#begin(next.pending, next.publication)
-      }
+      // Earlier commits of other connections go first, or a subscriber's last message could be an outdated one.
+      if (oldest === undefined || !('messages' in next)) this.#advance()
+      else if (!oldest.advance()) oldest = commits.next().value
       slice.spend(sinceMs)
     }
+  }
+
+  /** The first entry, unless it waits for an earlier command or for a full link. */
+  #findReady(): Waiting | undefined {
+    const next = this.#isThrottled ? undefined : this.#waiting[0]
+    if (next === undefined || next.pending.order <= this.#readyOrder) return next
+    this.#readyOrder = this.#replies.firstUnanswered(isOther)?.order ?? this.#replies.nextOrder - 1
+    return next.pending.order <= this.#readyOrder ? next : undefined
+  }
+
+  /** Publishes one message. @returns false if none is ready */
+  #advance(): boolean {
+    const next = this.#findReady()
+    if (next === undefined) return false
+    if ('messages' in next) this.#publishNext(next)
+    else {
+      this.#waiting.shift()
+      // A write before it may have been dropped. A stopping node has answered it already.
+      if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
+      else this.#begin(next.pending, next.publication)
+    }
+    return true
   }
 
   #publishNext(committed: Committed): void {
@@ -125,6 +154,7 @@ export class Publisher {
       this.#resume()
       if (messages.length > 0) return
       this.#waiting.splice(this.#waiting.indexOf(committed), 1)
+      this.#server.unpublished.delete(committed)
       committed.done()
     })
   }
