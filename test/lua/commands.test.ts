@@ -63,6 +63,11 @@ suite('EVAL', ({ test, before, after }) => {
       ['LPOP jobs', '+QUEUED'],
       ['SETRANGE large 2000000 x', '+QUEUED'],
       ['EXEC', /^-LIMIT .*nothing was changed$/],
+      [script("redis.call('PFCOUNT', redis.call('LPOP', 'jobs'))"), /^-UNSUPPORTED .*nothing was changed$/],
+      ['MULTI', '+OK'],
+      ['COPY jobs jobs DB 9', '+QUEUED'],
+      ['DEL jobs', '+QUEUED'],
+      ['EXEC', /^-CROSSSLOT .*nothing was changed$/],
       [script("redis.pcall('PFADD', 'seen', 1) return redis.call('LPOP', 'jobs')"), '"a"'],
       [script("redis.call('LPOP', 'jobs') return redis.error_reply('LIMIT reached')"), '-LIMIT reached'],
       ['LPOP jobs', '"c"']

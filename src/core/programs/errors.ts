@@ -39,7 +39,7 @@ export class RollbackError extends Error {
 }
 
 /** Whether a command's error is one that Redis does not have. */
-export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED) /.test(text)
+export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
 /** The step is undone, and the program ends before it. A script cannot catch it. */
 export class Interruption extends Error {

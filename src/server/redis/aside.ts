@@ -3,7 +3,7 @@ import { bytesOf, errorReply, fitsArity } from '../../core/programs/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { Exclusive } from './commands/command.js'
-import { missingFeature, unknownCommandPrefix } from './commands/missing.js'
+import { isMissingCommand, missingFeature, unknownCommandPrefix } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
 
@@ -23,10 +23,11 @@ export function runForScript(words: Words, context: Exclusive): void {
   const [name, ...args] = words.map(bytesOf)
   const command = COMMANDS.get(word(name))
   const refuse = (text: string): void => context.done(errorReply(text))
-  if (command === undefined)
-    return refuse(
-      `${unknownCommandPrefix(name)} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd()
-    )
+  if (command === undefined) {
+    // A missing read ends a script halfway too, so it needs the code that undoes the script.
+    const code = isMissingCommand(word(name)) ? 'UNSUPPORTED' : unknownCommandPrefix(name)
+    return refuse(`${code} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
+  }
   if (command.kind === 'exclusive' && command.isWrite)
     return refuse('UNSUPPORTED This Redis command is not allowed from script; send it from the client')
   if ((command.kind !== 'local' && command.kind !== 'exclusive') || !FOR_SCRIPTS.has(command.name))
