@@ -73,6 +73,15 @@ suite('EVAL', ({ test, before, after }) => {
       ['LPOP jobs', '"c"']
     ]))
 
+  test('does not run in a transaction whose PUBLISH has too long a channel', () =>
+    converse(fixture.connect(), [
+      ['MULTI', '+OK'],
+      [script("redis.call('SET', 'sent', 1)"), '+QUEUED'],
+      [['PUBLISH', 'c'.repeat(1025), 'x'], /^-LIMIT /],
+      ['EXEC', /^-EXECABORT /],
+      ['EXISTS sent', '0']
+    ]))
+
   test('publishes only if it is not undone', async () => {
     const [subscriber, client] = [fixture.connect(), fixture.connect()]
     await subscriber.ask('SUBSCRIBE c')

@@ -5,6 +5,7 @@ import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, OriginReply, ProgramMessage } from '../../../protocols/kv/index.js'
+import { TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context, Exclusive } from './commands/command.js'
@@ -423,7 +424,12 @@ export class Dispatcher implements Context, JobHost {
       return this.#refuse(pending, `LIMIT a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
     const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
-    if (command.kind === 'publish') queued.publications.set(queued.entries.length, command.publication(args))
+    if (command.kind === 'publish') {
+      const publication = command.publication(args)
+      if (publication.channel.length > TOPIC_NAME_BYTES_MAX)
+        return this.#refuse(pending, `LIMIT a channel's name may have at most ${TOPIC_NAME_BYTES_MAX} bytes`)
+      queued.publications.set(queued.entries.length, publication)
+    }
     if (command.kind === 'exclusive' && session.database > 0) {
       queued.entries.push({ keys: [], isWrite: false, command: [command.name, ...args.map(latin1)] })
       queued.sizeBytes += pending.sizeBytes
