@@ -55,6 +55,12 @@ suite('a listing in a script or transaction', ({ test, before, after, beforeEach
       ]
     ]))
 
+  test('does not count against the limit of scripts if it is a command of the transaction', async () => {
+    const listings = Array.from({ length: 65 }, (_, at) => `KEYS ${at}*`)
+    const replies = await client.pipeline(['MULTI', ...listings, 'EXEC'])
+    expect.is(replies.at(-1), `[${listings.map(() => '[]').join(', ')}]`)
+  })
+
   for (const [commands, reply] of [
     [['DEL k1', 'SET k4 1'], '["k2", "k4"]'],
     [['PERSIST k3', 'PEXPIRE k1 10'], '["k2", "k3"]'],

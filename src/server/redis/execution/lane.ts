@@ -1,11 +1,11 @@
-import { bytesOf, errorReply, isError, isSameCommand } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, isError, isListing, isSameCommand } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OriginReply, ProgramStop } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
-import { actionBytes } from './action.js'
+import { actionBytes, isPlain } from './action.js'
 import { firstKey, isWrite, runBatch } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
 import { spreadJobs } from './spread.js'
@@ -187,7 +187,8 @@ export class Lane {
       job.answers = undefined
     }
     const { answers = [] } = job
-    if (answers.length === ANSWER_COUNT_MAX) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
+    const listingCount = job.actions.filter(({ command }) => !isPlain(command) && isListing(command[0])).length
+    if (answers.length === ANSWER_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
     jobHost.answer(job, this.database, stop, (result) => {
       // Such an error says that nothing was changed. If the script raised it, its earlier writes would stay.
       const given = programReply(result.reply)
