@@ -4,7 +4,7 @@ import { errorReply, fitsArity, isError, isListing, status } from '../../core/pr
 import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { ByteString, OriginReply, ProgramMessage } from '../../../protocols/kv/index.js'
+import type { ByteString, OriginReply } from '../../../protocols/kv/index.js'
 import { TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
@@ -33,7 +33,7 @@ import type { BurstHost } from './execution/get-burst.js'
 import type { CommandStop, JobHost } from './execution/lane.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
-import { Publisher, publishReply, scriptMessage } from './pubsub/publisher.js'
+import { Publisher, publishReply } from './pubsub/publisher.js'
 import type { CommittedMessage } from './pubsub/publisher.js'
 import { PendingCommand } from './reply-queue.js'
 import type { ReplyQueue } from './reply-queue.js'
@@ -352,16 +352,10 @@ export class Dispatcher implements Context, JobHost {
   /** A script replies once its messages are published. See `PendingCommand.finish`. */
   #finishScript(pending: PendingCommand, reply: Reply): Reply | undefined {
     if (pending.messages === undefined) return reply
-    let failure: Reply | undefined
-    const messages = pending.messages.map((message) => this.#takeMessage(message, (error) => (failure = error)))
+    const messages = pending.messages.map((message) => this.#publisher.admitScriptMessage(message))
     pending.keep(reply)
-    this.#publisher.addCommitted(pending, messages, () => pending.done(failure ?? reply))
+    this.#publisher.addCommitted(pending, messages, () => pending.done(reply))
     return undefined
-  }
-
-  #takeMessage(message: ProgramMessage, fail: (reply: ErrorReply) => void): CommittedMessage {
-    this.session.slot.client.countScriptMessage(message.channel.length + message.payload.length)
-    return scriptMessage(message, fail)
   }
 
   #block({ keys, type, timeoutMs }: Blocking, pending: PendingCommand): void {
@@ -534,7 +528,7 @@ export class Dispatcher implements Context, JobHost {
     const actionIndexes = entries.flatMap((entry, at) => (typeof entry === 'function' ? [] : at))
     for (const message of pending.messages ?? []) {
       const at = actionIndexes[message.command] as number
-      messages[at]?.push(this.#takeMessage(message, (error) => (all[at] = error)))
+      messages[at]?.push(this.#publisher.admitScriptMessage(message))
     }
     if (pending.messages !== undefined) pending.keep(reply)
     this.#publisher.addCommitted(pending, messages.flat(), list)

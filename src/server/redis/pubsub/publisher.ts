@@ -1,5 +1,4 @@
-import { bytesOf, errorReply } from '../../../core/programs/index.js'
-import type { ErrorReply } from '../../../core/programs/index.js'
+import { bytesOf } from '../../../core/programs/index.js'
 import type { CallOptions, Publication, PublishAnswer } from '../../../ports/index.js'
 import type { ProgramMessage } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'
@@ -33,22 +32,6 @@ type Waiting = { readonly pending: PendingCommand; readonly publication: Publica
 
 export const publishReply = (result: PublishAnswer): Reply =>
   result.kind === 'published' ? result.receiverCount : failureReply(result.detail)
-
-/** @param fail gets the reply for the script if the message cannot be published */
-export const scriptMessage = (
-  { isShard, channel, payload }: ProgramMessage,
-  fail: (reply: ErrorReply) => void
-): CommittedMessage => ({
-  publication: { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
-  settle(result) {
-    if (result.kind === 'failed')
-      fail(
-        errorReply(
-          `ANSWERLOST the script was executed, but not all its messages were published (${result.detail.code}); do not send it again`
-        )
-      )
-  }
-})
 
 const isOther = ({ name }: PendingCommand): boolean => name !== 'publish' && name !== 'spublish'
 const heldBytes = ({ publication: { channel, payload } }: CommittedMessage): number =>
@@ -99,6 +82,18 @@ export class Publisher {
     this.#waiting.splice(at, 0, committed)
     this.#server.unpublished.add(committed)
     this.#replies.changed()
+  }
+
+  /** Counts a script's message against its client's rates. A failure is logged: the reply may hold a popped element. */
+  admitScriptMessage({ isShard, channel, payload }: ProgramMessage): CommittedMessage {
+    this.#session.slot.client.countScriptMessage(channel.length + payload.length)
+    return {
+      publication: { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
+      settle: (result) => {
+        if (result.kind === 'failed')
+          this.#server.gate.log.warn("a script's message could not be published", { code: result.detail.code })
+      }
+    }
   }
 
   /** To be called when a command has got its reply. */
