@@ -282,4 +282,21 @@ suite('programs in a cluster', ({ test }) => {
       expect.ok(await world.until(() => waiter.reply !== undefined, 10_000))
       expect.equal([waiter.reply, await run(world, 'a', 'llen', 'q')], hasLeft ? ['stopping', 1] : [['q', 'y'], 0])
     })
+
+  test('a blocked command gets its element before a removal that arrives together with the push', async () => {
+    const world = await grown('removals', 'a', 1)
+    await world.run(1000)
+    const { store } = world.node('a').driver!
+    for (const remove of [
+      () => run(world, 'a', 'ltrim', 'q', '1', '0'),
+      () => transact(world, 'a', [{ op: 'delete', key: Buffer.from('q') }], { database: 1 })
+    ]) {
+      const waiter = await pop(world, 'a')
+      await world.run(500)
+      store.run({ database: 1, protocol: 2, steps: [stepOf(['rpush', 'q', 'x', 'y'])] }, OPTIONS, () => {})
+      await remove()
+      await world.run(1000)
+      expect.equal([waiter.reply, await run(world, 'a', 'llen', 'q')], [['q', 'x'], 0])
+    }
+  })
 })

@@ -51,8 +51,8 @@ export interface Conditions {
   readonly freeSpace: FreeSpace
   /** Set for a blocking command without an open offer. Its client may have left before the element was pushed. */
   readonly needsOffer?: boolean
-  /** Whether a blocked command waits to pop from this key. Undefined if none waits for any key. */
-  readonly isAwaited?: ((key: ByteString) => boolean) | undefined
+  /** Whether a blocked command waits to pop from this key. See `Keyspace.removesFromWritten`. */
+  readonly isAwaited?: ((key: ByteString, isOwn: boolean) => boolean) | undefined
 }
 
 /** Whether any command of these steps may change a key. */
@@ -126,7 +126,7 @@ export function runProgram(
       const cost = keys.stepCost
       const { writtenBytes } = cost
       if (conditions.needsOffer === true && writtenBytes > 0) throw new Interruption({ kind: 'offer' })
-      // As in Redis, a push serves the blocked commands before the next command of its pipeline can remove the element.
+      // As in Redis, a push serves the blocked commands before a later command can remove the element.
       if (conditions.isAwaited !== undefined && keys.removesFromWritten(conditions.isAwaited))
         throw new Interruption({ kind: 'full' })
       if (!fits(cost, conditions.freeSpace)) {

@@ -102,6 +102,11 @@ export class ProgramQueue {
     if (ticket === undefined || !this.#waiters.claim(work, ticket)) this.#programs.push(work)
   }
 
+  /** See `Waiters.delays`. */
+  delays(work: PendingWrite): boolean {
+    return this.#waiters.delays(work)
+  }
+
   /** Lets a blocking command wait until it should be tried. */
   wait(work: PendingRead, query: WaitQuery, nowMs: number): void {
     const { replica, machine } = this.#queue
@@ -244,6 +249,10 @@ export class ProgramQueue {
       if (admission.kind === 'admit') {
         const { group } = this.#queue.replica
         const changes = wave.run(work, program, group.needsFullLog)
+        if (changes === 'deferred') {
+          this.#programs.push(work)
+          return false
+        }
         for (const { key } of changes?.keys ?? []) if (this.#waiters.changed(program.database, key)) wakes = true
         if (changes === undefined) admission = group.needsFullLog && group.hasFreeSpace ? LOG_FULL : NO_FREE_SPACE
       }

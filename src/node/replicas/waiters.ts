@@ -67,6 +67,13 @@ const nameOf = (database: number, key: ByteString): string => `${database} ${key
 const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
 const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor(ticket / IDS_PER_GENERATION)}`
 
+function writtenNames({ operation }: PendingWrite): string[] {
+  if (operation.op === 'set' || operation.op === 'delete') return [nameOf(0, keyText(operation.key))]
+  if (operation.op !== 'transaction') return []
+  const { database, operations } = operation.transaction
+  return operations.map(({ key }) => nameOf(database, keyText(key)))
+}
+
 /** The clocks of different nodes need not agree, but the arrival times here are only exact to a message's delay. */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
@@ -98,6 +105,10 @@ function candidatesOf(stocks: readonly Stock[]): Waiter[] {
 export class Waiters {
   /** When the next wait or offer ends, or earlier. */
   nextDeadlineMs = Infinity
+  /** The programs that have yielded to blocked commands. */
+  readonly deferred = new WeakSet<PendingWrite>()
+  /** The other writes that have done so, each with the offer that it waits for. */
+  readonly #delayed = new WeakMap<PendingWrite, Offer>()
   readonly #waiters = new Map<string, Waiter>()
   readonly #lines = new Map<string, Line>()
   /** In the order in which they were made. */
@@ -216,6 +227,19 @@ export class Waiters {
   /** Whether a command waits to pop from this key. */
   isAwaited(database: number, key: ByteString): boolean {
     return this.#lines.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
+  }
+
+  /** Whether a plain write or a transaction has to wait, because it would remove an offered element. It waits once. */
+  delays(work: PendingWrite): boolean {
+    if (this.#offers.size === 0) return false
+    const offers = [...this.#offers.values()].filter(({ bucket }) => bucket === work.bucket)
+    if (offers.length === 0) return false
+    const names = writtenNames(work)
+    const awaited =
+      this.#delayed.get(work) ?? offers.findLast(({ line }) => line !== undefined && names.includes(line.name))
+    if (awaited === undefined) return false
+    this.#delayed.set(work, awaited)
+    return offers.includes(awaited)
   }
 
   /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */

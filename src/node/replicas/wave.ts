@@ -104,10 +104,11 @@ export class Wave {
 
   /**
    * @param mustShrink whether the log takes only programs that remove something, and add nothing
-   * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state
+   * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state;
+   * `deferred` if it has to run in a later wave, after the blocked commands that this one wakes
    * @throws {UnknownTime | DiskError | DecodeError} and has then changed nothing
    */
-  run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | undefined {
+  run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | 'deferred' | undefined {
     const keys = this.keyspaceOf(program.bucket, program.database)
     keys.beginProgram(this.#revision)
     let outcome: ReturnType<typeof runProgram>
@@ -120,6 +121,15 @@ export class Wave {
     } catch (error) {
       keys.undoProgram()
       throw error
+    }
+    if (
+      outcome !== 'disk-full' &&
+      outcome.stop?.kind === 'full' &&
+      outcome.replies.length === 0 &&
+      this.#mayDefer(work, program)
+    ) {
+      this.#waiters.deferred.add(work)
+      return 'deferred'
     }
     // A block that writes nothing may be a retry, which must get its first result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
@@ -141,13 +151,22 @@ export class Wave {
     return changes
   }
 
-  #conditionsOf(work: PendingWrite, { database, ticket }: Program): Conditions {
+  /** A program yields to blocked commands only once, so that constant pushes cannot starve it. */
+  #mayDefer(work: PendingWrite, { ticket }: Program): boolean {
+    return this.#waiters.count > 0 && ticket === undefined && !this.#waiters.deferred.has(work)
+  }
+
+  #conditionsOf(work: PendingWrite, program: Program): Conditions {
+    const { database, ticket } = program
     const waiters = this.#waiters
     return {
       isLogged: true,
       freeSpace: this.#freeSpace,
       needsOffer: ticket !== undefined && !waiters.isTimely(work),
-      isAwaited: waiters.count === 0 ? undefined : (key) => waiters.isAwaited(database, key)
+      isAwaited:
+        waiters.count === 0
+          ? undefined
+          : (key, isOwn) => (isOwn || this.#mayDefer(work, program)) && waiters.isAwaited(database, key)
     }
   }
 

@@ -169,6 +169,7 @@ export class WriteProposer implements ProgramProposer {
       if (taken.length === ENTRY_COMMANDS_MAX || entry.bytes >= ENTRY_BYTES_MAX) break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
+      if (this.programs.delays(work)) break
       const admission = this.admission.decide(work, entry, nowMs)
       if (admission.kind === 'wait') break
       used++

@@ -332,11 +332,15 @@ export class Keyspace {
     return { writtenBytes, grownBytes, hasRemoved: this.#hasRemoved, hasAdded: this.#hasAdded }
   }
 
-  /** Whether the step has removed elements of a chosen collection that an earlier step of the program has written. */
-  removesFromWritten(isChosen: (key: ByteString) => boolean): boolean {
-    if (this.#keys.beforeProgram.size === 0) return false
+  /**
+   * Whether the step has removed elements of a chosen collection that an earlier step has written.
+   * @param isChosen also gets whether that step belongs to the present program
+   */
+  removesFromWritten(isChosen: (key: ByteString, isOwn: boolean) => boolean): boolean {
     for (const [key, old] of this.#keys.beforeStep) {
-      if (old === undefined || old.type === 'string' || !this.#keys.beforeProgram.has(key) || !isChosen(key)) continue
+      if (old === undefined || old.type === 'string') continue
+      const isOwn = this.#keys.beforeProgram.has(key)
+      if (!(isOwn || this.#written.has(key)) || !isChosen(key, isOwn)) continue
       const entry = this.#keys.get(key)
       if (entry?.type !== old.type || this.sizeOf(entry) < this.sizeOf(old)) return true
     }
