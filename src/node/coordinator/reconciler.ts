@@ -270,11 +270,14 @@ export class Reconciler {
       return undefined
     const isCommitted = replica.group.isConfigurationCommitted
     if (isCommitted && known?.desired[0] !== desired[0]) replica.prefer(desired[0])
+    const committedRoles = this.#currentRoles(replica, map, desired, nowMs)
     const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
     // With an even number of voters the group tolerates fewer failures: the next step follows soon.
     if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
     if (!isCommitted || !isDue) return undefined
-    const roles = this.#currentRoles(replica, map, desired, nowMs)
+    const latestRoles = this.#currentRoles(replica, map, desired, nowMs)
+    // A change of the voters is reported only once it is committed, because a new node's readiness relies on it.
+    const roles = isSameList(latestRoles.voters, committedRoles.voters) ? latestRoles : committedRoles
     // The step may have added a learner, which has no data yet.
     const incomplete = [
       ...lacking,
