@@ -110,6 +110,7 @@ import type {
   MapPlacement,
   MapRaise,
   MapRecovery,
+  MapReplacement,
   MapRequest,
   MapRevokeNode,
   MapRevokeToken,
@@ -289,7 +290,8 @@ export const mapMemberCodec = message<MapMember>('map member', {
     { number: 4, name: 'leaving', codec: bool, absent: 'zero' },
     { number: 5, name: 'leavingProcess', codec: uint(), absent: 'omitted' },
     { number: 6, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
-    { number: 7, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
+    { number: 7, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
+    { number: 8, name: 'replacedBy', codec: uint(FORMATS.MemberId), absent: 'omitted' }
   ]
 })
 
@@ -848,6 +850,14 @@ export const mapZonesCodec = message<MapZones>('map zones', {
   ]
 })
 
+export const mapReplacementCodec = message<MapReplacement>('map replacement', {
+  kind: 'replace',
+  fields: [
+    { number: 1, name: 'member', codec: uint(FORMATS.MemberId) },
+    { number: 2, name: 'by', codec: uint(FORMATS.MemberId), absent: 'omitted' }
+  ]
+})
+
 export const mapCommandCodec = oneof<MapCommand>('map command', [
   { number: 1, kind: 'bind', codec: mapBindingCodec },
   { number: 2, kind: 'admit', codec: mapBindingCodec },
@@ -871,7 +881,8 @@ export const mapCommandCodec = oneof<MapCommand>('map command', [
   { number: 20, kind: 'add-invite', codec: mapAddInviteCodec },
   { number: 21, kind: 'cancel-invites', codec: mapCancelInvitesCodec },
   { number: 22, kind: 'revoke-node', codec: mapRevokeNodeCodec },
-  { number: 24, kind: 'zone', codec: mapZonesCodec }
+  { number: 24, kind: 'zone', codec: mapZonesCodec },
+  { number: 25, kind: 'replace', codec: mapReplacementCodec }
 ])
 
 export const changeRequestCodec = message<ChangeRequest>('change request', {
@@ -901,7 +912,8 @@ export const planRequestCodec = message<PlanRequest>('plan request', {
   kind: 'plan-request',
   fields: [
     { number: 1, name: 'id', codec: uint() },
-    { number: 2, name: 'partitionCount', codec: uint(FORMATS.PartitionCount), zeroIsNone: true }
+    { number: 2, name: 'partitionCount', codec: uint(FORMATS.PartitionCount), zeroIsNone: true },
+    { number: 3, name: 'isNewcomer', codec: bool, absent: 'omitted', zeroIsNone: true }
   ]
 })
 
@@ -1146,7 +1158,8 @@ export const surveyReplyCodec = message<SurveyReply>('survey reply', {
     { number: 10, group: 'condition', name: 'isNew', codec: bool, absent: 'omitted', zeroIsNone: true },
     { number: 11, group: 'condition', name: 'copying', codec: copyingCodec, absent: 'omitted' },
     { number: 12, group: 'condition', name: 'faults', codec: copyFaultsCodec, absent: 'omitted' },
-    { number: 13, group: 'condition', name: 'scrub', codec: scrubSummaryCodec, absent: 'omitted' }
+    { number: 13, group: 'condition', name: 'scrub', codec: scrubSummaryCodec, absent: 'omitted' },
+    { number: 14, group: 'condition', name: 'isStopping', codec: bool, absent: 'omitted', zeroIsNone: true }
   ]
 })
 

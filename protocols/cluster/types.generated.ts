@@ -189,6 +189,8 @@ export interface MapMember {
   /** The zone that its node is in, and the one in which that node wants the masters. Absent if it was given none. */
   readonly zone?: string
   readonly preferredZone?: string
+  /** The new member that joined while this one was absent. The cluster then does not wait for this one to return. */
+  readonly replacedBy?: MemberId
 }
 
 /**
@@ -763,6 +765,13 @@ export interface MapZones {
   readonly preferredZone?: string
 }
 
+/** Sets `MapMember.replacedBy`, or without `by` clears it. */
+export interface MapReplacement {
+  readonly kind: 'replace'
+  readonly member: MemberId
+  readonly by?: MemberId
+}
+
 /**
  * A change of the map, one log entry of the system partition. In a log, an unknown kind is an error, because a replica
  * must understand its whole log.
@@ -804,6 +813,7 @@ export type MapCommand =
   | MapCancelInvites
   | MapRevokeNode
   | MapZones
+  | MapReplacement
 
 /** Asks the coordinator to make a change that was requested at the sender. */
 export interface ChangeRequest {
@@ -843,6 +853,8 @@ export interface PlanRequest {
   readonly kind: 'plan-request'
   readonly id: number
   readonly partitionCount: number | undefined
+  /** The sender is a new member, and will report that it is ready if the reply has no `underReplicatedCount`. */
+  readonly isNewcomer?: true
 }
 
 export type PlanState =
@@ -913,7 +925,7 @@ export interface PlanReply {
   readonly plan: PlanView
   /**
    * How many partitions have fewer copies than desired although more could be made. Includes the system partition.
-   * Absent if there are none.
+   * Absent if there are none, or if the request is not a newcomer's.
    */
   readonly underReplicatedCount?: number
   /** How many nodes may fail, no matter which ones, while everything can still be read and written. */
@@ -1088,6 +1100,8 @@ export interface NodeCondition {
   readonly copying?: Copying
   readonly faults?: CopyFaults
   readonly scrub?: ScrubSummary
+  /** The node was told to stop. It may still serve requests for a while. */
+  readonly isStopping?: true
 }
 
 /** A setting that was edited in a node's file. */

@@ -204,6 +204,8 @@ function describeMapCommand(command: MapCommand): string {
       return `${command.kind} ${command.name} as ${command.peer}`
     case 'zone':
       return `put ${command.peer} into zone ${command.zone ?? 'none'}, preferring ${command.preferredZone ?? 'none'}`
+    case 'replace':
+      return `replace ${command.member} by ${command.by ?? 'nobody'}`
     case 'place':
       return `place ${command.partition} from ${command.from.join(' ')} to ${command.to.join(' ')}`
     case 'leave':

@@ -29,6 +29,7 @@ const MAP_COMMANDS = Object.keys({
   place: 1,
   leave: 1,
   lose: 1,
+  replace: 1,
   stay: 1,
   remove: 1,
   recover: 1,

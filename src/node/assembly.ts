@@ -201,7 +201,9 @@ export class NodeParts implements StoreContext {
     this.scrubber = new Scrubber(this, this.calls, this.events)
     this.scrubRuns = new ScrubRuns(this, this.calls, this.scrubber)
     const verified = new VerifiedCopies(this, this.scrubber)
-    this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom)
+    this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom, (isWanted, callback) =>
+      this.surveys.ask('liveness', turn.nowMs, ({ conditions }) => callback(conditions), isWanted)
+    )
     this.surveys = new Surveys(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
     this.clientSurvey = new ClientSurvey(this, this.calls, ports.namedClients)

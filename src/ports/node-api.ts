@@ -436,6 +436,8 @@ export type MapChange = { readonly epoch: number } &
      * A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`).
      */
     | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove'; readonly member: string }
+    /** The new member `by` took the place of an absent member. Without `by`, the absent member has returned. */
+    | { readonly kind: 'replace'; readonly member: string; readonly by: string | undefined }
     /** A member was started with another `--zone` or `--prefer-zone`. */
     | {
         readonly kind: 'zone'

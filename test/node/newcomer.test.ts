@@ -227,9 +227,8 @@ suite('a new machine is ready when it has the copies that the cluster is missing
     { limitMs: 60_000 }
   )
 
-  test('and does not wait for copies that are only moved, or for a member that may return', async () => {
+  test('and does not wait for copies that are only moved', async () => {
     const world = await grown('one more', 'abc', 16)
-    world.crash('c')
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
     expect.ok(await world.until(() => isReady(world, 'd'), 3000), JSON.stringify(world.node('d').driver?.readiness()))

@@ -739,6 +739,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
     { kind: fc.constant('zone' as const), peer, zone: nodeName, preferredZone: nodeName },
     { requiredKeys: ['kind', 'peer'] }
   ),
+  fc.record({ kind: fc.constant('replace' as const), member, by: member }, { requiredKeys: ['kind', 'member'] }),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
   fc.record({ kind: fc.constant('split' as const), partitionCount }),
   fc.record({ kind: fc.constant('seal' as const), partition }),

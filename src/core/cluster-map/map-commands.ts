@@ -54,6 +54,8 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
       return applyLeave(map, command.member, command.generation)
     case 'lose':
       return applyLose(map, command.member)
+    case 'replace':
+      return applyReplace(map, command)
     case 'stay':
       return applyStay(map, command.member)
     case 'remove':
@@ -219,6 +221,14 @@ function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | 
     )
   }
   return withMember(map, leavingMember(member, leavingProcess))
+}
+
+function applyReplace(map: ClusterMap, { member: id, by }: MapCommand & { readonly kind: 'replace' }): MapStep {
+  const member = memberById(map, id)
+  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  const { replacedBy, ...unmarked } = member
+  if (replacedBy === by) return unchanged(map)
+  return withMember(map, by === undefined ? unmarked : { ...unmarked, replacedBy: by })
 }
 
 function applyStay(map: ClusterMap, id: MemberId): MapStep {

@@ -67,6 +67,13 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'stay':
     case 'remove':
       return { epoch, kind: command.kind, member: nameOf(command.member) }
+    case 'replace':
+      return {
+        epoch,
+        kind: 'replace',
+        member: nameOf(command.member),
+        by: command.by === undefined ? undefined : nameOf(command.by)
+      }
     case 'place': {
       const where = { from: command.from.map(nameOf), to: command.to.map(nameOf) }
       return command.partition === SYSTEM_PARTITION

@@ -172,15 +172,9 @@ export class CoordinatorService implements ChangeReview {
     const map = replicas.coordinatorMap
     const plan = this.#coordinator.plan(partitionCount, nowMs)
     if (map === undefined || plan === undefined) return undefined
-    const missing = this.#coordinator.missingCopies(map, nowMs)
     const view = this.#toleranceView(map, nowMs)
     const neededZones = zoneTolerance(view, () => 'all').flatMap(({ name, mayFail }) => (mayFail === true ? [] : name))
-    return {
-      plan,
-      tolerance: failureTolerance(view) ?? 0,
-      ...(neededZones.length === 0 ? {} : { neededZones }),
-      ...(missing === 0 ? {} : { underReplicatedCount: missing })
-    }
+    return { plan, tolerance: failureTolerance(view) ?? 0, ...(neededZones.length === 0 ? {} : { neededZones }) }
   }
 
   /**

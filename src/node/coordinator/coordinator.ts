@@ -22,9 +22,11 @@ import { ChangeProblems } from './change-problems.js'
 import { CopyPlacer } from './copy-placer.js'
 import type { UnusableCopy } from './copy-placer.js'
 import { FullDisks } from './full-disks.js'
-import { missingCopies } from './missing-copies.js'
+import { groupsOf, missingCopies } from './missing-copies.js'
+import type { Group } from './missing-copies.js'
 import { MasterReports } from './master-reports.js'
 import type { ReportedPlacement } from './master-reports.js'
+import { ReplacementPolicy } from './replacements.js'
 import { Scaling } from './scaling.js'
 import { Setbacks } from './setbacks.js'
 
@@ -77,6 +79,7 @@ const REPORT_WAIT_MS = 5000
 export class Coordinator {
   /** Tells which changes of the cluster are impossible now. */
   readonly problems: ChangeProblems
+  readonly replacements: ReplacementPolicy
   readonly #node: ClusterContext
   readonly #replaceAfterMs: number
   readonly #reports: MasterReports
@@ -123,6 +126,7 @@ export class Coordinator {
     this.#attendance = new Attendance(node.health, replaceAfterMs)
     this.#fullDisks = new FullDisks(replaceAfterMs)
     this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable, this.#fullDisks)
+    this.replacements = new ReplacementPolicy(node.health, this.#attendance, this.#reports, replaceAfterMs)
     this.#placer = new CopyPlacer({
       reports: this.#reports,
       attendance: this.#attendance,
@@ -283,6 +287,7 @@ export class Coordinator {
     if (voters !== undefined)
       commands.push({ kind: 'place', partition: SYSTEM_PARTITION, from: map.systemVoters, to: voters })
     commands.push(...this.#removeLongGone(map, nowMs))
+    commands.push(...this.replacements.nextCommands(map, nowMs))
     for (const member of this.#undesiredSince.keys())
       if (memberById(map, member) === undefined) this.#undesiredSince.delete(member)
     for (const member of map.members) {
@@ -465,17 +470,39 @@ export class Coordinator {
    */
   missingCopies(map: ClusterMap, nowMs: number): number {
     if (this.#missing?.map !== map || nowMs >= this.#missing.atMs + CHECK_EVERY_MS)
-      this.#missing = { map, atMs: nowMs, count: this.#countMissing(map, nowMs) }
+      this.#missing = { map, atMs: nowMs, count: this.countMissing(map, nowMs, new Set()) }
     return this.#missing.count
   }
 
-  #countMissing(map: ClusterMap, nowMs: number): number {
+  /** The members that have or should have a replica of any partition. */
+  holders(map: ClusterMap): ReadonlySet<MemberId> {
+    return new Set(groupsOf(map).flatMap((group) => this.#membersOf(group)))
+  }
+
+  #membersOf({ id, replicas }: Group): readonly MemberId[] {
+    return [...replicas, ...(this.#reports.of(id)?.voters ?? [])]
+  }
+
+  /** Whether a group is still moving, and has an absent voter. It may not tolerate a failure before the move ends. */
+  #movesWithAbsentVoter({ id, replicas }: Group): boolean {
+    const voters = this.#reports.of(id)?.voters ?? []
+    return !this.#reports.isPlaced(id, replicas) && !voters.every(this.#attendance.isPresent)
+  }
+
+  /**
+   * Like `missingCopies`, without the cache.
+   * @param unconfirmed members that may be about to stop for good. Their partitions count too
+   */
+  countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
     const repairs =
       map.replicaCount !== PLACED_BY_FILE
         ? this.#placer.placeCopies(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
         : this.#placer.completeGroups(map)
     const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
     if (this.#systemVoters(map, nowMs) !== undefined) toRepair.add(SYSTEM_PARTITION)
+    for (const group of map.replicaCount === PLACED_BY_FILE ? [] : groupsOf(map))
+      if (this.#movesWithAbsentVoter(group) || this.#membersOf(group).some((member) => unconfirmed.has(member)))
+        toRepair.add(group.id)
     // A partition whose quorum is permanently lost cannot be copied.
     const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs))
     return missingCopies({

@@ -1,7 +1,16 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../core/cluster-map/index.js'
-import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
+
+/** A Raft group and its desired replicas. */
+export type Group = Pick<MapPartition, 'id' | 'replicas'>
+
+/** All Raft groups, the system partition first. */
+export const groupsOf = (map: ClusterMap): Group[] => [
+  { id: SYSTEM_PARTITION, replicas: map.systemVoters },
+  ...map.partitions
+]
 
 export interface MissingCopiesView {
   readonly map: ClusterMap
@@ -25,9 +34,8 @@ export interface MissingCopiesView {
  * - A copy for a node that is listed in the configuration file but has never joined. That node may be started later.
  */
 export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
-  const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]
   const hasJoined = (member: MemberId): boolean => memberById(map, member)?.peer !== undefined
-  return groups.filter(({ id, replicas }) => {
+  return groupsOf(map).filter(({ id, replicas }) => {
     if (toRepair.has(id)) return true
     const report = reportOf(id)
     if (report === undefined) return true

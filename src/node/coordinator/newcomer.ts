@@ -7,8 +7,8 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
  * ms.
  */
 const ASK_EVERY_MS = 300
-/** How long to wait for the coordinator's answer, in ms. */
-const ANSWER_MS = 2000
+/** How long to wait for the coordinator's answer, in ms. It may have to wait for two polls of a second each. */
+const ANSWER_MS = 4000
 
 /**
  * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks
@@ -46,7 +46,7 @@ export class Newcomer {
     if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isNewcomer) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#isAsking = true
-    this.#questions.ask({ partitionCount: undefined }, ANSWER_MS, nowMs, (found) => {
+    this.#questions.ask({ partitionCount: undefined, isNewcomer: true }, ANSWER_MS, nowMs, (found) => {
       this.#isAsking = false
       if (found === undefined) return
       this.#missing = found.underReplicatedCount ?? 0

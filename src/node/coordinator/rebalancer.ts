@@ -10,6 +10,8 @@ import { Changes } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { FileProposal } from './file-proposal.js'
 import { Newcomer } from './newcomer.js'
+import { NewcomerService } from './newcomer-service.js'
+import type { PollMembers } from './newcomer-service.js'
 import { ReportedTolerance } from './reported-tolerance.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
@@ -59,7 +61,7 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor(node: ClusterContext, calls: Calls, verified: VerifiedCopies, random: Prng) {
+  constructor(node: ClusterContext, calls: Calls, verified: VerifiedCopies, random: Prng, pollMembers: PollMembers) {
     const { cluster, replicas, health, log } = node
     const coordinator = new Coordinator(node)
     this.#node = node
@@ -84,13 +86,22 @@ export class Rebalancer {
       answer: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
     })
     this.#changes = new Changes(node, calls, this.service, random)
+    const newcomers = new NewcomerService(node, coordinator, pollMembers)
     this.#plans = new CoordinatorQuestion(calls, 'plan', random, {
       from: 'trusted',
       cost: 'own',
       isReadOnly: true,
-      answer: ({ partitionCount }, _from, reply, nowMs) => {
+      answer: ({ partitionCount, isNewcomer }, from, reply, nowMs) => {
         const found = this.service.planAnswer(partitionCount, nowMs)
-        if (found !== undefined) reply(found)
+        if (found === undefined) return
+        if (isNewcomer !== true) return reply(found)
+        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
+        if (member !== undefined)
+          newcomers.handle(
+            member,
+            (count) => reply(count === 0 ? found : { ...found, underReplicatedCount: count }),
+            nowMs
+          )
       }
     })
     this.#newcomer = new Newcomer(cluster, replicas, this.#plans)

@@ -10,6 +10,7 @@ import type { MemberHealth } from './member-health.js'
  * awaited in these cases:
  * - It has been gone for `replaceAfterMs`, or has not joined within that time.
  * - It was asked to leave the cluster, and is absent.
+ * - A new node has replaced it (`MapMember.replacedBy`), and it is absent.
  * - It keeps coming and going. This is the only case in which a present member is not awaited.
  *
  * A member that is not awaited may still be running, so its data and votes are moved to other members in steps that are
@@ -86,6 +87,7 @@ export class Attendance {
    */
   isAwaited(map: ClusterMap, member: MemberId, nowMs: number, waitMsMax = Infinity): boolean {
     if (this.isPresent(member) && !this.#isGivenUp(member)) return true
+    if (memberById(map, member)?.replacedBy !== undefined) return false
     const isStaying = memberById(map, member)?.leaving === false
     return isStaying && this.goneMs(member, nowMs) < Math.min(waitMsMax, this.#replaceAfterMs)
   }

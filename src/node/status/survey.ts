@@ -24,8 +24,8 @@ const ASK_EVERY_MS = 250
  */
 export const SURVEY_DIALS_MAX = 16
 
-/** What a client wants to know. */
-export type SurveySubject = 'members' | 'partitions' | 'masters'
+/** What a client wants to know. `liveness` is for the coordinator, which must not join a survey that began earlier. */
+export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
 /** What a node answers to a survey. */
 export type SurveyAnswer = Answered<'survey'>

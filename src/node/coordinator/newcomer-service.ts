@@ -1,0 +1,102 @@
+import type { MemberId } from '../../base/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapMember, NodeCondition } from '../../../protocols/cluster/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Coordinator } from './coordinator.js'
+
+/**
+ * A member that does not respond to the coordinator for this many probe intervals, but is not suspected, counts as
+ * running: only the route to it is broken, and that must not block a deploy.
+ */
+const UNREACHED_PROBES = 15
+/** After this many ms without a poll, earlier silence is forgotten: the member may have been reachable meanwhile. */
+const POLL_GAP_MS_MAX = 5000
+
+/** What each member has responded about itself. */
+type Conditions = ReadonlyMap<MemberId, NodeCondition>
+/** Sends a request to the selected members, and calls back when all have responded, or after a timeout. */
+export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
+
+/**
+ * The coordinator's side of `Newcomer`: tells a new node how many partitions it has to wait for (`LOSSES.md`, "Rolling
+ * deploys"). The failure detector does not know of a member that is draining or was killed a moment ago, so the
+ * result is 0 only if the members have confirmed, after the request arrived, that they keep running.
+ */
+export class NewcomerService {
+  readonly #node: ClusterContext
+  readonly #coordinator: Coordinator
+  readonly #pollMembers: PollMembers
+  readonly #unreachedMs: number
+  /** The newest request of each new node that waits for the next poll. */
+  readonly #queued = new Map<MemberId, (missingCount: number) => void>()
+  #isPolling = false
+  #polledMs = -Infinity
+  /** For the members that did not respond to the last poll, since when they have not. */
+  #silentSinceMs = new Map<MemberId, number>()
+
+  constructor(node: ClusterContext, coordinator: Coordinator, pollMembers: PollMembers) {
+    this.#node = node
+    this.#coordinator = coordinator
+    this.#pollMembers = pollMembers
+    this.#unreachedMs = UNREACHED_PROBES * node.options.tuning.probeIntervalMs
+  }
+
+  /** @param respond is not called if this node is not the coordinator, or the request is repeated meanwhile */
+  handle(newcomer: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
+    const { replicas } = this.#node
+    const map = replicas.coordinatorMap
+    if (map === undefined) return
+    const missingCount = this.#coordinator.missingCopies(map, nowMs)
+    if (map.replicaCount === PLACED_BY_FILE) return respond(missingCount)
+    if (!replicas.isMapChanging)
+      for (const command of this.#coordinator.replacements.replaceAbsent(map, newcomer, nowMs))
+        replicas.proposeMap(command)
+    if (missingCount > 0) return respond(missingCount)
+    this.#queued.set(newcomer, respond)
+    if (!this.#isPolling) this.#poll(map)
+  }
+
+  #poll(map: ClusterMap): void {
+    const { replicas, turn } = this.#node
+    const waiting = [...this.#queued.values()]
+    this.#queued.clear()
+    this.#isPolling = true
+    const holders = this.#coordinator.holders(map)
+    this.#pollMembers(
+      (member) => holders.has(member),
+      (conditions) => {
+        this.#isPolling = false
+        const current = replicas.coordinatorMap
+        if (current === undefined) return this.#queued.clear()
+        this.#trackSilence([...holders].filter((member) => !conditions.has(member)))
+        const unconfirmed = current.members.filter((member) => this.#isUnconfirmed(member, conditions))
+        const missingCount = this.#coordinator.countMissing(
+          current,
+          turn.nowMs,
+          new Set(unconfirmed.map(({ id }) => id))
+        )
+        for (const respond of waiting) respond(missingCount)
+        if (this.#queued.size > 0) this.#poll(current)
+      }
+    )
+  }
+
+  #trackSilence(silent: readonly MemberId[]): void {
+    const { nowMs } = this.#node.turn
+    const known = nowMs - this.#polledMs < POLL_GAP_MS_MAX ? this.#silentSinceMs : undefined
+    this.#silentSinceMs = new Map(silent.map((member) => [member, known?.get(member) ?? nowMs]))
+    this.#polledMs = nowMs
+  }
+
+  /** Whether a member may be stopping or stopped, while the placement still counts on it. */
+  #isUnconfirmed({ id, peer, leaving, leavingProcess, replacedBy }: MapMember, conditions: Conditions): boolean {
+    const { health, turn } = this.#node
+    if (peer === undefined) return false
+    // The platform kills the process if leaving takes too long.
+    if (leavingProcess !== undefined) return true
+    if (!health.isPresent(id)) return !leaving && replacedBy === undefined
+    const condition = conditions.get(id)
+    if (condition !== undefined) return condition.isStopping === true
+    return health.isSuspect(id) || turn.nowMs - (this.#silentSinceMs.get(id) ?? turn.nowMs) < this.#unreachedMs
+  }
+}

@@ -1,0 +1,86 @@
+import type { MemberId } from '../../base/index.js'
+import { stayingMembers } from '../../core/cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, MapMember } from '../../../protocols/cluster/index.js'
+import type { Attendance } from '../peers/attendance.js'
+import type { MemberHealth } from '../peers/member-health.js'
+import type { MasterReports } from './master-reports.js'
+
+/** A coordinator whose process has just started needs this many ms to hear from the running members. */
+const ABSENT_MS_MIN = 1000
+
+/**
+ * Decides which absent members count as replaced by a new node (`MapMember.replacedBy`), and when they are removed
+ * from the map (`LOSSES.md`, "Rolling deploys").
+ */
+export class ReplacementPolicy {
+  readonly #health: MemberHealth
+  readonly #attendance: Attendance
+  readonly #reports: MasterReports
+  readonly #replaceAfterMs: number
+
+  constructor(health: MemberHealth, attendance: Attendance, reports: MasterReports, replaceAfterMs: number) {
+    this.#health = health
+    this.#attendance = attendance
+    this.#reports = reports
+    this.#replaceAfterMs = replaceAfterMs
+  }
+
+  /** The commands that mark all absent members as replaced by a new node. */
+  replaceAbsent(map: ClusterMap, by: MemberId, nowMs: number): MapCommand[] {
+    return this.#absent(map)
+      .filter(({ id, replacedBy }) => id !== by && replacedBy === undefined)
+      .filter(({ id }) => this.#attendance.goneMs(id, nowMs) >= ABSENT_MS_MIN)
+      .map(({ id }) => ({ kind: 'replace', member: id, by }))
+  }
+
+  /** The commands that are due for members that were replaced. */
+  nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
+    const replaced = map.members.filter(({ replacedBy }) => replacedBy !== undefined)
+    if (replaced.length === 0) return []
+    const { isPresent } = this.#attendance
+    const returned = replaced.filter(({ id }) => isPresent(id) && this.#health.isRunning(id))
+    if (returned.length > 0) return returned.map(({ id }) => ({ kind: 'replace', member: id }))
+    if (map.replicaCount === PLACED_BY_FILE) return []
+
+    const present = map.members.map(({ id }) => id).filter(isPresent)
+    const absent = this.#absent(map).filter(({ id }) => !this.#health.isHanging(id))
+    // Member ids grow with each admission.
+    const predatesAll = ({ id }: MapMember): boolean => present.every((other) => other > id)
+    const isLongGone = ({ id }: MapMember): boolean => this.#attendance.goneMs(id, nowMs) >= this.#replaceAfterMs
+    // No new node follows the last old node of a start-first deploy. Only the marks of the others show that there was
+    // a deploy, so those members stay in the map until this one is marked too.
+    const last = absent.find((member) => member.replacedBy === undefined && predatesAll(member))
+    const by = present.at(-1)
+    if (last !== undefined && by !== undefined && isLongGone(last)) return [{ kind: 'replace', member: last.id, by }]
+
+    const isDue = (member: MapMember): boolean => {
+      const { replacedBy } = member
+      if (replacedBy === undefined) return false
+      // A whole further deploy has passed. Without this, frequent deploys would fill the map.
+      const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
+      if (predatesAll(member) && isSuccessorReplaced) return true
+      // One new node does not account for several absent members, such as those of a zone that is down.
+      const isOneForOne = replaced.every((other) => other === member || other.replacedBy !== replacedBy)
+      return last === undefined && isLongGone(member) && (isOneForOne || predatesAll(member))
+    }
+    return absent
+      .filter((member) => isDue(member) && this.#holdsNothing(map, member.id))
+      .map(({ id }) => ({ kind: 'lose', member: id }))
+  }
+
+  #absent(map: ClusterMap): MapMember[] {
+    return stayingMembers(map).filter(({ id }) => !this.#attendance.isPresent(id))
+  }
+
+  /** Masters do not report spare replicas, so every partition must also have all its replicas elsewhere. */
+  #holdsNothing(map: ClusterMap, member: MemberId): boolean {
+    return (
+      !map.systemVoters.includes(member) &&
+      map.partitions.every(
+        ({ id, replicas }) =>
+          replicas.length >= map.replicaCount && !replicas.includes(member) && this.#reports.isPlaced(id, replicas)
+      )
+    )
+  }
+}

@@ -1,0 +1,135 @@
+import { namedOrigin } from '../../sim/world/identities.js'
+import { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { grown, isReady, mapOn } from './scaling-world.js'
+
+const LIMIT = { limitMs: 120_000 }
+const REPLACE_AFTER_MS = 20_000
+const SHORT_WAIT = { tuning: { replaceAfterMs: REPLACE_AFTER_MS } }
+
+async function join(world: World, name: string): Promise<void> {
+  world.add(
+    name,
+    { kind: 'joiner' },
+    world.running().map(({ address }) => address)
+  )
+  world.start(name)
+  await isReady(world, name)
+}
+
+const namesOn = (world: World, at: string): string =>
+  mapOn(world, at)
+    .members.map(({ name }) => name)
+    .join('')
+
+const STOPS: Record<string, (world: World, name: string) => void> = {
+  'still drains': (world, name) => {
+    world.node(name).driver?.drain()
+    world.events.after(4_000_000, () => world.stop(name))
+  },
+  'was killed': (world, name) => world.crash(name),
+  'has frozen': (world, name) => world.pause(name, 3_600_000_000)
+}
+
+suite('a rolling deploy onto empty disks', ({ test }) => {
+  for (const [what, stop] of Object.entries(STOPS))
+    test(
+      `keeps the data and the map if each new node starts while an old one ${what}`,
+      async () => {
+        const world = await grown(what, 'abc', 1)
+        expect.is((await world.set('a', 'key', 'value')).kind, 'set')
+        for (const [old, name] of [
+          ['c', 'd'],
+          ['b', 'e'],
+          ['a', 'f']
+        ] as const) {
+          stop(world, old)
+          await join(world, name)
+        }
+        for (const old of 'abcd') world.lose(old)
+        await join(world, 'g')
+        expect.is((await world.get('g', 'key')).kind, 'value')
+      },
+      LIMIT
+    )
+
+  test(
+    'ends with only the new members in the map, although no new node follows the last old one',
+    async () => {
+      const world = await grown('start first', 'abc', 1, SHORT_WAIT)
+      for (const [name, old] of [
+        ['d', 'b'],
+        ['e', 'a'],
+        ['f', 'c']
+      ] as const) {
+        await join(world, name)
+        world.stop(old)
+      }
+      await world.run(2 * REPLACE_AFTER_MS)
+      expect.is(namesOn(world, 'f'), 'def')
+    },
+    LIMIT
+  )
+
+  test(
+    'keeps a replaced member that returns, and moves nothing at its next restart',
+    async () => {
+      const world = await grown('returns', 'abc', 4)
+      world.stop('c')
+      await join(world, 'd')
+      world.start('c')
+      await world.run(10_000)
+      const before = mapOn(world, 'a')
+      expect.ok(before.partitions.some(({ replicas }) => replicas.includes(before.members[2]!.id)))
+      world.stop('c')
+      await world.run(10_000)
+      world.start('c')
+      await isReady(world, 'c')
+      expect.equal(mapOn(world, 'a').partitions, before.partitions)
+    },
+    LIMIT
+  )
+
+  test(
+    'does not remove several absent members for one new node',
+    async () => {
+      const world = await grown('outage', 'abcde', 1, SHORT_WAIT)
+      for (const name of 'de') world.stop(name)
+      await world.run(3000)
+      await join(world, 'f')
+      await world.run(1.5 * REPLACE_AFTER_MS)
+      expect.is(namesOn(world, 'a'), 'abcdef')
+    },
+    LIMIT
+  )
+
+  test(
+    'does not wait for replicas that have no spare member',
+    async () => {
+      const world = await grown('frozen second', 'ab', 1)
+      world.pause('b', 3_600_000_000)
+      await join(world, 'c')
+      expect.is((await world.set('c', 'key', 'value')).kind, 'set')
+    },
+    LIMIT
+  )
+
+  test(
+    'leaves replicas where the configuration places them',
+    async () => {
+      const world = new World({ seed: 'configured' })
+      const names = ['a', 'b', 'c']
+      for (const name of names) world.add(name, namedOrigin(names, { partitions: 1, groups: [names] }))
+      for (const name of names) world.start(name)
+      for (const name of names) await isReady(world, name)
+      const { partitions } = mapOn(world, 'a')
+      world.stop('c')
+      await world.run(3000)
+      await join(world, 'd')
+      await world.run(3000)
+      expect.equal(mapOn(world, 'a').partitions, partitions)
+      expect.ok(mapOn(world, 'a').members.every(({ replacedBy }) => replacedBy === undefined))
+    },
+    LIMIT
+  )
+})
