@@ -153,7 +153,10 @@ export class Calls {
 
 const mayHaveWritten = ({ call, isSent }: PendingCall): boolean =>
   isSent &&
-  (call.method === 'clear' || call.method === 'publish' || (call.method === 'transact' && isWrite(call.transaction)))
+  (call.method === 'clear' ||
+    call.method === 'leave' ||
+    call.method === 'publish' ||
+    (call.method === 'transact' && isWrite(call.transaction)))
 
 function sizeOf(call: Call): number {
   if (call.method !== 'transact') return call.method === 'scan' ? SCAN_BYTES : CALL_BYTES

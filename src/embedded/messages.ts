@@ -31,7 +31,7 @@ export type Call =
   | { readonly method: 'clear'; readonly database: number; readonly prefix: Bytes }
   | { readonly method: 'count'; readonly database: number }
   | { readonly method: 'publish'; readonly messages: readonly Message[] }
-  | { readonly method: 'members' | 'failureTolerance' }
+  | { readonly method: 'members' | 'failureTolerance' | 'leave' }
   | { readonly method: 'setCut'; readonly isCut: boolean }
   | { readonly method: 'setTestTime'; readonly timeMs: number }
 

@@ -214,6 +214,10 @@ export class NodeThread implements Backend {
     }
   }
 
+  async leave(): Promise<void> {
+    await this.#call({ method: 'leave' }, {})
+  }
+
   /** Resolves when the thread has ended, also if it crashed before. */
   async close(): Promise<void> {
     this.#askToClose()

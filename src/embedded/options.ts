@@ -171,6 +171,12 @@ export interface OpenOptions {
   readonly clientConnectionsMax?: number | undefined
   /** For how many ms `close` keeps the ports serving while `/readyz` answers 503. Default 0. */
   readonly drain?: number | undefined
+  /**
+   * Makes `close` first move this node's replicas to other members and leave the cluster, like `db.leave`. For
+   * instances whose `path` is deleted when they stop. If the node cannot leave, `close` logs a warning and stops it as a
+   * member. Default false.
+   */
+  readonly leaveOnClose?: boolean | undefined
   /** Timeouts and sizes that few need to change. */
   readonly tuning?: TuningOptions | undefined
   /**

@@ -92,6 +92,9 @@ export function askNode(
     case 'members':
       answer(membersOf(api))
       return
+    case 'leave':
+      void node.leave().then((error) => (error === undefined ? answer(undefined) : fail(error)))
+      return
     case 'failureTolerance':
       answer(api.status()?.failureTolerance)
       return

@@ -1,4 +1,10 @@
-import type { RunningNode } from './start-node.js'
+import type { PeerId } from '../base/index.js'
+import type { NodeApi } from '../ports/index.js'
+
+export interface LeavingNode {
+  readonly api: NodeApi
+  readonly peer: PeerId
+}
 
 /**
  * How long to wait for the coordinator (the node that decides whether members may leave), in ms. If it does not answer
@@ -10,10 +16,7 @@ const SILENCE_MS_MAX = 3000
  * Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node
  * leave.
  */
-export function leavingCheck({
-  api,
-  peer
-}: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
+export function leavingCheck({ api, peer }: LeavingNode): (checked: (problem: string | undefined) => void) => void {
   /**
    * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the
    * node as staying may simply be older than the decision to let the node leave.

@@ -21,7 +21,7 @@ const MIB = 1024 * 1024
 const MEMORY_DEFAULT = '512MiB'
 
 /** The options that are flags of `gokeydb start`, but no keys of the configuration. */
-const FLAG_OPTIONS = ['name', 'logLevel', 'insecure']
+const FLAG_OPTIONS = ['name', 'logLevel', 'insecure', 'leaveOnClose']
 /** All options, with a dot for those in an object. */
 export const OPTION_NAMES = [...OPTION_KEYS.keys(), ...FLAG_OPTIONS, ...HOST_OPTIONS]
 
@@ -60,12 +60,13 @@ export function openSettings(options: Given): NodeSettings {
     return value === undefined ? undefined : { value, source: `options.${name}` }
   }
   const isInsecure = checkFlag('options.insecure', given.get('insecure'))
+  const leavesOnClose = checkFlag('options.leaveOnClose', given.get('leaveOnClose'))
   const resolved = resolveStart(
     {
       config: undefined,
       node: undefined,
       nodeCount: undefined,
-      leave: undefined,
+      leave: leavesOnClose ? { value: '1', source: 'options.leaveOnClose' } : undefined,
       name: text('name'),
       logLevel: text('logLevel'),
       insecure: isInsecure ? { value: '1', source: 'options.insecure' } : undefined,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import '../runtime/polyfill.js'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
+import type { KvErrorDetail, Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
 import { isClosed } from '../core/cluster-map/index.js'
@@ -20,6 +20,7 @@ import { openDataDirectory, refuseCopies } from './data-directory.js'
 import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 import { takeInvite } from './invites.js'
 import { lateApi } from './late-api.js'
+import { leaveCluster } from './leave-cluster.js'
 import { openMemoryDirectory, tuningInMemory } from './memory-directory.js'
 import { announcedUrl, configurationOf, connectionLimits, nodeOptionsOf, originOf, warnIfOpen } from './node-options.js'
 
@@ -60,6 +61,8 @@ export interface RunningNode {
    * that it is stopping.
    */
   stop(): Promise<void>
+  /** Leaves the cluster. Resolves with undefined once the node holds no data, or with why it has not left. */
+  leave(): Promise<KvErrorDetail | undefined>
   /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
   setCut(isCut: boolean): void
   /** Advances `NodeSettings.testTimeMs`. */
@@ -199,10 +202,15 @@ async function open(
   const clock = { ...wallClock, testTimeMs: settings.testTimeMs }
   const newHasher = () => createHash('sha256')
   const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures, newHasher }
+  const departure = new AbortController()
+  const departed = (): void => {
+    departure.abort()
+    ends.departed()
+  }
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
-    { ...ports, ...ends, scripts, memory: settings.memory, namedClients: clients.namedClients },
+    { ...ports, ...ends, departed, scripts, memory: settings.memory, namedClients: clients.namedClients },
     nowMs()
   )
   driver = started
@@ -232,6 +240,7 @@ async function open(
       started.drain()
       clients.drain()
     },
+    leave: async () => (hasNoCopies ? undefined : await leaveCluster({ api, peer: identity.peer }, departure.signal)),
     stop: () => {
       stopping ??= stopNode(started, clients, undo, log)
       return stopping

@@ -1,7 +1,8 @@
 /** The worker thread of `open`: runs one node, and serves its host (`src/embedded/DESIGN.md`). */
 import '../runtime/polyfill.js'
 import { parentPort, workerData } from 'node:worker_threads'
-import { assert, unreachable } from '../base/index.js'
+import { assert, describeKvError, unreachable } from '../base/index.js'
+import type { Logger } from '../base/index.js'
 import { GoKeyDbError, messageOf, refusal, sleep } from '../client/database/index.js'
 import { batching } from '../embedded/index.js'
 import type { Command, Failure, Notice, ThreadData } from '../embedded/index.js'
@@ -53,11 +54,11 @@ function writeLine(line: string): void {
   send({ kind: 'log', line })
 }
 
-async function start(settings: NodeSettings): Promise<RunningNode> {
+async function start(settings: NodeSettings, log: Logger): Promise<RunningNode> {
   try {
     return await startNode(
       { ...settings, canBeCut: data.canBeCut, testTimeMs: data.testTimeMs },
-      createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } }),
+      log,
       (reason) => exit(refusal('crashed', reason)),
       () => {
         hasDeparted = true
@@ -89,7 +90,8 @@ async function awaitReadiness({ api }: RunningNode, settings: NodeSettings): Pro
 
 async function run(): Promise<void> {
   const settings = openSettings(data.settings)
-  const node = await start(settings)
+  const log = createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } })
+  const node = await start(settings, log)
   const problem = await awaitReadiness(node, settings)
   if (problem !== undefined) {
     // Before the stop, because the host terminates a thread whose stop takes too long.
@@ -102,6 +104,9 @@ async function run(): Promise<void> {
   const { multiaddrs, http, redisUrl } = node
   send({ kind: 'ready', addresses: { multiaddrs, url: http === '' ? undefined : http, redisUrl } })
   await sleep(Infinity, closing.signal)
+  const error = settings.leave ? await node.leave() : undefined
+  if (error !== undefined)
+    log.warn('this node stops without having left its cluster: it stays a member', { reason: describeKvError(error) })
   if (settings.drainMs !== undefined && settings.drainMs > 0) {
     node.drain()
     await sleep(settings.drainMs)

@@ -43,6 +43,7 @@ export class RestartableNode implements Backend {
   readonly publish: Backend['publish'] = (...given) => this.#thread.publish(...given)
   readonly subscribe: Backend['subscribe'] = (...given) => this.#thread.subscribe(...given)
   readonly members: Backend['members'] = (...given) => this.#thread.members(...given)
+  readonly leave: NodeThread['leave'] = () => this.#thread.leave()
   readonly failureTolerance: NodeThread['failureTolerance'] = () => this.#thread.failureTolerance()
 
   /** Also aborts a restart, which may be waiting for other nodes. */

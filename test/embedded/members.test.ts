@@ -36,6 +36,29 @@ suite('embedded members', ({ test }) => {
   )
 
   test(
+    'leave with their data, by a call or at close, unless they are the last',
+    async () => {
+      const first = await open({ path: temporaryDirectory(), listen: '127.0.0.1:0', partitions: 1 })
+      const all = [first]
+      try {
+        await rejects(first.leave(), 'change_refused', /last member/)
+        await first.set('key', 'kept')
+        const second = await open({ path: temporaryDirectory(), join: first.multiaddrs, leaveOnClose: true })
+        all.push(second)
+        await first.leave()
+        await rejects(first.get('key'), 'closed', /closed/)
+        const third = await open({ path: temporaryDirectory(), join: second.multiaddrs, leaveOnClose: true })
+        all.push(third)
+        await second.close()
+        expect.is(await third.get('key'), 'kept')
+      } finally {
+        await Promise.all(all.map((db) => db.close()))
+      }
+    },
+    { limitMs: 120_000 }
+  )
+
+  test(
     'without copies need no directory, pass requests and watches on, and are gone after close',
     async () => {
       const path = temporaryDirectory()

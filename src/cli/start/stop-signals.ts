@@ -15,7 +15,7 @@ export const DECISION_MS_MAX = 4000
  * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
  * without having left, and stays a member.
  */
-const LEAVE_MS_MAX = 30 * 60_000
+export const LEAVE_MS_MAX = 30 * 60_000
 
 /** How often a leaving node checks that the cluster still allows it to leave, in ms. */
 const CHECK_EVERY_MS = 1000

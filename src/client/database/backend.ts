@@ -200,6 +200,8 @@ export interface Backend {
   /** One connection to one node, as for `watch`. */
   subscribe(request: SubscribeRequest, signal: AbortSignal): AsyncIterable<ChannelEvent>
   members(options: RequestOptions): Promise<readonly Member[]>
+  /** Resolves when the node has left its cluster. Absent if the backend has no node of its own. */
+  leave?(): Promise<void>
   /** Called once, when no request is pending. */
   close(): Promise<void>
 }

@@ -442,6 +442,24 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
+   * Moves the replicas of this embedded node to other members, removes it from the cluster for good, and closes the
+   * database. Its directory can then be deleted. Other calls work while the data moves, which may take up to 30 minutes.
+   * `close` ends the wait, unless `leaveOnClose` is set.
+   *
+   * @throws {GoKeyDbError} `change_refused` if too few members would remain: start the new instance first.
+   * `change_unknown` if the others stop responding; the node may still leave later.
+   * `invalid_argument` after `connect`. After an error, the database stays open
+   */
+  async leave(): Promise<void> {
+    const { backend, closing } = this.#view.handle
+    if (closing.aborted) throw closedError()
+    if (backend.leave === undefined)
+      throw refusal('invalid_argument', 'leave() needs a database from open(): a client is no member, so call close()')
+    await backend.leave()
+    await this.close()
+  }
+
+  /**
    * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
    * calls. An embedded node then hands over its masterships and stops. Later calls, through any view, reject with
    * `closed`.
