@@ -6,17 +6,21 @@ import { openSync, writeSync } from 'node:fs'
 import { open } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
 import { Counting } from './counting.js'
+import type { Note } from './counting.js'
 
-export type Order = 'count' | 'rest' | { readonly blockMs: number }
+export type Order = 'count' | 'rest' | 'close' | { readonly countWithPauseMs: number } | { readonly blockMs: number }
 
 const [recordPath = '', options = ''] = process.argv.slice(2)
 const record = openSync(recordPath, 'a')
 const db = await open(JSON.parse(options) as OpenOptions)
+const writeNote = (note: Note): number => writeSync(record, `${JSON.stringify(note)}\n`)
 let counting: Counting | undefined
 
 async function obey(order: Order): Promise<void> {
-  if (order === 'count') counting = new Counting(db, (note) => writeSync(record, `${JSON.stringify(note)}\n`))
+  if (order === 'count') counting = new Counting(db, writeNote)
   else if (order === 'rest') await counting?.stop()
+  else if (order === 'close') await Promise.all([counting?.stop(), db.close()])
+  else if ('countWithPauseMs' in order) counting = new Counting(db, writeNote, order.countWithPauseMs)
   else for (const endMs = performance.now() + order.blockMs; performance.now() < endMs;);
   process.send?.('done')
 }

@@ -18,7 +18,7 @@ const BLOCK_MS = 5000
 /** The record of about 500 increments. */
 const ROUND_BYTES = 64 * 1024
 
-class Application {
+export class Application {
   readonly url: string
   readonly #options: OpenOptions
   readonly #recordPath = join(temporaryDirectory(), 'record')

@@ -18,7 +18,7 @@ export class Counting {
   #isStopped = false
   readonly #loops: ReadonlyArray<Promise<void>>
 
-  constructor(db: Database, note: (note: Note) => void) {
+  constructor(db: Database, note: (note: Note) => void, pauseMs = 0) {
     this.#loops = KEYS.map(async (key) => {
       while (!this.#isStopped) {
         note({ kind: 'sent', key })
@@ -26,6 +26,7 @@ export class Counting {
         try {
           const sum = await db.incr(key)
           note({ kind: 'acknowledged', key, sum, tookMs: performance.now() - sentMs, atMs: Date.now() })
+          if (pauseMs > 0) await pause(pauseMs)
         } catch (error) {
           const { outcome, message } = error as GoKeyDbError
           note({ kind: 'failed', key, outcome, message })

@@ -1,0 +1,91 @@
+import { strict as assert } from 'node:assert'
+import { SETTINGS } from '../../../src/config/index.js'
+import { connect } from '../../../src/index.js'
+import { ask, eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { Application } from '../embedded/applications.js'
+import { Counting } from '../embedded/counting.js'
+import type { Note } from '../embedded/counting.js'
+
+export const INSTANCE_COUNT = 3
+/** The pause between two increments of a counter by one instance, in ms. It bounds the record of a long run. */
+const PAUSE_MS = 200
+/** Enough for a busy machine, but less than the five minutes after which replicas are rebuilt anyway. */
+const READY_MS_MAX = 240_000
+
+export type StopMode = 'graceful' | 'kill' | 'leave'
+
+export interface InstanceOptions {
+  readonly port: number
+  readonly p2pPort: number
+  readonly join: readonly string[]
+  readonly stopMode: StopMode
+}
+
+/** A process with an empty disk and default settings. It is ready, and counters are incremented through it. */
+export interface Instance {
+  readonly url: string
+  notes(): readonly Note[]
+  stopCounting(): Promise<void>
+  /** Stops it as `stopMode` says, and resolves when it has exited. */
+  stop(): Promise<void>
+  kill(): Promise<void>
+}
+
+export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOptions): Promise<Instance> {
+  const node = new NodeProcess(
+    [
+      `--data=${temporaryDirectory()}`,
+      `--port=${port}`,
+      `--listen=/ip4/127.0.0.1/tcp/${p2pPort}`,
+      `--expect=${INSTANCE_COUNT}`,
+      ...join.map((address) => `--join=${address}`),
+      ...(stopMode === 'leave' ? ['--leave'] : [])
+    ],
+    // The fixture would turn the default off.
+    { GOKEYDB_NETWORK_DRAIN: `${SETTINGS['network.drain'].default}ms` }
+  )
+  const { http: url } = await node.listening()
+  const isCaughtUp = async (): Promise<boolean> => {
+    const { status, body } = await ask(url, 'GET', '/readyz?caught-up')
+    assert.equal(status, 200, `${body}\n${node.err.slice(-3000)}`)
+    return true
+  }
+  await eventually(`${url} has caught up`, isCaughtUp, READY_MS_MAX, 100)
+  const db = await connect(url)
+  const notes: Note[] = []
+  const counting = new Counting(db, (note) => notes.push(note), PAUSE_MS)
+  const kill = async (): Promise<void> => {
+    await Promise.all([node.kill(), counting.stop()])
+    await db.close()
+  }
+  return {
+    url,
+    notes: () => notes,
+    stopCounting: () => counting.stop(),
+    kill,
+    async stop() {
+      if (stopMode !== 'kill') {
+        node.signal('SIGTERM')
+        assert.equal((await node.exited).code, 0, node.err.slice(-2000))
+      }
+      await kill()
+    }
+  }
+}
+
+export async function startApplication({ stopMode, ...options }: InstanceOptions): Promise<Instance> {
+  const leaveOnClose = stopMode === 'leave'
+  const application = new Application({ ...options, path: temporaryDirectory(), expect: INSTANCE_COUNT, leaveOnClose })
+  await application.start()
+  await application.tell({ countWithPauseMs: PAUSE_MS })
+  return {
+    url: application.url,
+    notes: () => application.notes,
+    stopCounting: () => application.tell('rest'),
+    kill: () => application.kill(),
+    async stop() {
+      if (stopMode !== 'kill') await application.tell('close')
+      await application.kill()
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { connect } from '../../../src/index.js'
+import { defaultTuning } from '../../../src/ports/index.js'
+import { Options } from '../../bench/options.js'
+import { eventually, freePorts, json } from '../../process/processes.js'
+import { runChecks, type Check } from '../checks.js'
+import { expectExactlyOnce } from '../embedded/counting.js'
+import { INSTANCE_COUNT, startApplication, startCommand } from './instances.js'
+import type { Instance, InstanceOptions, StopMode } from './instances.js'
+
+const USAGE = `npm run suite -- deploys [--generations 10] [command] [open]
+
+Rolling deploys onto empty disks, under writes and with default settings. The first half of the generations stops an old
+instance first, and the second half starts the new one first. Nothing waits for an old instance to exit. Each check ends
+by waiting about five minutes for the last old members to be removed from the map.`
+
+/** By generation. */
+const STOP_MODES: readonly StopMode[] = ['graceful', 'graceful', 'kill', 'leave']
+const REMOVAL_MS_MAX = defaultTuning.replaceAfterMs + 120_000
+
+const memberCountAt = async ({ url }: Instance): Promise<number> =>
+  ((await json(url, '/v1/cluster/map')) as { members: unknown[] }).members.length
+
+async function deploy(generations: number, start: (options: InstanceOptions) => Promise<Instance>): Promise<string> {
+  const total = INSTANCE_COUNT * (generations + 1)
+  const base = await freePorts(2 * total)
+  const instances: Instance[] = []
+  const startAt = async (index: number): Promise<void> => {
+    const first = Math.max(0, index - INSTANCE_COUNT)
+    instances[index] = await start({
+      port: base + total + index,
+      p2pPort: base + index,
+      join: Array.from({ length: INSTANCE_COUNT }, (_, offset) => `127.0.0.1:${base + first + offset}`),
+      stopMode: STOP_MODES[Math.floor(index / INSTANCE_COUNT) % STOP_MODES.length]!
+    })
+  }
+  try {
+    await Promise.all(Array.from({ length: INSTANCE_COUNT }, (_, index) => startAt(index)))
+    const stops: Array<Promise<unknown>> = []
+    let memberCountMax = 0
+    for (let old = 0; old + INSTANCE_COUNT < total; old++) {
+      const startsFirst = old >= INSTANCE_COUNT * Math.floor(generations / 2)
+      if (startsFirst) await startAt(old + INSTANCE_COUNT)
+      stops.push(instances[old]!.stop().catch((error: unknown) => error))
+      if (!startsFirst) await startAt(old + INSTANCE_COUNT)
+      console.log(`replaced ${old + 1} of ${total - INSTANCE_COUNT} by ${instances.at(-1)!.url}`)
+      memberCountMax = Math.max(memberCountMax, await memberCountAt(instances.at(-1)!))
+    }
+    for (const error of await Promise.all(stops)) if (error instanceof Error) throw error
+
+    const running = instances.slice(-INSTANCE_COUNT)
+    await Promise.all(running.map((each) => each.stopCounting()))
+    const isClean = async (): Promise<boolean> =>
+      (await Promise.all(running.map(memberCountAt))).every((count) => count === INSTANCE_COUNT)
+    await eventually('the map lists only the running members', isClean, REMOVAL_MS_MAX, 1000)
+    const db = await connect(running.map(({ url }) => url))
+    const figures = await expectExactlyOnce(
+      db,
+      instances.flatMap((each) => each.notes())
+    )
+    await db.close()
+    return `${stops.length} replaced; the map had up to ${memberCountMax} members, and now ${INSTANCE_COUNT}; ${figures}`
+  } finally {
+    await Promise.all(instances.map((each) => each.kill()))
+  }
+}
+
+await runChecks(USAGE, () => {
+  const options = new Options(process.argv.slice(2))
+  const generations = options.number('--generations', 10)
+  const checks: Record<string, Check> = {
+    command: [`${generations} generations of the command lose no write`, () => deploy(generations, startCommand)],
+    open: [`${generations} generations of open() lose no write`, () => deploy(generations, startApplication)]
+  }
+  return { checks, names: options.words() }
+})
