@@ -192,6 +192,9 @@ export const STORE_PROMISES = {
   block: 'a block is applied at most once, before any answer that says so, and the scrub finds no difference after it',
   counter: 'a counter raised N times shows N, whatever was repeated',
   fencing: 'no write with an old fencing token is applied',
+  /** Nodes that were told to stop do not count, even if they still run. */
+  deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped for good',
+  'deploy-ends': 'a rolling deploy ends, and the replaced members are removed from the map',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
   upgrade: 'a cluster uses no cluster version that one of its members does not know'
 } as const

@@ -13,6 +13,7 @@ import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
 import { Damage } from './damage.js'
+import { Deploys } from './deploys.js'
 import { answerText } from './history.js'
 import type { Request } from './history.js'
 import { LastingFaults } from './lasting-faults.js'
@@ -75,6 +76,7 @@ export class Actions {
   readonly lost: Set<string>
   readonly access: Access
   readonly damage: Damage
+  readonly deploys: Deploys
   readonly withoutCopies: WithoutCopies
   /** Undefined until a step `pubsub`. */
   pubSub: PubSubRun | undefined
@@ -92,6 +94,7 @@ export class Actions {
     this.lost = new Set(context.scenario.expect.lost)
     this.access = new Access(context, this.lost)
     this.damage = new Damage(context)
+    this.deploys = new Deploys(context, this.lost)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
     this.withoutCopies = new WithoutCopies(context.world, this.#lasting, (...given) => context.violate(...given))
@@ -420,6 +423,8 @@ export class Actions {
         note('clients publish and subscribe')
         this.pubSub ??= new PubSubRun(world, selection.random, (...given) => this.#context.violate(...given))
         return this.#lasting.add(this.pubSub.start(action.operationsPerSecond))
+      case 'deploy':
+        return this.deploys.begin(action, selection.random, note)
       case 'cold-keys':
         return this.damage.writeColdKeys(action.count, selection.random)
       case 'start-all':

@@ -233,6 +233,7 @@ class Run {
       this.#clients.stop()
       if (!this.#isOver) {
         await this.#store?.close()
+        if (scenario.expect.heals) await this.#actions.deploys.settle()
         if (scenario.expect.heals) await this.#actions.access.settle()
         if (scenario.expect.heals) await this.#actions.pubSub?.settle(this.#actions.lost)
         this.#actions.pubSub?.check()
@@ -293,6 +294,7 @@ class Run {
     totals.addAll(this.#store?.totals.counts ?? {})
     totals.addAll(this.#actions.withoutCopies.totals.counts)
     totals.addAll(this.#actions.pubSub?.totals.counts ?? {})
+    totals.addAll(this.#actions.deploys.totals.counts)
     totals.addAll(this.#actions.damage.totals.counts)
     totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {

@@ -2,7 +2,7 @@ import type { ChannelName } from '../../src/ports/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { NAME_FAULTS } from '../network/name-server.js'
 import { check } from './check-forms.js'
-import { BREAKAGES, FORGERIES } from './faults.js'
+import { BREAKAGES, DEPLOY_ORDERS, DEPLOY_STOPS, FORGERIES } from './faults.js'
 import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
 import {
   count,
@@ -29,6 +29,7 @@ type ActionOf<Name extends Action['do']> = Omit<Extract<Action, { readonly do: N
 
 const NODES_MAX = 16
 const STRANGERS_MAX = 100
+const GENERATIONS_MAX = 10
 const COLD_KEYS_MAX = 10_000
 const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
@@ -172,6 +173,12 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
   }),
   'without-copies': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
+  deploy: form({
+    order: required('order', oneOf(DEPLOY_ORDERS)),
+    stop: defaulted('stop', oneOf(DEPLOY_STOPS), 'graceful'),
+    drainUs: defaulted('drain', duration, 0),
+    generations: defaulted('generations', count(1, GENERATIONS_MAX), 1)
+  }),
   pubsub: form({ operationsPerSecond: required('rate', rate) }, 'rate'),
   strangers: form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
   disk: form({

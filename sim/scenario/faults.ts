@@ -155,6 +155,17 @@ export type Fault =
    * of up to `lifeUs`, each pauses, is cut off, or is replaced by a new one.
    */
   | { readonly do: 'without-copies'; readonly count: number; readonly lifeUs: number }
+  /**
+   * Replaces each node by one with a new name and an empty disk, `generations` times (`sim/run/deploys.ts`). An old node
+   * runs on for `drainUs` if it is stopped gracefully, and is killed after that time if it tries to leave.
+   */
+  | {
+      readonly do: 'deploy'
+      readonly order: (typeof DEPLOY_ORDERS)[number]
+      readonly stop: (typeof DEPLOY_STOPS)[number]
+      readonly drainUs: number
+      readonly generations: number
+    }
   /** Until the faults end, clients on all nodes publish, subscribe and unsubscribe (`sim/pubsub`). */
   | { readonly do: 'pubsub'; readonly operationsPerSecond: number }
   | {
@@ -212,3 +223,7 @@ export type DiskFault =
   | 'bit-rot-data'
   | 'bit-rot-meta'
   | 'lies'
+
+export const DEPLOY_ORDERS = ['start-first', 'stop-first'] as const
+/** `power-off` differs from `kill` in that no connection is closed. */
+export const DEPLOY_STOPS = ['graceful', 'kill', 'power-off', 'leave'] as const

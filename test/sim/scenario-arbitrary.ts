@@ -151,6 +151,13 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('replay'), from: node, to: node, channel, forUs: periodUs, delayUs: us(9_000_000) }),
     fc.record({ do: fc.constant('lose-frames'), to: node, channel, forUs: periodUs }),
     fc.record({ do: fc.constant('garble'), from: node, to: node, channel }),
+    fc.record({
+      do: fc.constant('deploy'),
+      order: fc.constantFrom('start-first', 'stop-first'),
+      stop: fc.constantFrom('graceful', 'kill'),
+      drainUs: us(9_000_000),
+      generations: fc.integer({ min: 1, max: 10 })
+    }),
     fc.record({ do: fc.constant('without-copies'), count: fc.integer({ min: 1, max: 100 }), lifeUs: periodUs }),
     fc.record({ do: fc.constant('pubsub'), operationsPerSecond: fc.integer({ min: 1, max: 1000 }) }),
     fc.record({ do: fc.constant('cold-keys'), count: fc.integer({ min: 1, max: 100 }) }),
