@@ -8,6 +8,7 @@ import { accessScenario, addRevocations, revokingScenario } from './access.js'
 import { addBlocks, blocksScenario } from './blocks.js'
 import { addCollections, collectionsScenario } from './collections.js'
 import { addDamage, damagingScenario } from './damage.js'
+import { deployScenario } from './deploys.js'
 import {
   addLeases,
   addLies,
@@ -99,6 +100,14 @@ const ROWS = [
     generate: losingScenario,
     seeds: 34,
     rejects: ['nodes']
+  },
+  {
+    name: 'deploys',
+    help: 'rolling deploys replace every node by one with an empty disk; at least 15s',
+    generate: deployScenario,
+    seeds: 10,
+    nodesMin: 3,
+    excludes: { damage: LAST_REPLICA }
   },
   {
     name: 'edits',

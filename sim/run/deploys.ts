@@ -1,10 +1,17 @@
 import type { Prng } from '../../src/base/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
+import type { MemberReport } from '../../src/ports/index.js'
 import type { Action } from '../scenario/actions.js'
+import type { Scenario } from '../scenario/scenario.js'
 import { Totals } from '../store/index.js'
 import type { VirtualNode } from '../world/world.js'
-import type { ActionContext } from './actions.js'
-import { groupsOf, hasWholeReplica, newestMap, toleranceOf } from './safety.js'
+import { groupsOf, hasWholeReplica, newestMap } from './safety.js'
+import type { SafetyContext } from './safety.js'
+
+interface DeployContext extends SafetyContext {
+  readonly scenario: Scenario
+  readonly violate: (invariant: string, text: string, node?: string) => void
+}
 
 type Deploy = Extract<Action, { readonly do: 'deploy' }>
 /** A procedure that yields what it is waiting for, and is resumed after `POLL_US`. */
@@ -14,11 +21,19 @@ type Procedure = Generator<string, void>
 const POLL_US = 10_000
 /** How often the costly conditions are checked, in polls. */
 const COSTLY_EVERY_POLLS = 25
-/** Time limit for replacing one node once the faults have ended, in virtual ms. Less than `replaceAfterMs`. */
+/** Time limit for replacing one node once the faults have ended, in virtual ms. */
 const REPLACEMENT_MS_MAX = 120_000
+/** Without other failures, two old nodes are missed within this many virtual ms of each other. */
+const STEP_MS_MAX = 60_000
 const LEAVE_DECISION_MS = 4000
 /** The fewest members that tolerate the loss of one. */
 const SAFE_COUNT = 3
+
+const isPresent = ({ health }: MemberReport): boolean => health === 'alive' || health === 'suspect'
+
+function* waitLonger(what: string): Procedure {
+  for (let poll = 0; poll < COSTLY_EVERY_POLLS; poll++) yield what
+}
 
 /**
  * Plays a platform that replaces every node by one with a new name and an empty disk, and checks the invariants
@@ -26,10 +41,15 @@ const SAFE_COUNT = 3
  */
 export class Deploys {
   readonly totals = new Totals()
-  readonly #context: ActionContext
+  readonly #context: DeployContext
   readonly #lost: Set<string>
   /** The nodes that were told to stop. */
   readonly #retired = new Set<string>()
+  /**
+   * The last old node of a start-first deploy, if the other old ones may have been removed before it was missed. The
+   * cluster cannot tell it from a failed node then.
+   */
+  #mayStay: string | undefined
   #startedCount = 0
   /** Undefined while no deploy runs. */
   #waitsFor: string | undefined
@@ -37,7 +57,7 @@ export class Deploys {
   #hadOtherFailure = false
 
   /** @param lost `Actions.lost`, to which the stopped nodes are added */
-  constructor(context: ActionContext, lost: Set<string>) {
+  constructor(context: DeployContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost
   }
@@ -56,8 +76,8 @@ export class Deploys {
 
   /** Waits for the end of the deploy, and for the removal of the replaced members from the map. */
   async settle(): Promise<void> {
-    const { world, scenario, violate } = this.#context
-    const { replaceAfterMs = defaultTuning.replaceAfterMs } = scenario.tuning
+    const { world, violate } = this.#context
+    const replaceAfterMs = this.#replaceAfterMs
     while (this.#waitsFor !== undefined) {
       const waitsFor = this.#waitsFor
       const limitMs = REPLACEMENT_MS_MAX + (this.#hadOtherFailure ? replaceAfterMs : 0)
@@ -66,10 +86,16 @@ export class Deploys {
     }
     if (this.#retired.size === 0 || this.#hadOtherFailure) return
     const listed = (): string[] =>
-      newestMap(world.running())?.members.flatMap(({ name }) => (this.#retired.has(name) ? name : [])) ?? []
+      newestMap(world.running())?.members.flatMap(({ name }) =>
+        this.#retired.has(name) && name !== this.#mayStay ? name : []
+      ) ?? []
     const deadlineMs = world.nowMs + replaceAfterMs + REPLACEMENT_MS_MAX
     while (listed().length > 0 && world.nowMs < deadlineMs) await world.run(500)
     if (listed().length > 0) violate('deploy-ends', `the map still lists the replaced ${listed().join(', ')}`)
+  }
+
+  get #replaceAfterMs(): number {
+    return this.#context.scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs
   }
 
   /** The machines that exist and have been started. */
@@ -89,7 +115,7 @@ export class Deploys {
         while (!this.#mayStop(old)) {
           this.#hadOtherFailure ||= this.#hasOtherFailure()
           if (this.#machines.length < SAFE_COUNT) return
-          for (let poll = 0; poll < COSTLY_EVERY_POLLS; poll++) yield `the cluster to tolerate the loss of ${old.name}`
+          yield* waitLonger(`the cluster to tolerate the loss of ${old.name}`)
         }
         note(`the deploy stops ${old.name}: ${action.stop}`)
         this.#retire(old, action)
@@ -97,7 +123,11 @@ export class Deploys {
         this.totals.add('deploys: replaced nodes', 1)
       }
     }
-    while ([...this.#retired].some((name) => this.#context.world.node(name).isUp)) yield 'the old nodes to exit'
+    if (action.order === 'start-first' && (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX))
+      this.#mayStay = [...this.#retired].at(-1)
+    const listsRetired = ({ driver }: VirtualNode): boolean =>
+      driver?.members().some((member) => this.#retired.has(member.name) && isPresent(member)) === true
+    while (this.#machines.some(listsRetired)) yield* waitLonger('the old nodes to be missed')
   }
 
   *#startSuccessor(old: VirtualNode, note: (text: string) => void): Procedure {
@@ -116,11 +146,11 @@ export class Deploys {
     if (!hasOtherFailure && !this.#hasOtherFailure()) this.#checkTolerance(node)
   }
 
-  /** If so, a partition may lack a quorum or a spare member, and readiness does not wait for it. */
+  /** Whether a node is missing that the deploy did not stop. A partition may then lack a quorum or a spare member, and readiness does not wait for it. */
   #hasOtherFailure(): boolean {
     const machines = this.#machines
-    const isFailed = ({ name, health }: { name: string; health: string }): boolean =>
-      health !== 'alive' && health !== 'suspect' && !this.#retired.has(name) && machines.some((m) => m.name === name)
+    const isFailed = (member: MemberReport): boolean =>
+      !isPresent(member) && machines.some(({ name }) => name === member.name)
     return (
       machines.length < SAFE_COUNT ||
       [...this.#lost].some((name) => !this.#retired.has(name)) ||
@@ -149,7 +179,20 @@ export class Deploys {
 
   #checkTolerance(node: VirtualNode): void {
     const machines = this.#machines
-    const weak = groupsOf(machines).find((id) => toleranceOf(this.#context, id, (each) => machines.includes(each)) < 1)
+    const toleratesLoss = (id: number): boolean => {
+      const [committed = [], ...latest] = this.#context.observer.votersOf(
+        id,
+        machines.map(({ name }) => name)
+      )
+      // The observer learns of a commit only from the next frame, so a configuration on a majority of disks counts too.
+      const stored = latest.filter(
+        (voters) => 2 * latest.filter((other) => other.join() === voters.join()).length > voters.length
+      )
+      return [committed, ...stored].some(
+        (voters) => 2 * (machines.filter(({ peer }) => voters.includes(peer)).length - 1) > voters.length
+      )
+    }
+    const weak = groupsOf(machines).find((id) => !toleratesLoss(id))
     this.totals.add('deploys: readiness checks', 1)
     if (weak !== undefined)
       this.#context.violate('deploy', `${node.name} is ready, but partition ${weak} cannot lose a node`, node.name)

@@ -4,6 +4,7 @@ import { attendanceMutants } from './attendance.js'
 import { blockMutants } from './blocks.js'
 import { commitMutants } from './commit.js'
 import { damageMutants } from './damage.js'
+import { deployMutants } from './deploys.js'
 import { determinismMutants } from './determinism.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...storageMutants,
   ...segmentLogMutants,
   ...sessionMutants,
+  ...deployMutants,
   ...withoutCopiesMutants,
   ...snapshotMutants,
   ...lastCopyMutants,

@@ -1,0 +1,47 @@
+import type { Mutant } from '../mutant.js'
+
+const KIND = { area: 'membership', scenarioKind: 'deploys', scenario: 'deploy-while-draining', seedsMax: 20 } as const
+const SAFE = 'when a new node is ready, any one node may be stopped for good'
+const SERVICE = 'src/node/coordinator/newcomer-service.ts'
+
+/** Bugs in what a new node waits for, and in the removal of replaced members. */
+export const deployMutants: readonly Mutant[] = [
+  {
+    ...KIND,
+    id: 'deploy-counts-on-a-draining-member',
+    about: 'A new node is ready while a member that was told to stop still has replicas.',
+    breaks: SAFE,
+    file: SERVICE,
+    find: 'return condition.isStopping === true',
+    replace: 'return false'
+  },
+  {
+    ...KIND,
+    id: 'deploy-trusts-gossip',
+    about: 'A member that does not respond counts as running until the failure detector suspects it.',
+    breaks: SAFE,
+    file: SERVICE,
+    find: 'const UNREACHED_PROBES = 15',
+    replace: 'const UNREACHED_PROBES = 0',
+    scenario: 'deploy-after-power-off'
+  },
+  {
+    ...KIND,
+    id: 'deploy-waits-for-a-replaced-member',
+    about: 'The replicas of a replaced member do not count as missing.',
+    breaks: SAFE,
+    file: 'src/node/peers/attendance.ts',
+    find: 'if (memberById(map, member)?.replacedBy !== undefined) return false',
+    replace: ''
+  },
+  {
+    ...KIND,
+    id: 'deploy-keeps-replaced-members',
+    about: 'Replaced members stay in the map.',
+    breaks: 'replaced members are removed from the map',
+    file: 'src/node/coordinator/replacements.ts',
+    find: 'if (replaced.length === 0) return []',
+    replace: 'if (replaced.length >= 0) return []',
+    liveness: true
+  }
+]
