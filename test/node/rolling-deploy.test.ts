@@ -72,6 +72,22 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   )
 
   test(
+    'lets all old nodes leave at once, after all new ones have joined',
+    async () => {
+      const world = await grown('blue and green', 'abc', 2)
+      expect.is((await world.set('a', 'key', 'value')).kind, 'set')
+      for (const name of 'def') await join(world, name)
+      const blue = ['a', 'b', 'c'].map((name) => world.node(name))
+      for (const { driver } of blue)
+        driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
+      expect.ok(await world.until(() => blue.every(({ hasDeparted }) => hasDeparted), 30_000))
+      for (const { name } of blue) world.lose(name)
+      expect.is((await world.get('f', 'key')).kind, 'value')
+    },
+    LIMIT
+  )
+
+  test(
     'keeps a replaced member that returns, and moves nothing at its next restart',
     async () => {
       const world = await grown('returns', 'abc', 4)
