@@ -308,3 +308,27 @@ suite('a new master', ({ test }) => {
     expect.equal(steps, ['remove 2'])
   })
 })
+
+suite('the report that is sent when a learner is promoted', ({ test }) => {
+  test('does not count the vote before it is committed', () => {
+    const caughtUp = { matchIndex: 5, isCaughtUp: true, hasState: true, answeredMs: 1000, silentSinceMs: 1000 }
+    const group = {
+      configuration: { index: 5, voters: [1, 2], learners: [3] },
+      isLeaderReady: true,
+      isConfigurationCommitted: true,
+      fullMembers: [],
+      followers: [2, 3].map((member) => ({ ...caughtUp, member }))
+    }
+    const changeConfiguration = (): object => {
+      group.configuration = { index: 6, voters: [1, 2, 3], learners: [] }
+      return { kind: 'accepted' }
+    }
+    const replica = { partition: 0, isMaster: true, prefer() {}, machine: {}, group, changeConfiguration }
+    const reports: GroupPlacement[] = []
+    reconcilerWith(
+      () => {},
+      (sent) => reports.push(...sent)
+    ).tick([replica as unknown as Replica], 0, mapWith([0, 1, 2]), toMemberId(1), 1000)
+    expect.equal([group.configuration.voters.length, reports[0]?.voters.length], [3, 2])
+  })
+})

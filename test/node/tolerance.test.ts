@@ -179,7 +179,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const world = await grown('many', 'abcdefghijklmnopqrstuvwABCDEFGHJKLM', 4)
     const tolerances = (): string =>
       [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
-    await world.run(20_000)
+    await world.run(35_000) // a round of probes, after which all members know each other
     // Still undefined on nodes that get no reports from masters: this read makes them ask for the tolerance.
     expect.not.match(tolerances(), '0')
     await world.run(1000)
