@@ -18,11 +18,11 @@ export const deployMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'deploy-trusts-gossip',
-    about: 'A member that does not respond counts as running until the failure detector suspects it.',
+    about: 'A member that does not respond counts as running until the failure detector declares it dead.',
     breaks: SAFE,
     file: SERVICE,
-    find: 'const UNREACHED_PROBES = 15',
-    replace: 'const UNREACHED_PROBES = 0',
+    find: 'return health.isSuspect(id) ||',
+    replace: 'return !health.isPresent(id) &&',
     scenario: 'deploy-after-power-off'
   },
   {
