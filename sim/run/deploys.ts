@@ -25,6 +25,8 @@ const COSTLY_EVERY_POLLS = 25
 const REPLACEMENT_MS_MAX = 120_000
 /** Without other failures, two old nodes are missed within this many virtual ms of each other. */
 const STEP_MS_MAX = 60_000
+/** While a new node waits, a member that has been absent for this many virtual ms is marked as replaced. */
+const MARKED_WITHIN_MS = 2000
 const LEAVE_DECISION_MS = 4000
 /** The fewest members that tolerate the loss of one. */
 const SAFE_COUNT = 3
@@ -46,10 +48,10 @@ export class Deploys {
   /** The nodes that were told to stop. */
   readonly #retired = new Set<string>()
   /**
-   * The last old node of a start-first deploy, if the other old ones may have been removed before it was missed. The
-   * cluster cannot tell it from a failed node then.
+   * The old nodes that no new node has seen absent, if the other old ones may have been removed by then. The cluster
+   * cannot tell them from failed nodes.
    */
-  #mayStay: string | undefined
+  #mayStay: readonly string[] = []
   #startedCount = 0
   /** Undefined while no deploy runs. */
   #waitsFor: string | undefined
@@ -87,7 +89,7 @@ export class Deploys {
     if (this.#retired.size === 0 || this.#hadOtherFailure) return
     const listed = (): string[] =>
       newestMap(world.running())?.members.flatMap(({ name }) =>
-        this.#retired.has(name) && name !== this.#mayStay ? name : []
+        this.#retired.has(name) && !this.#mayStay.includes(name) ? name : []
       ) ?? []
     const deadlineMs = world.nowMs + replaceAfterMs + REPLACEMENT_MS_MAX
     while (listed().length > 0 && world.nowMs < deadlineMs) await world.run(500)
@@ -123,8 +125,10 @@ export class Deploys {
         this.totals.add('deploys: replaced nodes', 1)
       }
     }
-    if (action.order === 'start-first' && (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX))
-      this.#mayStay = [...this.#retired].at(-1)
+    if (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX)
+      this.#mayStay = this.#machines
+        .flatMap(({ driver }) => driver?.members() ?? [])
+        .flatMap((member) => (isPresent(member) || member.sinceMs < MARKED_WITHIN_MS ? member.name : []))
     const listsRetired = ({ driver }: VirtualNode): boolean =>
       driver?.members().some((member) => this.#retired.has(member.name) && isPresent(member)) === true
     while (this.#machines.some(listsRetired)) yield* waitLonger('the old nodes to be missed')
