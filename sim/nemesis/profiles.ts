@@ -63,6 +63,7 @@ export interface Profile<Name extends string = string> {
   readonly excludes?: Readonly<Record<string, string>>
 }
 
+const FIXED_MEMBERS = 'the checks of publish/subscribe take all connected nodes for members'
 const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
 
 /** Clusters come first, then faults, then clients, and last the rows that adapt all of those. */
@@ -235,7 +236,13 @@ const ROWS = [
     seeds: 16,
     decorate: addPubSub,
     percent: 10,
-    excludes: { leases: 'the checks of publish/subscribe need clocks that do not drift' }
+    excludes: {
+      expect: FIXED_MEMBERS,
+      names: FIXED_MEMBERS,
+      access: FIXED_MEMBERS,
+      losses: FIXED_MEMBERS,
+      leases: 'the checks of publish/subscribe need clocks that do not drift'
+    }
   },
   {
     name: 'damage',

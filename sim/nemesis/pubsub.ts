@@ -52,9 +52,14 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** Adds publishers and subscribers. Removes the faults of clocks, because the checks use the true time. */
-export const addPubSub = (_seed: string, base: Scenario, { operationsPerSecond = 20 }: DrawOptions): Scenario =>
-  addSteps(removeActions(base, 'clock-jump', 'clock-drift'), [at(0, { do: 'pubsub', operationsPerSecond })])
+/**
+ * Adds publishers and subscribers. Their checks use the true time, and take all connected nodes for members. So clocks
+ * have no faults, and no node joins or leaves.
+ */
+export function addPubSub(_seed: string, base: Scenario, { operationsPerSecond = 20 }: DrawOptions): Scenario {
+  const fixed = removeActions({ ...base, late: [], joiners: [] }, 'clock-jump', 'clock-drift', 'leave', 'lose')
+  return addSteps(fixed, [at(0, { do: 'pubsub', operationsPerSecond })])
+}
 
 /** A fault that leaves the connection open. */
 function drawFrameFault(random: Prng): Action {
