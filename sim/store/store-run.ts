@@ -323,8 +323,9 @@ export class StoreRun {
   }
 
   async #checkWatches(isHealed: boolean): Promise<void> {
+    const hasDamage = this.#context.scenario.steps.some(({ action }) => action.do === 'damage')
     const check = (): Array<ReturnType<typeof checkWatch>> =>
-      this.#watchers.map((watcher) => checkWatch(this.#model, watcher))
+      this.#watchers.map((watcher) => checkWatch(this.#model, watcher, hasDamage))
     let verdicts = check()
     // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong
     // for a while.

@@ -256,8 +256,8 @@ export interface KeyChange {
   /** Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
   /**
-   * The key existed, but `previous` is left out: it was a collection, or the previous values exceed 3 MiB in one
-   * event, or 16 MiB in one log entry.
+   * The key existed, but `previous` is left out: it was a collection or damaged, or the previous values exceed 3 MiB
+   * in one event, or 16 MiB in one log entry.
    */
   readonly isPreviousOmitted?: true
   /** Only for `cleared` in database 0: the buckets whose keys are gone. Each partition reports its own. */

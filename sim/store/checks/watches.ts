@@ -86,6 +86,7 @@ const isSame = (given: KeyChange, change: Change): boolean =>
 class Follower {
   readonly #model: Model
   readonly #request: WatchRequest
+  readonly #hasDamage: boolean
   readonly #lanes: ReadonlyMap<string, Lane>
   #progress: Progress = { places: new Map(), latest: new Map() }
   /** What the changes since `reset` add up to, until `current`. */
@@ -94,7 +95,8 @@ class Follower {
   readonly #lastSteps = new Map<number, number>()
   #isBeginning = false
 
-  constructor(model: Model, request: WatchRequest) {
+  constructor(model: Model, request: WatchRequest, hasDamage: boolean) {
+    this.#hasDamage = hasDamage
     this.#model = model
     this.#request = request
     this.#lanes = lanesOf(model, request)
@@ -269,7 +271,9 @@ class Follower {
       isSame(given, change) &&
       change.loggedUs <= atUs &&
       canonical([given.value, given.expiresAtMs]) === canonical([change.value, change.expiresAtMs]) &&
-      (latestOnly || canonical(given.previous) === canonical(withPrevious ? change.previous : undefined))
+      (latestOnly ||
+        (this.#hasDamage && given.isPreviousOmitted === true && change.previous !== undefined) ||
+        canonical(given.previous) === canonical(withPrevious ? change.previous : undefined))
     const index = changes.findIndex((change, at) => at >= first && isIt(change))
     const change = changes[index]
     if (change === undefined) {
@@ -302,8 +306,9 @@ class Follower {
   }
 }
 
-export function checkWatch(model: Model, { name, request, records }: WatchStory): WatchVerdict {
-  const follower = new Follower(model, request)
+/** @param hasDamage whether records are damaged. An event may then omit the previous value, if it says so */
+export function checkWatch(model: Model, { name, request, records }: WatchStory, hasDamage: boolean): WatchVerdict {
+  const follower = new Follower(model, request, hasDamage)
   const resumedFrom = new Set(records.map((record) => (record.kind === 'opened' ? record.after : undefined)))
   const saved = new Map<number, Progress>()
   const counts = { changeCount: 0, resetCount: 0 }

@@ -138,7 +138,7 @@ export type WatchEvent<Value = string, Key = string> = {
   /** With `since`, a later watch goes on after this event. Not every event has one. */
   readonly position: string | undefined
 } &
-  /** The key was written. `previous` needs that option, and is left out of events with more than 3 MiB of them. */
+  /** The key was written. `previous` needs that option, and is left out if damaged, or beyond 3 MiB in one event. */
   (
     | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
     /** A collection was created or changed. A change never has a collection as its `previous`. */
