@@ -57,6 +57,8 @@ export interface Profile<Name extends string = string> {
   readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
   /** The chance that it is added to a seed with which it can be combined. */
   readonly percent?: number
+  /** It multiplies the cost of other profiles, so a seed that draws it with another one is always `small`. */
+  readonly isCostly?: true
   /** The feature does nothing in a smaller cluster. */
   readonly nodesMin?: number
   /** The profiles with which it is unsound, each with the reason. One row of a pair is enough. */
@@ -188,6 +190,7 @@ const ROWS = [
     name: 'store',
     help: 'clients of the store, checked against a model: a mix of kinds, or one',
     kinds: WORKLOADS,
+    isCostly: true,
     generate: (seed, options) => storeScenario(seed, options, options.workload),
     seeds: 10,
     decorate: (seed, base, options) => addStore(seed, base, options, options.workload),
@@ -222,6 +225,7 @@ const ROWS = [
     help: 'members without replicas come, pause and vanish; at most 4s',
     generate: withoutCopiesScenario,
     seeds: 12,
+    isCostly: true,
     decorate: addMembersWithoutCopies,
     percent: 8,
     excludes: {
