@@ -108,7 +108,8 @@ const ROWS = [
     name: 'deploys',
     help: 'rolling deploys replace every node by one with an empty disk; at least 15s',
     generate: deployScenario,
-    seeds: 10,
+    seeds: 8,
+    isCostly: true,
     nodesMin: 3,
     excludes: { damage: LAST_REPLICA }
   },
@@ -245,6 +246,7 @@ const ROWS = [
       names: FIXED_MEMBERS,
       access: FIXED_MEMBERS,
       losses: FIXED_MEMBERS,
+      deploys: FIXED_MEMBERS,
       leases: 'the checks of publish/subscribe need clocks that do not drift'
     }
   },

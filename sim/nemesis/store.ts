@@ -82,7 +82,8 @@ function drawStore(
       }))
     : []
   // Wrong clocks must be a minority at all times, also before the late nodes have joined and after others have left.
-  const hasFixedMembers = base.joiners.length === 0 && base.alike === undefined && !hasAction(base, 'lose', 'revoke')
+  const hasFixedMembers =
+    base.joiners.length === 0 && base.alike === undefined && !hasAction(base, 'lose', 'revoke', 'deploy')
   const memberCountMin = !hasFixedMembers
     ? 1
     : base.nodes - base.late.length - base.steps.filter(({ action }) => action.do === 'leave').length
