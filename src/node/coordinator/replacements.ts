@@ -26,11 +26,14 @@ export class ReplacementPolicy {
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  /** The commands that mark all absent members as replaced by a new node. */
+  /**
+   * The commands that mark all absent members as replaced by a new node. So are those whose process is leaving: if it
+   * is killed before it has left, its member stays, and may be missed only after the new node is ready.
+   */
   replaceAbsent(map: ClusterMap, by: MemberId, nowMs: number): MapCommand[] {
-    return this.#absent(map)
+    const absent = this.#absent(map).filter(({ id }) => this.#attendance.goneMs(id, nowMs) >= ABSENT_MS_MIN)
+    return [...absent, ...map.members.filter(({ leavingProcess }) => leavingProcess !== undefined)]
       .filter(({ id, replacedBy }) => id !== by && replacedBy === undefined)
-      .filter(({ id }) => this.#attendance.goneMs(id, nowMs) >= ABSENT_MS_MIN)
       .map(({ id }) => ({ kind: 'replace', member: id, by }))
   }
 
@@ -39,7 +42,7 @@ export class ReplacementPolicy {
     const replaced = map.members.filter(({ replacedBy }) => replacedBy !== undefined)
     if (replaced.length === 0) return []
     const { isPresent } = this.#attendance
-    const returned = replaced.filter(({ id }) => isPresent(id) && this.#health.isRunning(id))
+    const returned = replaced.filter(({ id, leaving }) => !leaving && isPresent(id) && this.#health.isRunning(id))
     if (returned.length > 0) return returned.map(({ id }) => ({ kind: 'replace', member: id }))
     if (map.replicaCount === PLACED_BY_FILE) return []
 
