@@ -108,7 +108,10 @@ export class CopyPlacer implements CopyPlacement {
     // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and
     // their number is even, add an absent member: the number becomes odd, and all replicas vote. The partition still
     // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks.
-    const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
+    // One that has no replica cannot get any, and would stop all balancing. It only keeps two from counting as a pair.
+    const isUseful = (member: MemberId): boolean =>
+      candidates.length <= 2 || map.partitions.some(({ replicas }) => replicas.includes(member))
+    const absent = this.#attendance.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0)
       candidates.push(absent)
     return candidates.sort((a, b) => a - b)
