@@ -233,9 +233,11 @@ suite('expiry in a cluster', ({ test }) => {
     const world = await grown('inherited', 'abc', 1)
     expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
     const master = masterOf(world)
-    await transact(world, master, [set('lock', 'mine', 100)])
+    await transact(world, master, [set('lock', 'mine', 20)])
+    const expiredMs = world.nowMs + 20
     world.crash(master, 'nothing')
     expect.ok(await world.until(() => masterOf(world) !== '', 10_000))
+    expect.ok(world.nowMs > expiredMs, 'the failover outlasts the key')
     const successor = masterOf(world)
     expect.is(queueOf(world, successor).machine.keyCount, 0)
     const disks = world.running().flatMap(({ name, disk }) => (name === successor ? [] : disk))
