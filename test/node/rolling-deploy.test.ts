@@ -1,3 +1,4 @@
+import type { MapMember } from '../../protocols/cluster/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -67,6 +68,21 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
       }
       await world.run(2 * REPLACE_AFTER_MS)
       expect.is(namesOn(world, 'f'), 'def')
+    },
+    LIMIT
+  )
+
+  test(
+    'counts a node as replaced that is still leaving, because it may be killed before it has left',
+    async () => {
+      const world = await grown('leaving', 'abcd', 4)
+      world.node('b').disk.stall(true) // no replica can move there, so the leave lasts
+      world.node('d').driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
+      const old = (): MapMember | undefined => mapOn(world, 'a').members.find(({ name }) => name === 'd')
+      expect.ok(await world.until(() => old()?.leaving === true, 5000))
+      world.add('e', { kind: 'joiner' }, [world.node('a').address])
+      world.start('e')
+      expect.ok(await world.until(() => old()?.replacedBy !== undefined, 5000))
     },
     LIMIT
   )
