@@ -74,7 +74,10 @@ export class Integrity {
     // A new node has lost nothing. It is still getting its copies.
     const refilled = (cluster.isNewcomer ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
-      return replica?.serves === false && replica.group.isVoter ? id : []
+      if (replica?.serves !== false) return []
+      // A replica that moves back here is a voter by the group's first configuration, but has lost nothing either.
+      const { isVoter, isInstalling, mayVote } = replica.group
+      return isVoter && (mayVote || !isInstalling) ? id : []
     })
     return { ...faults, damaged: [...new Set([...faults.damaged, ...refilled])] }
   }
