@@ -18,7 +18,7 @@ suite('a run depends only on its seed', ({ test }) => {
         const program = new URL('../../sim/main.js', import.meta.url)
         const output = execFileSync(
           process.execPath,
-          [program.pathname, '--seed', seed, '--time', '3s', '--no-progress'],
+          [program.pathname, '--only', '--faults', '--seed', seed, '--time', '3s', '--no-progress'],
           { encoding: 'utf8' }
         )
         expect.is(output.trimEnd().split('\n').at(-1), `trace hash ${here.traceHash}`)
