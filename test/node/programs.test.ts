@@ -266,16 +266,18 @@ suite('programs in a cluster', ({ test }) => {
   for (const hasLeft of [true, false])
     test(`a delayed claim ${hasLeft ? 'takes no element pushed after its client left' : 'is served'}`, async () => {
       const world = await grown('late claim', 'a', 1)
-      await world.run(1000)
       const waiter = await pop(world, 'a')
+      let claimCount = 0
       const queue = [...queuesOf(world, 'a').all()][0]!
       const write = queue.write.bind(queue)
       queue.write = (work) => {
         const isClaim = work.operation.op === 'program' && work.operation.program.ticket !== undefined
+        claimCount += Number(isClaim)
         if (isClaim) world.events.after(600_000, () => write(work))
         else write(work)
       }
       await run(world, 'a', 'rpush', 'q', 'x')
+      expect.ok(await world.until(() => claimCount === 1, 5000))
       expect.is(await run(world, 'a', 'lpop', 'q'), 'x')
       if (hasLeft) waiter.cancel()
       await run(world, 'a', 'rpush', 'q', 'y')
