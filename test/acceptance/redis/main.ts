@@ -74,9 +74,9 @@ async function passes({ claim, run }: Check, target: Target): Promise<boolean> {
     console.log(`ok      ${claim}: ${seen}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
     return true
   } catch (error) {
-    const { stack, details = '' } = error as Error & { details?: string }
+    const { stack, details } = error as Error & { details?: string | false }
     console.log(
-      `FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${details
+      `FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${(typeof details === 'string' ? details : '')
         .split('\n')
         .filter((line) => !line.includes('··'))
         .slice(0, 40)
