@@ -248,6 +248,7 @@ export class Dispatcher implements Context, JobHost {
     const command = COMMANDS.get(word(words[0]))
     pending.name = command?.name ?? ''
     pending.isSignIn = isSignIn(pending.name, words)
+    if (queued !== undefined && this.#replies.length > 1) queued.isPipelined = true
     const need = command === undefined || command.kind === 'keyed' ? undefined : command.need
     const denial =
       need === 'nothing'
@@ -489,8 +490,7 @@ export class Dispatcher implements Context, JobHost {
     pending.actions = actions
     pending.watched = [...(watched?.checks.values() ?? [])]
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
-    if (actions.length < entries.length || queued.scripts.size > 0)
-      pending.finish = (reply) => this.#finishExec(queued, pending, reply)
+    pending.finish = (reply) => this.#finishExec(queued, pending, reply)
     const begin = (): void => {
       if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
@@ -505,7 +505,10 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
-  #finishExec({ entries, publications, listings }: Queued, pending: PendingCommand, reply: Reply): Reply | undefined {
+  #finishExec(queued: Queued, pending: PendingCommand, reply: Reply): Reply | undefined {
+    const { entries, publications, listings, isPipelined } = queued
+    // phpredis, which waits for each QUEUED, raises only commands' errors. ioredis pipelines, and raises only EXEC's.
+    if (isError(reply) && isPipelined !== true && entries.length > 0) return entries.map(() => reply)
     if (pending.messages === undefined && pending.actions.length === entries.length) return reply
     const replies = elementsOf(reply)
     if (replies === undefined) return reply

@@ -22,6 +22,8 @@ export interface Queued {
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
   /** The sums of its scripts. Their texts count once, because they stay here when the cache forgets them. */
   readonly scripts: Set<string>
+  /** Whether a command was sent before the reply to the previous one. */
+  isPipelined?: boolean
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number

@@ -3,12 +3,6 @@ import { hostAndPort } from './checks.js'
 import type { Check } from './checks.js'
 import { run } from './programs.js'
 
-/** In a transaction these fail `EXEC` itself, and phpredis ignores such an error, also one of Redis. */
-const ABORTING_SCRIPTS = [
-  `eval("for i = 1, 1e6 do redis.call('INCR', 'a') end")`,
-  `eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`
-]
-
 /** Calls that Redis executes and GoKeyDB rejects, with the prefix of the error. */
 const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`set('a', str_repeat('x', 2 << 20))`, 'LIMIT'],
@@ -19,7 +13,8 @@ const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`sAdd('a', ...range(0, 100000))`, 'LIMIT'],
   [`publish(str_repeat('c', 2000), 'x')`, 'LIMIT'],
   [`eval("redis.call('SET', 'a', ('x'):rep(2e6))")`, 'LIMIT'],
-  ...ABORTING_SCRIPTS.map((call) => [call, 'LIMIT'] as const),
+  [`eval("for i = 1, 1e6 do redis.call('INCR', 'a') end")`, 'LIMIT'],
+  [`eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`, 'LIMIT'],
   [`eval("redis.call('FLUSHDB')")`, 'UNSUPPORTED'],
   [`eval("redis.call('SETBIT', 'a', 1, 1)")`, 'UNSUPPORTED'],
   [`pfAdd('a', ['x'])`, 'UNSUPPORTED'],
@@ -49,7 +44,7 @@ export const PHPREDIS_CHECK: Check = {
     for (const [call, prefix] of REJECTED) {
       await check(call, `raised ${prefix} `)
       await check(`pipeline()->${call}->exec()`, `raised ${prefix} `)
-      if (!ABORTING_SCRIPTS.includes(call)) await check(`multi()->${call}->exec()`, `raised ${prefix} `)
+      await check(`multi()->incr('a')->${call}->exec()`, `raised ${prefix} `)
     }
     await check(`exists('a')`, 'returned 0')
     return `${REJECTED.length} writes, alone, in pipelines and in transactions`
