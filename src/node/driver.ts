@@ -40,7 +40,7 @@ export class NodeDriver extends LocalApi implements Turn {
   #fitness: Fitness = 'fit'
   #proveDiskAtMs = 0
   isStopping = false
-  #isDraining = false
+  isDraining = false
   #failed: string | undefined
 
   constructor(options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, nowMs: number) {
@@ -248,7 +248,7 @@ export class NodeDriver extends LocalApi implements Turn {
 
   /** Reports this node as not ready, because it will stop soon. The node continues to serve requests. */
   drain(): void {
-    this.#isDraining = true
+    this.isDraining = true
   }
 
   /**
@@ -283,7 +283,7 @@ export class NodeDriver extends LocalApi implements Turn {
       rangeReadBytes: this.parts.ranges.readBytes,
       logBytes: this.parts.replicas.logBytes,
       multiaddrs: () => this.#ports.transport.multiaddrs(),
-      stopping: this.isStopping || this.#isDraining,
+      stopping: this.isStopping || this.isDraining,
       failed: this.#failed,
       startedMs: this.#startedMs,
       nowMs: this.nowMs,

@@ -9,6 +9,8 @@ export interface Turn {
   readonly nowMs: number
   /** Whether the node is stopping and accepts no new requests from other nodes. */
   readonly isStopping: boolean
+  /** Whether the node was told to stop, but may still serve requests for a while. */
+  readonly isDraining: boolean
   /** Queues an input for a later turn. May be called at any time, also between turns. */
   input(input: NodeInput): void
   /** To be called when the node cannot continue: nothing is sent or answered from now on, and the process must exit. */

@@ -20,6 +20,7 @@ interface Sketch {
   readonly empty?: number[]
   readonly leaving?: number[]
   readonly copies?: number
+  readonly isDraining?: boolean
   /** Member n is in the zone that is the n-th letter. */
   readonly zones?: string
 }
@@ -38,6 +39,7 @@ function step({
   empty = [],
   leaving = [],
   copies = desired.length,
+  isDraining = false,
   zones = ''
 }: Sketch): string {
   const followers = [...voters, ...learners]
@@ -53,6 +55,7 @@ function step({
       hasState: !empty.includes(number)
     }))
   const found = nextStep({
+    isDraining,
     self: toMemberId(1),
     configuration: { index: toLogIndex(1), voters: ids(...voters), learners: ids(...learners) } as never,
     followers,
@@ -181,6 +184,11 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       'removes an unreachable undesired voter before a new member votes, because the group could not lose the new member otherwise',
       { voters: [1, 2, 3], learners: [4], desired: [1, 2, 4], gone: [3] },
       'remove 3'
+    ],
+    [
+      'promotes first while the master drains, because it must not be one of only two voters',
+      { voters: [1, 2, 3], learners: [4], desired: [1, 2, 4], gone: [3], isDraining: true },
+      'promote 4'
     ],
     [
       'keeps an unreachable undesired voter until the new member has caught up',

@@ -529,6 +529,7 @@ export class Reconciler {
     const spares = spareCopiesOf(map, replica.partition)
     const step = nextStep({
       self,
+      isDraining: this.#node.turn.isDraining,
       configuration,
       followers,
       desired: rolesOf(desired),

@@ -34,6 +34,8 @@ export interface StepFollower {
 /** A group's replicas, and where they should be according to the cluster map. */
 export interface StepView {
   readonly self: MemberId
+  /** Whether this master is about to stop, perhaps for good. */
+  readonly isDraining?: boolean
   /** The group's current Raft configuration, which is committed. */
   readonly configuration: Configuration
   readonly followers: readonly StepFollower[]
@@ -74,7 +76,8 @@ export type Step =
  * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a
  *   group of three would have four voters, one of them unreachable, and could not tolerate another failure. If removing
  *   the unreachable voter lets the group tolerate more failures, that voter is removed without waiting for the new
- *   member, which may never catch up.
+ *   member, which may never catch up. But a draining master promotes first: if it stopped for good as one of two
+ *   voters, the group would never have a quorum again.
  * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only
  *   this master's own log. If this master then restarted, the group could never elect a master: the restarted member
  *   would no longer count the removed voter's vote, and would refuse to vote for the removed voter, whose log is
@@ -158,7 +161,7 @@ export function nextStep(view: StepView): Step | undefined {
     .filter((member) => desired.voters.includes(member) && isReady(member))
     .sort((a, b) => votersBeside(a) - votersBeside(b))
   if (ready[0] !== undefined) {
-    if (mayLeave && !isPresent(leaver)) return removeVote(leaver)
+    if (mayLeave && !isPresent(leaver) && !(view.isDraining === true && voters.length === 3)) return removeVote(leaver)
     const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
     const makesHalf = voters.length > 1 && 2 * votersBeside(ready[0]) === voters.length - 1
     const waits = makesHalf && !isLast && voters.every(isPresent)
