@@ -210,7 +210,7 @@ export class StoreRun {
     const isHealed = scenario.expect.heals && stage.busyCount === 0
     const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
     if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
-    if (isHealed && this.#collectionClients !== undefined) await this.#endCollections(this.#collectionClients)
+    if (isHealed && this.#collectionClients !== undefined) await this.#endCollections(this.#collectionClients, lost)
     if (isHealed && this.#queueClients !== undefined) await this.#endQueues(this.#queueClients, lost)
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
@@ -260,33 +260,35 @@ export class StoreRun {
     if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
   }
 
-  async #wake(clients: { readonly blocked: readonly ProgramCall[] }): Promise<void> {
+  async #wake(clients: { readonly blocked: readonly ProgramCall[] }, lost: ReadonlySet<string>): Promise<void> {
     await this.#context.world.run(20)
     this.#model.advance()
-    await this.#settles('woken', () => sleeperProblem(this.#model, clients.blocked), WAKE_MS, 100)
+    // A revoked node may keep running, and its clients must not be served.
+    const waiting = (): ProgramCall[] => clients.blocked.filter(({ through }) => !lost.has(through))
+    await this.#settles('woken', () => sleeperProblem(this.#model, waiting()), WAKE_MS, 100)
   }
 
   async #endQueues(clients: QueueClients, lost: ReadonlySet<string>): Promise<void> {
     const { world } = this.#context
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
-    await this.#wake(clients)
+    await this.#wake(clients, lost)
     if (clients.isOrderly) await clients.checkSilence()
     clients.feed()
     await world.until(() => clients.isIdle, SETTLE_MS)
-    await this.#wake(clients)
+    await this.#wake(clients, lost)
     clients.cancel()
     if (clients.isOrderly)
       await clients.drainFullDisks(() => this.#settles('drains', () => this.#disks.garbage(present())))
   }
 
   /** Blocked commands get the elements that are there, and those that come. Then the others are cancelled. */
-  async #endCollections(clients: CollectionClients): Promise<void> {
+  async #endCollections(clients: CollectionClients, lost: ReadonlySet<string>): Promise<void> {
     const { world } = this.#context
     clients.block()
-    await this.#wake(clients)
+    await this.#wake(clients, lost)
     clients.feed()
     await world.until(() => clients.isIdle, SETTLE_MS)
-    await this.#wake(clients)
+    await this.#wake(clients, lost)
     clients.finish()
     if (!(await world.until(() => clients.isIdle && clients.blocked.length === 0, SETTLE_MS)))
       this.#violate(
