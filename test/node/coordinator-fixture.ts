@@ -35,6 +35,8 @@ export class CoordinatorFixture {
   readonly full = new Set<number>()
   /** Members that no master can reach. */
   readonly silent = new Set<number>()
+  /** Members without a connection to the coordinator. */
+  readonly disconnected = new Set<number>()
   readonly coordinator: Coordinator
   #proposed: MapCommand[] = []
   #index = 1
@@ -91,7 +93,9 @@ export class CoordinatorFixture {
     return !this.goneSince.has(member)
   }
 
-  isConnected(): undefined {}
+  isConnected(member: MemberId): false | undefined {
+    return this.disconnected.has(member) ? false : undefined
+  }
 
   /** Lets the coordinator run once and applies the commands that it proposes. */
   commands(nowMs: number): MapCommand[] {

@@ -489,4 +489,16 @@ suite('the coordinator', ({ test }) => {
     )
     expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), fixture.load[3])
   })
+
+  test('keeps a new node waiting while the map has one voter, because a live member is not connected', () => {
+    const fixture = new CoordinatorFixture(3, 1)
+    let nowMs = fixture.settle(0)
+    fixture.map = { ...fixture.map, systemVoters: [toMemberId(1)] }
+    fixture.disconnected.add(3)
+    nowMs = fixture.settle(nowMs)
+    expect.equal([fixture.map.systemVoters.length, fixture.coordinator.missingCopies(fixture.map, nowMs)], [1, 1])
+    fixture.disconnected.clear()
+    nowMs = fixture.settle(nowMs)
+    expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), 0)
+  })
 })

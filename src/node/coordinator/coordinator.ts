@@ -490,6 +490,20 @@ export class Coordinator {
   }
 
   /**
+   * Whether a partition tolerates the loss of a node, but the map does not. A member that is not connected to the
+   * coordinator gets no vote on the map, and a new node has to wait for that vote.
+   */
+  #isMapWeakerThanData({ replicaCount, systemVoters, partitions }: ClusterMap): boolean {
+    const isSafe = (voters: readonly MemberId[] = []): boolean =>
+      voters.filter(this.#attendance.isPresent).length >= SAFE_VOTER_COUNT
+    return (
+      replicaCount !== PLACED_BY_FILE &&
+      !isSafe(systemVoters) &&
+      partitions.some(({ id }) => isSafe(this.#reports.of(id)?.voters))
+    )
+  }
+
+  /**
    * Like `missingCopies`, without the cache.
    * @param unconfirmed members that may be about to stop for good. Their partitions count too
    */
@@ -499,7 +513,7 @@ export class Coordinator {
         ? this.#placer.placeCopies(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
         : this.#placer.completeGroups(map)
     const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
-    if (this.#systemVoters(map, nowMs) !== undefined) toRepair.add(SYSTEM_PARTITION)
+    if (this.#systemVoters(map, nowMs) !== undefined || this.#isMapWeakerThanData(map)) toRepair.add(SYSTEM_PARTITION)
     for (const group of map.replicaCount === PLACED_BY_FILE ? [] : groupsOf(map))
       if (this.#movesWithAbsentVoter(group) || this.#membersOf(group).some((member) => unconfirmed.has(member)))
         toRepair.add(group.id)
