@@ -86,9 +86,18 @@ export function meaningOf(
     if (sinceIndex === undefined) return (hasRecord || isAbsent) && !wasLost ? 'later' : 'none'
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
+    const follower = group.followers.find((each) => each.member === member)
+    // A slave learns of a commit after its master, whose log may be compacted by then. Its own log has those entries.
+    if (
+      position.index < sinceIndex &&
+      follower !== undefined &&
+      follower.matchIndex >= sinceIndex &&
+      !follower.isBeingFilled
+    )
+      return 'later'
     // The log no longer reaches back to a member that has kept up. The next answer will be from a later index.
     // That is not so if it waits for this master's snapshot, which waits for this repair.
-    const isStuck = !hasRecord && group.followers.some((each) => each.member === member && each.isBeingFilled)
+    const isStuck = !hasRecord && follower?.isBeingFilled === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'
   if (!hasRecord) return 'none'
