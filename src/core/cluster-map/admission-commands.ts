@@ -14,6 +14,7 @@ const OPEN: MapAdmission = { closedEpoch: undefined, invites: [], revoked: [] }
 
 /** What a refused node is told to do. */
 export const NEW_INVITE_ADVICE = 'run "gokeydb invite" on a member, and "gokeydb join" with what it prints'
+export const NO_INVITE_TEXT = `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`
 export const REVOKED_TEXT = `this node was revoked; to use its machine again, move its data directory away, ${NEW_INVITE_ADVICE}`
 
 export function applyAdmissionCommand(map: ClusterMap, command: AdmissionCommand): MapStep {
@@ -97,7 +98,7 @@ function revokeNode(
  * @param key undefined if the node has no invite
  */
 export function inviteProblem(map: ClusterMap, key: PeerId | undefined): string | undefined {
-  if (key === undefined) return `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`
+  if (key === undefined) return NO_INVITE_TEXT
   const state = map.admission?.invites.find((invite) => invite.key === key)?.state
   if (state === 'unused') return undefined
   const why =

@@ -23,7 +23,7 @@ export { ownStatus } from './founding-expected.js'
 export { describeFounding } from './founding-report.js'
 export { startFounding, stepFounding } from './founding.js'
 export { recoveryCountOf, remainingMembers } from './lost-members.js'
-export { inviteProblem, NEW_INVITE_ADVICE, REVOKED_TEXT } from './admission-commands.js'
+export { inviteProblem, NEW_INVITE_ADVICE, NO_INVITE_TEXT, REVOKED_TEXT } from './admission-commands.js'
 export {
   isClosed,
   isMergedAway,

@@ -649,7 +649,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       this.#node.turn.fatal(
         code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name)
       )
-    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch))
+    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch, reason))
       this.#node.turn.fatal(
         this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`
       )

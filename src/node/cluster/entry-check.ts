@@ -5,6 +5,7 @@ import {
   isRevoked,
   memberByPeer,
   NEW_INVITE_ADVICE,
+  NO_INVITE_TEXT,
   recoveryCountOf,
   REVOKED_TEXT
 } from '../../core/cluster-map/index.js'
@@ -175,14 +176,14 @@ export class EntryCheck {
    * Whether a refusal shows that this node will never get in, so that its process should end.
    * @param epoch of the refusing peer's map
    */
-  isFinal(from: PeerId, code: RefusalCode, epoch: number): boolean {
+  isFinal(from: PeerId, code: RefusalCode, epoch: number, reason?: string): boolean {
     const { cluster } = this.#node
     const isJudge =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isJudge || code !== 'not_invited') return isJudge && code === 'revoked'
     // A newer map that lacks this member has removed it. An older one may not know it yet.
-    return cluster.selfMember === undefined
-      ? this.#invite !== undefined && epoch >= cluster.epoch
-      : epoch > cluster.epoch
+    if (cluster.selfMember !== undefined) return epoch > cluster.epoch
+    // This process sends its invite, so a rejection for a missing one responds to an earlier process.
+    return this.#invite !== undefined && epoch >= cluster.epoch && reason !== NO_INVITE_TEXT
   }
 }
