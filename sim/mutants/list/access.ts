@@ -20,7 +20,7 @@ export const accessMutants: readonly Mutant[] = [
     about: 'A closed cluster checks invites, but admits a node that shows none.',
     breaks: 'invited-only: a closed cluster admits no peer without an invite',
     file: 'src/core/cluster-map/admission-commands.ts',
-    find: 'if (key === undefined) return `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`',
+    find: 'if (key === undefined) return NO_INVITE_TEXT',
     replace: 'if (key === undefined) return undefined',
     scenario: 'invite-race',
     seedsMax: 20,
