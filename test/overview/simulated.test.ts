@@ -192,9 +192,9 @@ suite('the overview of simulated nodes', ({ test }) => {
     world.crash(victim)
     expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))
     await world.run(20)
-    await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)
+    await overviewAt(world, viewer, heard)
     expect.equal(
-      (await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)).partitions.map(({ master }) => master),
+      (await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master),
       trueMasters(world)
     )
   })
