@@ -61,8 +61,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
       await terminal.type(as('d', startC))
       await terminal.follow(isWhole)
       const [, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
-      await eventually('c is removed', async () => !/^c /m.test(await terminal.type(isWhole.commands)))
-      await terminal.type(replaced.commands.replace(declareC, ''))
+      await terminal.type(replaced.commands) // `leave` fails if the cluster has removed c already
       await terminal.follow({ ...isWhole, prints: `c alive …\n…\n${isWhole.prints}` })
       await terminal.close()
     },
