@@ -36,7 +36,7 @@ export class CoordinatorFixture {
   /** Members that no master can reach. */
   readonly silent = new Set<number>()
   /** Members without a connection to the coordinator. */
-  readonly disconnected = new Set<number>()
+  readonly disconnectedMembers = new Set<number>()
   readonly coordinator: Coordinator
   #proposed: MapCommand[] = []
   #index = 1
@@ -94,7 +94,7 @@ export class CoordinatorFixture {
   }
 
   isConnected(member: MemberId): false | undefined {
-    return this.disconnected.has(member) ? false : undefined
+    return this.disconnectedMembers.has(member) ? false : undefined
   }
 
   /** Lets the coordinator run once and applies the commands that it proposes. */

@@ -494,10 +494,10 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(3, 1)
     let nowMs = fixture.settle(0)
     fixture.map = { ...fixture.map, systemVoters: [toMemberId(1)] }
-    fixture.disconnected.add(3)
+    fixture.disconnectedMembers.add(3)
     nowMs = fixture.settle(nowMs)
     expect.equal([fixture.map.systemVoters.length, fixture.coordinator.missingCopies(fixture.map, nowMs)], [1, 1])
-    fixture.disconnected.clear()
+    fixture.disconnectedMembers.clear()
     nowMs = fixture.settle(nowMs)
     expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), 0)
   })
