@@ -194,8 +194,14 @@ function readLost(reader: Reader): ReplicationMessage {
 }
 
 function readReadRequest(reader: Reader): ReplicationMessage {
-  const [partition, term, id] = readUints('read request', reader, 3)
-  return { kind: 'read-request', partition: partitionFrom(partition), term: termFrom(term), id }
+  const [partition, term, id, confirmsTerm] = readUints('read request', reader, 4, 3)
+  return {
+    kind: 'read-request',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    id,
+    confirmsTerm: confirmsTerm !== 0
+  }
 }
 
 function readReadReply(reader: Reader): ReplicationMessage {
@@ -287,6 +293,7 @@ function write(writer: Writer, message: Message): void {
       return
     case 'read-request':
       writer.uint(3, message.id)
+      if (message.confirmsTerm) writer.bool(4, true)
       return
     case 'read-reply':
       writer.uint(3, message.id).uint(4, message.index).bool(5, message.accepted)

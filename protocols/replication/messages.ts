@@ -151,7 +151,14 @@ export type ReplicationMessage =
   /** Leadership transfer: the receiver should start an election now (thesis section 3.10). */
   | { readonly kind: 'timeout-now'; readonly partition: PartitionId; readonly term: Term }
   /** A follower asks its leader for a read index. One `id` stands for all reads that wait for the same answer. */
-  | { readonly kind: 'read-request'; readonly partition: PartitionId; readonly term: Term; readonly id: number }
+  | {
+      readonly kind: 'read-request'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly id: number
+      /** Whether the request proves that its sender has voted in no later term. False if it may have lost a vote. */
+      readonly confirmsTerm: boolean
+    }
   /**
    * The group has removed the receiver: the sender's log is committed up to `index`, and the configuration at that
    * index does not contain the receiver. `agreedIndex` and `agreedTerm` identify a committed entry in the sender's log,

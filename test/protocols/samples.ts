@@ -116,7 +116,8 @@ export const readRequest: Of<ReplicationMessage, 'read-request'> = {
   kind: 'read-request',
   partition,
   term,
-  id: 2 ** 40
+  id: 2 ** 40,
+  confirmsTerm: false
 }
 export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbeat> = [
   append,

@@ -147,6 +147,10 @@ export function replicationPlain(messages: ReadonlyArray<ReplicationMessage | No
             }
           }
         }
+        case 'read-request': {
+          const { confirmsTerm, kind: _, ...numbers } = message
+          return { readRequest: { ...numbers, ...optional('confirmsTerm', confirmsTerm || undefined) } }
+        }
         case 'node-heartbeat': {
           const { woken, kind: _, ...numbers } = message
           return { nodeHeartbeat: { ...numbers, ...repeated('woken', woken) } }

@@ -473,7 +473,7 @@ function randomMessage(random: Prng): ReplicationMessage {
     case 4:
       return { kind: 'timeout-now', partition, term }
     case 5:
-      return { kind: 'read-request', partition, term, id: number() }
+      return { kind: 'read-request', partition, term, id: number(), confirmsTerm: flag() }
     default:
       return { kind: 'read-reply', partition, term, id: number(), index: toLogIndex(number()), accepted: flag() }
   }

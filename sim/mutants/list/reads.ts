@@ -83,6 +83,51 @@ export const readMutants: readonly Mutant[] = [
     seedsMax: 500
   },
   {
+    id: 'read-request-confirms-among-five',
+    area: 'reads',
+    about: "A slave's read request confirms the master, although two of five voters are no quorum.",
+    breaks: 'linearizable reads',
+    file: 'src/core/replication/leadership.ts',
+    find: 'voters.quorumCount <= 2',
+    replace: 'voters.quorumCount <= 3',
+    scenario: 'slave-read-in-a-minority',
+    seedsMax: 20
+  },
+  {
+    id: 'read-request-of-a-learner-confirms',
+    area: 'reads',
+    about: "A learner's read request confirms the master.",
+    breaks: 'linearizable reads',
+    file: 'src/core/replication/leadership.ts',
+    find: 'voters.includes(member) &&',
+    replace: '',
+    scenario: 'learner-read-in-a-minority',
+    seedsMax: 20
+  },
+  {
+    id: 'read-request-confirms-a-new-master',
+    area: 'reads',
+    about: "A new master responds to a slave's read request before it has committed an entry of its term.",
+    breaks: 'linearizable reads',
+    file: 'src/core/replication/leadership.ts',
+    find: 'request.confirmsTerm && this.isReady &&',
+    replace: 'request.confirmsTerm &&',
+    scenario: 'slave-read-at-a-new-master',
+    seedsMax: 20
+  },
+  {
+    id: 'sent-read-request-is-extended',
+    area: 'reads',
+    about: 'A slave adds a read to a request that it has sent already.',
+    breaks: 'linearizable reads',
+    file: 'src/core/replication/forwarded-reads.ts',
+    find: 'this.#unsentReads.push(id)',
+    replace:
+      'for (const [request, ids] of this.#requests) return void this.#requests.set(request, [...ids, id])\n    this.#unsentReads.push(id)',
+    scenario: 'read-after-a-sent-request',
+    seedsMax: 20
+  },
+  {
     id: 'reads-do-not-wait-to-be-applied',
     area: 'reads',
     about: 'A read is answered as soon as its read index is known, before the entries up to it are applied.',

@@ -55,8 +55,8 @@ export class ForwardedReads {
   }
 
   #send(leader: MemberId, id: number): void {
-    const { effects, partition, term, durability } = this.#state
-    const message = { kind: 'read-request', partition, term, id } as const
+    const { effects, partition, term, durability, mayVote, isContradicted } = this.#state
+    const message = { kind: 'read-request', partition, term, id, confirmsTerm: mayVote && !isContradicted } as const
     if (durability.isVoteDurable) effects.sendNow(leader, message)
     else effects.sendAfter(leader, message)
   }

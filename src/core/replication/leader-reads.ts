@@ -99,6 +99,12 @@ export class LeaderReads {
     this.#join(isReady).requests.push({ from, id })
   }
 
+  /** Responds to a follower's request with a confirmed read index. */
+  respond(to: MemberId, id: number, index: LogIndex): void {
+    const { effects, partition, term } = this.#state
+    effects.sendNow(to, { kind: 'read-reply', partition, term, id, index, accepted: true })
+  }
+
   roundBegan(round: number): void {
     const batch = this.#newest
     if (batch?.round !== Infinity) return
@@ -124,12 +130,10 @@ export class LeaderReads {
   }
 
   #confirmed({ index, ids, requests }: Batch): void {
-    const { reads, effects, partition, term, commitIndex } = this.#state
+    const { reads, commitIndex } = this.#state
     const readIndex = index ?? toLogIndex(commitIndex)
     reads.add(readIndex, ids)
-    for (const { from, id } of requests) {
-      effects.sendNow(from, { kind: 'read-reply', partition, term, id, index: readIndex, accepted: true })
-    }
+    for (const { from, id } of requests) this.respond(from, id, readIndex)
     this.#requestCount -= requests.length
   }
 

@@ -170,11 +170,12 @@ export const voteReply = (term: number, granted: boolean, preVote = false): Of<'
   granted
 })
 export const timeoutNow = (term: number): Of<'timeout-now'> => ({ kind: 'timeout-now', partition, term: toTerm(term) })
-export const readRequest = (term: number, id: number): Of<'read-request'> => ({
+export const readRequest = (term: number, id: number, confirmsTerm = false): Of<'read-request'> => ({
   kind: 'read-request',
   partition,
   term: toTerm(term),
-  id
+  id,
+  confirmsTerm
 })
 export const readReply = (term: number, id: number, index: number, ok = true): Of<'read-reply'> => ({
   kind: 'read-reply',

@@ -294,7 +294,7 @@ suite('a quiescent group', ({ test }) => {
       const id = cluster.read(node)
       expect.ok(cluster.runFor(50, () => node.readsReady.includes(id)))
     }
-    expect.equal(offers, [true, true, true, true, true, true]) // one round for each read, and no replica wakes
+    expect.equal(offers, [true, true]) // only the leader's read needs a round, and no replica wakes
     cluster.runFor(10_000)
     cluster.write(leader)
     expect.ok(cluster.runFor(60, () => cluster.isCaughtUp))

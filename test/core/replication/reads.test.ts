@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { accepted, append, Bench, member, readReply, readRequest, refused, voteRequest } from './bench.js'
+import { accepted, append, Bench, member, partition, readReply, readRequest, refused, voteRequest } from './bench.js'
 
 const newestRound = (bench: Bench): number => Math.max(...bench.peekSent('append').map(({ round }) => round))
 
@@ -258,5 +258,49 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.refusals, [7])
     bench.step(3, accepted(1, 1, 99))
     expect.equal(bench.ready, [])
+  })
+})
+
+suite("a follower's read in two messages", ({ test }) => {
+  const respondsAtOnce = (bench: Bench, from = 2, confirmsTerm = true): boolean =>
+    bench.step(from, readRequest(bench.group.term, 70, confirmsTerm)).takeSent('read-reply', from).length === 1
+
+  test('gets the commit index without a round', () => {
+    const bench = new Bench().leadReady()
+    bench.propose()
+    bench.sent = []
+    bench.step(2, readRequest(1, 70, true))
+    expect.equal(bench.sent, [{ to: 2, message: readReply(1, 70, 1) }])
+  })
+
+  test('needs a round if two voters are no quorum', () => {
+    const bench = new Bench({ voters: 4 }).lead()
+    expect.not(respondsAtOnce(bench.step(2, accepted(1, 1)).step(3, accepted(1, 1))))
+  })
+
+  test('needs a round before the leader has committed an entry of its term', () => {
+    expect.not(respondsAtOnce(new Bench().lead()))
+  })
+
+  test('needs a round while a configuration is uncommitted, and always for a learner', () => {
+    const bench = new Bench().leadReady()
+    bench.group.changeConfiguration({ kind: 'add-learner', member: member(4) }, bench.nowMs)
+    expect.not(respondsAtOnce(bench))
+    bench.flush().step(2, accepted(1, 2))
+    expect.equal([respondsAtOnce(bench, 3), respondsAtOnce(bench, 4)], [true, false])
+  })
+
+  test('needs a round if the follower may have lost a vote or its log', () => {
+    expect.not(respondsAtOnce(new Bench().leadReady(), 2, false))
+    const bench = new Bench().leadReady()
+    expect.not(respondsAtOnce(bench.step(2, { kind: 'lost', partition, term: bench.group.term })))
+  })
+
+  test('is not requested by a replica below its vote floor', () => {
+    for (const voteFloor of [1, 2]) {
+      const bench = new Bench({ boot: { log: [1], voteFloor } })
+      bench.step(2, append({ term: 1, prev: [1, 1] })).flush()
+      expect.is(bench.read(4).takeSent('read-request')[0]?.confirmsTerm, voteFloor === 1)
+    }
   })
 })

@@ -1,6 +1,6 @@
 import { toLogIndex, toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, Bench, partition } from './bench.js'
+import { accepted, Bench, readRequest } from './bench.js'
 import type { BenchOptions } from './bench.js'
 
 const DELAY_MS = 10
@@ -203,7 +203,7 @@ suite('entries that may lag', ({ test }) => {
       commit(bench, 20_000)
     },
     'a read at a follower': (bench) => {
-      bench.step(3, { kind: 'read-request', partition, term: bench.group.term, id: 1 })
+      bench.step(3, readRequest(bench.group.term, 1))
     },
     'a handover': (bench) => {
       bench.group.transferLeadership(toMemberId(3), bench.nowMs)
