@@ -258,8 +258,8 @@ export class ReplicationGroup extends GroupView {
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.handOverIfUnfit()
-    // So that the leader learns that this replica can lead.
-    if (role.role === 'follower' && fitness === 'fit' && state.preferred === state.self) role.wake()
+    // A quiescent leader would not learn that this replica can lead again. It may become the preferred voter later.
+    if (role.role === 'follower' && fitness === 'fit') role.wake()
   }
 
   /**
@@ -275,7 +275,7 @@ export class ReplicationGroup extends GroupView {
     const role = this.#roles.current
     if (role.role === 'leader' && freeSpace !== 'ample') role.handOverIfUnfit()
     if (role.role !== 'follower' || !isNews) return
-    if (freeSpace === 'ample' && state.preferred === state.self) role.wake()
+    if (freeSpace === 'ample') role.wake()
     role.freeSpaceChanged()
   }
 
@@ -415,7 +415,7 @@ export class ReplicationGroup extends GroupView {
     const hadBacklog = state.hasBacklog
     state.hasBacklog = this.hasUnapplied
     // As in `setFitness`.
-    if (hadBacklog && !state.hasBacklog && role.role === 'follower' && state.preferred === state.self) role.wake()
+    if (hadBacklog && !state.hasBacklog && role.role === 'follower') role.wake()
     return effects
   }
 }

@@ -7,7 +7,6 @@ import {
   isSameList,
   memberById,
   partitionById,
-  preferredZoneOf,
   rolesOf,
   runningPlan,
   zonesIn
@@ -167,8 +166,6 @@ export class Reconciler {
     this.#activity = activity
     if (nowMs < this.#checkAtMs && map === this.#map) return
     if (map !== this.#map) this.#forgetMerged(map)
-    // A slave that is preferred wakes its idle master once it is fit to lead, so it has to know that it is.
-    const tellsSlaves = map !== this.#map && preferredZoneOf(map) !== undefined
     this.#map = map
     this.#checkedMs = nowMs
     this.#areReportsAwaited = runningPlan(map) !== undefined || map.members.some(({ leaving }) => leaving)
@@ -193,7 +190,6 @@ export class Reconciler {
       const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
       if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
       this.#removals.follow(replica, desired)
-      if (tellsSlaves && !replica.isMaster && replica.failure === undefined) replica.prefer(desired[0])
       const isDesired = desired.includes(self) || replica.isMaster
       if (!isDesired || replica.isDamaged) {
         this.#checkBy(nowMs + STEP_EVERY_MS)

@@ -59,7 +59,7 @@ function quiescentCluster(seed: string, voters = 3): { cluster: Cluster; leader:
 }
 
 suite('a quiescent follower', ({ test }) => {
-  test('wakes when it has applied its backlog, if leadership should return to it', () => {
+  test('wakes when it has applied its backlog, whether or not it is the preferred voter', () => {
     for (const preferred of [1, 2]) {
       const bench = new Bench({ preferred, boot: { log: [1, 1, 1] } })
       bench.step(2, append({ term: 1, prev: [3, 1], round: 1 })).flush()
@@ -68,7 +68,7 @@ suite('a quiescent follower', ({ test }) => {
         bench.group.takeEffects(countMax)
         return bench.group.nextDeadlineMs === Infinity
       })
-      expect.equal(isQuiescent, [true, true, preferred !== 1])
+      expect.equal(isQuiescent, [true, true, false])
     }
   })
 
