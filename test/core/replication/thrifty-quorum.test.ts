@@ -155,12 +155,28 @@ suite('entries that may lag', ({ test }) => {
     bench.step(2, accepted(bench.group.term, bench.group.lastIndex))
   }
 
-  test('reach the other followers in one append, halfway between two heartbeats', () => {
+  test('reach the other followers in one append, with the next heartbeat', () => {
     const bench = leading()
-    while (bench.nowMs % 100 < 49) commit(bench)
+    while (bench.nowMs % 100 < 99) commit(bench)
     expect.equal(sentTo(bench, 3), [])
     bench.pass(1)
-    expect.equal(sentTo(bench, 3), [48])
+    expect.equal(sentTo(bench, 3), [98])
+  })
+
+  test('need no commit notice before the next heartbeat, unlike other entries', () => {
+    for (const mayLag of [true, false]) {
+      const bench = leading()
+      commit(bench, 1, mayLag)
+      bench.pass(90)
+      expect.equal(sentTo(bench, 2), mayLag ? [1] : [1, 0])
+    }
+  })
+
+  test('reach a reading follower together with its read index', () => {
+    const bench = leading()
+    commit(bench)
+    bench.step(3, readRequest(bench.group.term, 1, true))
+    expect.equal([bench.peekSent('read-reply', 3).length, sentTo(bench, 3)], [1, [1]])
   })
 
   test('reach them after the short delay if the quick follower stops answering', () => {
