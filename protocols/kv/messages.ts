@@ -60,6 +60,8 @@ export type KvRequestMessage = {
        * others.
        */
       readonly client?: number
+      /** Whether the origin has collected its clients' writes, so that the master need not wait for more of them. */
+      readonly isBatched?: boolean
     }
 )
 

@@ -45,6 +45,7 @@ export function writeRequest(writer: Writer, request: KvRequestMessage): void {
     if (request.origin !== undefined) writer.string(8, request.origin)
     if (request.isTraced === true) writer.bool(9, true)
     if (request.client !== undefined) writer.uint(10, request.client)
+    if (request.isBatched === true) writer.bool(11, true)
   }
 }
 
@@ -171,6 +172,7 @@ export function readWrite(reader: Reader): KvMessage | undefined {
   let command: Command | undefined
   let origin: PeerId | undefined
   let isTraced = false
+  let isBatched = false
   let client: number | undefined
   for (;;) {
     const field = reader.field()
@@ -179,7 +181,7 @@ export function readWrite(reader: Reader): KvMessage | undefined {
         requireFields('write', seen, WRITE_REQUIRED)
         if (command === undefined) return undefined
         if (command.write.op === 'effects') throw new DecodeError("a request with a program's effects")
-        const request = {
+        const request: KvRequestMessage & { op: 'write'; isBatched?: boolean } = {
           id,
           partition: partitionFrom(partition),
           epoch: epochFrom(epoch),
@@ -188,7 +190,8 @@ export function readWrite(reader: Reader): KvMessage | undefined {
           generation: generationFrom(generation),
           floor,
           command
-        } as const
+        }
+        if (isBatched) request.isBatched = true // a spread would cost microseconds
         const routed = origin === undefined ? request : { ...request, origin }
         return { kind: 'request', request: traced(client === undefined ? routed : { ...routed, client }, isTraced) }
       }
@@ -221,6 +224,9 @@ export function readWrite(reader: Reader): KvMessage | undefined {
         break
       case 10:
         client = reader.uint()
+        break
+      case 11:
+        isBatched = reader.uint() !== 0
         break
       default:
         reader.skip()

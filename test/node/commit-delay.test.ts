@@ -1,5 +1,6 @@
 import { toLogIndex } from '../../src/base/index.js'
 import type { LogIndex } from '../../src/base/index.js'
+import type { PeerId } from '../../src/base/index.js'
 import { CommitDelay } from '../../src/node/index.js'
 import { expect, suite } from '../harness.js'
 
@@ -98,5 +99,14 @@ suite('the commit delay', ({ test }) => {
     delay.begin(100)
     delay.proposed(Object.assign(new Log(), { group: { commitIndex: toLogIndex(1), lastIndex: toLogIndex(2) } }))
     expect.not(delay.holds(50, Infinity, 1))
+  })
+
+  test('writes that one origin has batched are not delayed again', () => {
+    const delay = new CommitDelay(DELAY_MS_MAX)
+    for (const count of [30, 10]) {
+      for (let at = 0; at < count; at++) delay.addBatched('origin' as PeerId)
+      expect.not(delay.holds(count, Infinity, 1))
+      delay.begin(count)
+    }
   })
 })

@@ -437,6 +437,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
         command: commandWith(program.map((each) => ({ op: 'program', program: each }))),
         origin: peer,
         client: count,
+        isBatched: fc.constant(true),
         isTraced: fc.constant(true as const)
       },
       { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] }

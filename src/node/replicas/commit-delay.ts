@@ -1,4 +1,4 @@
-import type { LogIndex } from '../../base/index.js'
+import type { LogIndex, PeerId } from '../../base/index.js'
 
 /** The properties of a replica that show whether its log is committed. */
 export interface WrittenLog {
@@ -57,6 +57,10 @@ export class CommitDelay {
    */
   #flushWaitEndsMs = Infinity
 
+  /** The waiting writes that their origins have batched already, and these origins. */
+  #batchedCount = 0
+  readonly #batchOrigins = new Set<PeerId>()
+
   constructor(delayMsMax: number) {
     this.#delayMsMax = delayMsMax
   }
@@ -72,12 +76,13 @@ export class CommitDelay {
   /**
    * Whether the waiting writes should go on waiting. Must be called in every turn of the node's main loop, even if no
    * write is waiting, so that it notices immediately when a batch is committed.
-   * @param waiting the number of waiting writes
+   * @param writeCount the number of waiting writes
    * @param flushingSinceMs the time at which the flush in progress began, or Infinity if there is none. Writes wait for
    * that flush to end, because they cannot become durable on this node before the next flush anyway. They stop waiting
    * after `FLUSH_WAIT_MS_MAX`, because the slaves' disks may form a quorum without this disk.
    */
-  holds(waiting: number, flushingSinceMs: number, nowMs: number): boolean {
+  holds(writeCount: number, flushingSinceMs: number, nowMs: number): boolean {
+    const waiting = this.#clientCountOf(writeCount)
     const isFlushing = flushingSinceMs !== Infinity && nowMs < flushingSinceMs + FLUSH_WAIT_MS_MAX
     this.#flushWaitEndsMs = isFlushing && waiting > 0 ? flushingSinceMs + FLUSH_WAIT_MS_MAX : Infinity
     if (this.#uncommitted.length > 0)
@@ -91,6 +96,16 @@ export class CommitDelay {
     return isFlushing || this.#isDelaying
   }
 
+  /** Reports a waiting write that `origin` has batched. All such writes of an origin count as one client's write. */
+  addBatched(origin: PeerId): void {
+    this.#batchedCount++
+    this.#batchOrigins.add(origin)
+  }
+
+  #clientCountOf(writeCount: number): number {
+    return Math.min(writeCount, Math.max(0, writeCount - this.#batchedCount) + this.#batchOrigins.size)
+  }
+
   #isWorthWaiting(waiting: number): boolean {
     if (this.#expected === undefined) return this.#batchSize + waiting >= WRITES_MIN
     return this.#expected >= WRITES_MIN && waiting < EXPECTED_SHARE * this.#expected
@@ -98,7 +113,9 @@ export class CommitDelay {
 
   /** All waiting writes go into the logs now, as a new batch of `batchSize` writes. */
   begin(batchSize: number): void {
-    this.#batchSize = batchSize
+    this.#batchSize = this.#clientCountOf(batchSize)
+    if (this.#batchedCount > 0) this.#batchOrigins.clear()
+    this.#batchedCount = 0
     this.#expected = undefined
     this.#sinceMs = Infinity
     this.#isDelaying = false

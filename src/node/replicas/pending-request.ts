@@ -56,6 +56,8 @@ export interface PendingWrite {
   readonly epoch: number
   /** Who has asked (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
+  /** Whether `peer` has routed the write in a batch (`RoutingBatcher`). */
+  readonly isBatched?: boolean | undefined
   readonly deadlineMs: number
   settle(result: RequestResult): void
 }

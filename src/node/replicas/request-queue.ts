@@ -1,6 +1,7 @@
 import type { LogIndex } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
 import { typeOfTag, withExpiry } from '../../../protocols/kv/index.js'
+import type { CommitDelay } from './commit-delay.js'
 import type { KvMachine } from './kv-machine.js'
 import type { LargeWrites } from './large-writes.js'
 import { LateReads } from './late-reads.js'
@@ -65,6 +66,7 @@ export interface RequestQueueOwner {
    */
   readBudgetBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly commitDelay: Pick<CommitDelay, 'addBatched'>
   readonly spareTime: SpareTime
   readonly programPace: ProgramPace
   readonly services: QueueServices
@@ -195,6 +197,7 @@ export class RequestQueue implements ReplicaListener {
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
   write(work: PendingWrite): void {
     this.#writes.add(work)
+    if (work.isBatched === true) this.#owner.commitDelay.addBatched(work.peer)
     this.#owner.busy(this)
   }
 

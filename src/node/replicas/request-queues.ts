@@ -34,7 +34,7 @@ export class RequestQueues implements RequestQueueOwner {
   readonly services: QueueServices
   readonly #turnReadBytesMax: number
   readonly #commit: GroupCommit
-  readonly #delay: CommitDelay
+  readonly commitDelay: CommitDelay
   readonly #queues = new Map<PartitionId, RequestQueue>()
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
@@ -60,7 +60,7 @@ export class RequestQueues implements RequestQueueOwner {
     this.services = services
     this.#commit = commit
     this.largeWrites = new LargeWrites(memory)
-    this.#delay = new CommitDelay(commitDelayMsMax)
+    this.commitDelay = new CommitDelay(commitDelayMsMax)
   }
 
   get size(): number {
@@ -107,14 +107,15 @@ export class RequestQueues implements RequestQueueOwner {
       if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
       else writesWaiting += queue.writesWaiting
     }
-    const submitsWrites = !this.#delay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
-    if (submitsWrites) this.#delay.begin(writesWaiting)
+    const submitsWrites =
+      !this.commitDelay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
+    if (submitsWrites) this.commitDelay.begin(writesWaiting)
     for (const queue of this.#busy) {
       const hasWrites = submitsWrites && queue.writesWaiting > 0
       if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
       if (hasWrites) {
         queue.submitWrites(nowMs)
-        this.#delay.proposed(queue.replica)
+        this.commitDelay.proposed(queue.replica)
       }
       if (queue.hasPrograms) this.#followPrograms(queue, nowMs)
       queue.submitReads(nowMs)
@@ -125,7 +126,7 @@ export class RequestQueues implements RequestQueueOwner {
   #followPrograms(queue: RequestQueue, nowMs: number): void {
     this.#holdEndsMs = Math.min(this.#holdEndsMs, queue.programsDeadlineMs)
     if (queue.isDraining) this.#draining.push(queue)
-    else if (this.#delay.nextDeadlineMs === Infinity && queue.writesWaiting > 0)
+    else if (this.commitDelay.nextDeadlineMs === Infinity && queue.writesWaiting > 0)
       this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
   }
 
@@ -169,7 +170,7 @@ export class RequestQueues implements RequestQueueOwner {
    * The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting.
    */
   get submitDeadlineMs(): number {
-    return Math.min(this.#holdEndsMs, this.#delay.nextDeadlineMs)
+    return Math.min(this.#holdEndsMs, this.commitDelay.nextDeadlineMs)
   }
 
   /** Settles requests whose deadline has passed. */

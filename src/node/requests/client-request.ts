@@ -106,6 +106,9 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * `Unrouted.isHeldBack`.
    */
   isHeldBack = false
+  /** See `BatchedRequest`. 0 if the request was routed without a batch. */
+  batch = 0
+  batchedAtMs = 0
   attempts = 0
   redirects = 0
   /** Whether an earlier attempt may have put the write into a log, or may still do so. */
@@ -158,6 +161,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
 
   get floor(): number {
     return this.#gateway.floor
+  }
+
+  get isBatched(): boolean {
+    return this.batch > 0
   }
 
   /** Whether it is the wait of a blocking command, which only a master takes. */

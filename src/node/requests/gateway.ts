@@ -28,6 +28,7 @@ import type {
 import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
 import type { ReplicaLocations } from './forwarded-requests.js'
+import { RequestBatches } from './request-batches.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
 import { IDS_PER_GENERATION, NO_KEY } from '../replicas/pending-request.js'
@@ -75,6 +76,7 @@ interface GatewayOptions {
  * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
+  readonly batches: RequestBatches
   readonly #node: ClusterContext
   readonly #locations: ReplicaLocations
   readonly #options: GatewayOptions
@@ -120,6 +122,7 @@ export class Gateway implements RequestOwner {
     this.#forwarded = new ForwardedRequests(node, locations)
     this.#shares = new Budget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
     this.#unrouted = new UnroutedRequests(tuning.unroutedBytesMax)
+    this.batches = new RequestBatches(tuning.commitDelayMsMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
     this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1
@@ -155,7 +158,7 @@ export class Gateway implements RequestOwner {
   get underWay(): Readonly<Record<string, number>> {
     return {
       requests: this.#waiting,
-      requestsToRoute: this.#idle.length + this.#unrouted.count,
+      requestsToRoute: this.#idle.length + this.batches.waitingCount + this.#unrouted.count,
       requestsForwarded: this.#forwarded.size,
       writesNumbered: this.#writes.next - this.#writes.floor
     }
@@ -288,7 +291,7 @@ export class Gateway implements RequestOwner {
     this.#waiting++
     if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
-    this.#idle.push(request)
+    if (!this.batches.add(request, nowMs)) this.#idle.push(request)
     return request
   }
 
@@ -333,6 +336,7 @@ export class Gateway implements RequestOwner {
       this.#giveUp(request, 'the deadline passed')
     })
     this.#resend(nowMs)
+    this.batches.take(this.#idle, nowMs)
     const waiting = this.#unrouted.take(nowMs)
     if (this.#idle.length === 0 && waiting.length === 0) return
     for (const request of waiting) this.#dropIfLeft(request, !request.isHeldBack)
@@ -498,6 +502,7 @@ export class Gateway implements RequestOwner {
       generation: this.generation,
       floor: this.floor,
       command: commandOf(sequence, write, request.beganMs),
+      isBatched: request.isBatched,
       origin
     } as const
     return client === undefined ? message : { ...message, client }
@@ -726,6 +731,7 @@ export class Gateway implements RequestOwner {
     if (request.stage === 'forwarded') this.#forwarded.delete(request)
     request.tracer?.finished(request, answer.kind === 'failed' ? answer.detail.code : undefined)
     request.stage = 'done'
+    this.batches.finish(request, this.#node.turn.nowMs)
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)
     this.#waiting--

@@ -149,6 +149,7 @@ export class ReceivedRequests {
         beganMs: command.beganMs,
         epoch,
         client,
+        isBatched: request.isBatched,
         deadlineMs,
         settle
       }

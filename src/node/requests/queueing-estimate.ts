@@ -1,0 +1,36 @@
+import type { PartitionId } from '../../base/index.js'
+
+/** The weight of a new sample in the moving average. */
+const SAMPLE_WEIGHT = 1 / 128
+/** The lowest latencies are measured anew after this many ms, because masters move. */
+const BASE_LIFETIME_MS = 10_000
+
+/**
+ * Estimates how much of a request's latency is spent in queues, for processors or disks: the part above the lowest
+ * latency of its partition. Distance therefore does not count (Brakmo and Peterson, "TCP Vegas", 1995).
+ */
+export class QueueingEstimate {
+  readonly #baseMs = new Map<PartitionId, number>()
+  readonly #sampleMsMax: number
+  #resetAtMs = -Infinity
+  #meanMs = 0
+
+  /** @param sampleMsMax caps each sample, so that a failover does not dominate the average */
+  constructor(sampleMsMax: number) {
+    this.#sampleMsMax = sampleMsMax
+  }
+
+  get meanMs(): number {
+    return this.#meanMs
+  }
+
+  add(partition: PartitionId, latencyMs: number, nowMs: number): void {
+    if (nowMs >= this.#resetAtMs) {
+      this.#baseMs.clear()
+      this.#resetAtMs = nowMs + BASE_LIFETIME_MS
+    }
+    const baseMs = this.#baseMs.get(partition) ?? Infinity
+    if (latencyMs < baseMs) this.#baseMs.set(partition, latencyMs)
+    else this.#meanMs += SAMPLE_WEIGHT * (Math.min(latencyMs - baseMs, this.#sampleMsMax) - this.#meanMs)
+  }
+}
