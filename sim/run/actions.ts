@@ -13,7 +13,7 @@ import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
 import { Damage } from './damage.js'
-import { Deploys } from './deploys.js'
+import { RollingDeployRunner } from './deploys.js'
 import { answerText } from './history.js'
 import type { Request } from './history.js'
 import { LastingFaults } from './lasting-faults.js'
@@ -76,7 +76,7 @@ export class Actions {
   readonly lost: Set<string>
   readonly access: Access
   readonly damage: Damage
-  readonly deploys: Deploys
+  readonly deploys: RollingDeployRunner
   readonly withoutCopies: WithoutCopies
   /** Undefined until a step `pubsub`. */
   pubSub: PubSubRun | undefined
@@ -94,7 +94,7 @@ export class Actions {
     this.lost = new Set(context.scenario.expect.lost)
     this.access = new Access(context, this.lost)
     this.damage = new Damage(context)
-    this.deploys = new Deploys(context, this.lost)
+    this.deploys = new RollingDeployRunner(context, this.lost)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
     this.withoutCopies = new WithoutCopies(context.world, this.#lasting, (...given) => context.violate(...given))

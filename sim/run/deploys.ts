@@ -41,7 +41,7 @@ function* waitLonger(what: string): Procedure {
  * Plays a platform that replaces every node by one with a new name and an empty disk, and checks the invariants
  * `deploy` and `deploy-ends`. A deploy continues after the healing.
  */
-export class Deploys {
+export class RollingDeployRunner {
   readonly totals = new Totals()
   readonly #context: DeployContext
   readonly #lost: Set<string>

@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'membership', scenarioKind: 'deploys', scenario: 'deploy-while-draining', seedsMax: 20 } as const
 const SAFE = 'when a new node is ready, any one node may be stopped for good'
-const SERVICE = 'src/node/coordinator/newcomer-service.ts'
+const CHECKER = 'src/node/coordinator/join-readiness-checker.ts'
 
 /** Bugs in what a new node waits for, and in the removal of replaced members. */
 export const deployMutants: readonly Mutant[] = [
@@ -11,7 +11,7 @@ export const deployMutants: readonly Mutant[] = [
     id: 'deploy-counts-on-a-draining-member',
     about: 'A new node is ready while a member that was told to stop still has replicas.',
     breaks: SAFE,
-    file: SERVICE,
+    file: CHECKER,
     find: 'return condition.isStopping === true',
     replace: 'return false'
   },
@@ -20,7 +20,7 @@ export const deployMutants: readonly Mutant[] = [
     id: 'deploy-trusts-gossip',
     about: 'A member that does not respond counts as running until the failure detector declares it dead.',
     breaks: SAFE,
-    file: SERVICE,
+    file: CHECKER,
     find: 'return health.isSuspect(id) ||',
     replace: 'return !health.isPresent(id) &&',
     scenario: 'deploy-after-power-off'

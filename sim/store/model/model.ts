@@ -29,7 +29,7 @@ import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
-import { PartsModel } from './parts.js'
+import { CollectionRestoreModel } from './parts.js'
 import { evaluateEffects, matchEffects } from './programs.js'
 import type { AppliedProgram } from './programs.js'
 import { listed, Timelines, visible } from './timelines.js'
@@ -103,7 +103,7 @@ export class Model {
   readonly #totals: Totals
   readonly #programCalls: readonly ProgramCall[]
   readonly #blockCalls: readonly BlockCall[]
-  readonly #parts = new PartsModel()
+  readonly #parts = new CollectionRestoreModel()
   readonly #partitions = new Map<number, Partition>()
   /** All commands that have taken effect. Unlike a session, the model never forgets one. */
   readonly #applied = new Set<string>()

@@ -28,7 +28,7 @@ interface Before {
   readonly aheadMs: number
 }
 
-export class PartsModel {
+export class CollectionRestoreModel {
   /** The keys under which collections grow, by slot and key. The store chooses them. */
   readonly #unfinishedNames = new Map<string, string>()
 

@@ -10,8 +10,8 @@ import { Changes } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { FileProposal } from './file-proposal.js'
 import { Newcomer } from './newcomer.js'
-import { NewcomerService } from './newcomer-service.js'
-import type { PollMembers } from './newcomer-service.js'
+import { JoinReadinessChecker } from './join-readiness-checker.js'
+import type { PollMembers } from './join-readiness-checker.js'
 import { ReportedTolerance } from './reported-tolerance.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
@@ -86,7 +86,7 @@ export class Rebalancer {
       answer: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
     })
     this.#changes = new Changes(node, calls, this.service, random)
-    const newcomers = new NewcomerService(node, coordinator, pollMembers)
+    const newcomers = new JoinReadinessChecker(node, coordinator, pollMembers)
     this.#plans = new CoordinatorQuestion(calls, 'plan', random, {
       from: 'trusted',
       cost: 'own',

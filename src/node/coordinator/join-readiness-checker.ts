@@ -22,7 +22,7 @@ export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (c
  * deploys"). The failure detector does not know of a member that is draining or was killed a moment ago, so the
  * result is 0 only if the members have confirmed, after the request arrived, that they keep running.
  */
-export class NewcomerService {
+export class JoinReadinessChecker {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #pollMembers: PollMembers
