@@ -2,6 +2,7 @@
 import { BATCH_ITEM_COUNT_MAX, PAYLOAD_BYTES_MAX, SUBSCRIPTION_COUNT_MAX, TOPIC_NAME_BYTES_MAX } from './limits.js'
 import type {
   ChannelPublication,
+  Gap,
   GuestChange,
   LinkItem,
   NameSpace,
@@ -50,12 +51,15 @@ export const guestChangeCodec = message<GuestChange>('guest change', {
 
 export const tableEndCodec = message<TableEnd>('table end', { kind: 'table-end', fields: [] })
 
+export const gapCodec = message<Gap>('gap', { kind: 'gap', fields: [] })
+
 export const linkItemCodec = oneof<LinkItem>('link item', [
   { number: 1, kind: 'channel', codec: channelPublicationCodec },
   { number: 2, kind: 'shard', codec: shardPublicationCodec },
   { number: 3, kind: 'topic', codec: topicChangeCodec },
   { number: 4, kind: 'guest', codec: guestChangeCodec },
-  { number: 5, kind: 'table-end', codec: tableEndCodec }
+  { number: 5, kind: 'table-end', codec: tableEndCodec },
+  { number: 6, kind: 'gap', codec: gapCodec }
 ])
 
 export const pubSubFrameCodec = message<PubSubFrame>('pub sub frame', {

@@ -35,7 +35,12 @@ export interface TableEnd {
   readonly kind: 'table-end'
 }
 
-export type LinkItem = ChannelPublication | ShardPublication | TopicChange | GuestChange | TableEnd
+/** The sender may have lost messages of a committed write, on any channel. */
+export interface Gap {
+  readonly kind: 'gap'
+}
+
+export type LinkItem = ChannelPublication | ShardPublication | TopicChange | GuestChange | TableEnd | Gap
 
 /**
  * One frame of a link between two nodes, at most 1 MiB + 128 KiB. It confirms items, and may carry a batch of them.
@@ -63,6 +68,6 @@ export interface PubSubFrame {
   readonly to: PeerId | undefined
   /** Set by the member that has passed the frame on. */
   readonly from: PeerId | undefined
-  /** Set until the sender's process accepts its first publication. Until then, no subscriber can have missed one. */
+  /** Set until the sender's process accepts or loses a publication. Until then, no subscriber can have missed one. */
   readonly hasNeverPublished: boolean
 }

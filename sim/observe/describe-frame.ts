@@ -104,7 +104,7 @@ function describePubSub(frame: PubSubFrame): string[] {
 }
 
 function describeLinkItem(item: LinkItem): string {
-  if (item.kind === 'table-end') return item.kind
+  if (item.kind === 'table-end' || item.kind === 'gap') return item.kind
   if (item.kind === 'guest') return `guest ${item.peer} ${item.isConnected ? 'connected' : 'gone'}`
   if (item.kind === 'topic') return `${item.space} ${keyText(item.name)} has ${item.subscriberCount}`
   return `publish to ${item.kind} ${keyText(item.channel)} ${keyText(item.payload)}`

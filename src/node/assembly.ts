@@ -217,7 +217,7 @@ export class NodeParts implements StoreContext {
     this.queries = new Queries(this, listingCache, held, this.programHost)
     this.listings = new Listings(this.cluster)
     this.receivedRequests = new ReceivedRequests(this, this.calls, this.gateway, this.places, held)
-    this.store = new StoreCalls(this)
+    this.store = new StoreCalls(this, () => this.pubsub.reportLoss())
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.copyProgress = new CopyProgress(this, this.snapshots, this.rebalancer)
@@ -242,6 +242,7 @@ export class NodeParts implements StoreContext {
       listingCache,
       this.exportCalls.fetching,
       this.scrubber,
+      this.store.lostMessages,
       new ExpiryReader(this),
       new GarbageCollector(this),
       new Reaper(this, new WatchedKeysQuestion(this, this.calls, this.watches))

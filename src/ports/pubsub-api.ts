@@ -31,7 +31,8 @@ export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
 
 /**
  * Where messages may have been lost. `local`: the subscriber's own node was cut off, or has lost keyspace
- * notifications. `remote`: another node has failed, or has learned of the subscription late.
+ * notifications. `remote`: another node has failed or has learned of the subscription late, or a publisher's node has
+ * lost messages.
  */
 export type GapCause = 'local' | 'remote'
 
@@ -80,6 +81,11 @@ export interface PubSubApi {
    * is late while a link is full, which is how a fast publisher is held back.
    */
   publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void
+  /**
+   * Reports that messages of a committed write will not be published. All subscribers of the cluster get a `remote` gap,
+   * after this node's earlier publications.
+   */
+  reportLoss(): void
   /** The subscribers of exactly this topic, on this node and all connected ones. */
   subscriberCount(topic: Topic): number
   /** The topics that have subscribers on this node or a connected one. */

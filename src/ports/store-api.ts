@@ -91,6 +91,8 @@ export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 
   readonly scripts?: Program['scripts']
   /** Even if it only reads, it comes after the blocked commands that were just woken. That takes a commit. */
   readonly isOrdered?: boolean
+  /** The caller publishes messages after the commit. So an unknown outcome causes a gap, as it does with scripts. */
+  readonly hasMessages?: boolean
 }
 
 /** `revision` is that of all keys that the program has changed, or else the partition's newest. */

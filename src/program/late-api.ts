@@ -39,6 +39,7 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
         if (found === undefined) answer(refusal)
         else found.pubsub.publish(publication, options, answer)
       },
+      reportLoss: () => driver()?.pubsub.reportLoss(),
       subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
       topics: (kind) => driver()?.pubsub.topics(kind) ?? [],
       topicCount: (kind) => driver()?.pubsub.topicCount(kind) ?? 0,

@@ -18,7 +18,8 @@ const item: Arbitrary<LinkItem> = fc.oneof(
     subscriberCount: fc.nat(1000)
   }),
   fc.record({ kind: fc.constant('guest'), peer, isConnected: fc.boolean() }),
-  fc.record({ kind: fc.constant('table-end') })
+  fc.record({ kind: fc.constant('table-end') }),
+  fc.record({ kind: fc.constant('gap') })
 )
 
 export const pubSubFrame: Arbitrary<PubSubFrame> = fc.record({

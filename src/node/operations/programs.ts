@@ -20,7 +20,8 @@ import { failureOf } from './transact.js'
 const UNCONFIRMED_BYTES_MAX = 128 * 1024
 /** What a kept output takes besides its bytes. */
 const OUTPUT_OVERHEAD_BYTES = 32
-const OWN_TIMEOUT_MS = 5000
+/** The timeout of an `ownProgram`, in ms. */
+export const OWN_TIMEOUT_MS = 5000
 
 /** The bucket of a step's keys. One without keys can run anywhere. */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>

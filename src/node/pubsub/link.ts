@@ -48,6 +48,8 @@ export class Link {
   readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
   /** The version that they lead to. Undefined while changes are queued one by one. */
   #mergedVersion: number | undefined
+  /** Whether a gap is unconfirmed, and whether another has to follow it. */
+  #gap: 'none' | 'queued' | 'repeat' = 'none'
   #round = 1
   #receivedCount = 0
   #lostRound = 0
@@ -117,6 +119,12 @@ export class Link {
     else this.#merged.set(key, merged)
   }
 
+  /** Queues a gap. The queue holds at most one, so that losses cannot overfill a link that is full already. */
+  pushGap(): void {
+    if (this.#gap === 'none') this.push({ kind: 'gap' })
+    this.#gap = this.#gap === 'none' ? 'queued' : 'repeat'
+  }
+
   #pushMerged(): void {
     // Removals come first, so that the peer's copy never exceeds the limits of a table.
     for (const isRemoval of [true, false])
@@ -174,6 +182,10 @@ export class Link {
       this.#confirmedCount++
       this.queuedBytes -= sizeBytes
       this.quietChecks = 0
+      if (item.kind === 'gap') {
+        if (this.#gap === 'repeat') this.push(item)
+        this.#gap = this.#gap === 'repeat' ? 'queued' : 'none'
+      }
       if (this.#flyingCount === 0) continue
       this.#flyingCount--
       this.#flyingBytes -= sizeBytes

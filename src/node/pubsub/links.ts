@@ -52,6 +52,7 @@ export class Links {
   /** The members without copies that are connected to this node. */
   readonly #guests = new Set<PeerId>()
   #sessionCount = 0
+  #hasLostMessages = false
   /** Whether a link may have something to send. */
   #isTouched = false
   /** Whether the set of links, or the way to one, may be out of date. */
@@ -107,6 +108,14 @@ export class Links {
     this.counts.published++
     this.counts.sent += links.length
     if (links.length > 0) this.#touch()
+  }
+
+  /** See `PubSubApi.reportLoss`. */
+  reportLoss(): void {
+    this.#hasLostMessages = true
+    this.#own.gaps.reportAll('remote')
+    this.#tellAll((link) => link.pushGap())
+    this.#touch()
   }
 
   accepted(peer: PeerId, hasNoCopies: boolean): void {
@@ -187,6 +196,7 @@ export class Links {
 
   #apply({ peer, table }: Partner, item: LinkItem): void {
     if (item.kind === 'topic') table.set({ kind: item.space, name: item.name }, item.subscriberCount)
+    else if (item.kind === 'gap') this.#own.gaps.reportAll('remote')
     else if (item.kind === 'channel' || item.kind === 'shard') {
       this.counts.received++
       this.#own.deliver(item, this.#topics.matching(item))
@@ -213,7 +223,7 @@ export class Links {
     this.#isTouched = false
     const { outbox, cluster } = this.#node
     const { revokedEpoch } = cluster.entry
-    const hasNeverPublished = this.counts.published === 0
+    const hasNeverPublished = this.counts.published === 0 && !this.#hasLostMessages
     let needsChecks = this.#own.count > 0
     for (const { peer, link, table, via } of this.#partners.values()) {
       const to = via === undefined ? undefined : peer

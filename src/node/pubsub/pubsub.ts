@@ -122,6 +122,10 @@ export class PubSub implements PubSubApi {
     else this.#wait({ timeoutMs: options.timeoutMs, isReady: () => !links.some(isFull), done: () => answer(published) })
   }
 
+  reportLoss(): void {
+    this.links.reportLoss()
+  }
+
   #wait(waiter: Waiter): void {
     this.#waiters.push(waiter)
     this.#waitersDueMs = 0

@@ -31,6 +31,7 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
       if (detail === undefined) pubsub.publish(publication, { timeoutMs, requester }, answer)
       else answer({ kind: 'failed', detail })
     },
+    reportLoss: () => pubsub.reportLoss(),
     subscriberCount: (topic) => (isReadable(topic) ? pubsub.subscriberCount(topic) : 0),
     topics: (kind) => pubsub.topics(kind).filter(({ name }) => isReadable({ kind, name })),
     topicCount: (kind) => pubsub.topicCount(kind),

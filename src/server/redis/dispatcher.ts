@@ -488,6 +488,7 @@ export class Dispatcher implements Context, JobHost {
     if (actions.length > 0 && watched !== undefined && watched.database !== database)
       throw new CommandError(notAtomic('no transaction is atomic over two databases'))
     pending.actions = actions
+    pending.hasMessages = publications.size > 0
     pending.watched = [...(watched?.checks.values() ?? [])]
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
     pending.finish = (reply) => this.#finishExec(queued, pending, reply)

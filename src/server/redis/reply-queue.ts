@@ -42,6 +42,7 @@ export class PendingCommand implements WholeJob {
   answers: WholeJob['answers']
   relistCount: WholeJob['relistCount']
   messages: WholeJob['messages']
+  hasMessages = false
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined until it has one. */

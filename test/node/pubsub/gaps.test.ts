@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto'
+import type { ProgramAnswer } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { grown } from '../scaling-world.js'
@@ -98,6 +100,58 @@ suite('gaps in subscriptions', ({ test }) => {
     world.network.isLost = () => false
     await world.run(2000)
     expect.equal([late.got, late.gaps, known.gaps], [[], ['remote'], []])
+  })
+
+  test('follow a script with an unknown outcome, and again its late commit', async () => {
+    const world = await grown('unknown', 'abc', 1)
+    await world.run(2000)
+    const [a, b] = nodesOf(world)
+    const clients = [await subscribe(world, a), await subscribe(world, b)]
+    const text = "redis.call('set', 'key', ARGV[1]) redis.call('publish', 'news', ARGV[1])"
+    const sum = createHash('sha1').update(text).digest('hex')
+    const runScript = async (value: string): Promise<string | undefined> => {
+      const step = {
+        commands: [['evalsha', sum, '0', value]],
+        isTransaction: false,
+        checks: [],
+        tag: 'key',
+        answers: []
+      }
+      const results: ProgramAnswer[] = []
+      a.driver?.store.run(
+        { database: 0, protocol: 2, steps: [step], scripts: [{ sum, text }] },
+        { timeoutMs: 200 },
+        (result) => results.push(result)
+      )
+      await world.run(400)
+      return results[0]?.kind === 'failed' ? results[0].detail.code : results[0]?.kind
+    }
+    const takeGaps = (): string[] => clients.map(({ gaps }) => gaps.splice(0).join())
+    expect.equal([await runScript('first'), takeGaps()], ['ran', ['', '']])
+    for (const { disk } of nodesOf(world)) disk.stall(true)
+    expect.equal([await runScript('late'), takeGaps()], ['write_unknown', ['remote', 'remote']])
+    await world.run(7000)
+    expect.equal(takeGaps(), ['', ''])
+    for (const { disk } of nodesOf(world)) disk.stall(false)
+    await world.run(10_000)
+    const read = await world.get('b', 'key')
+    expect.equal(
+      [read.kind === 'value' && Buffer.from(read.value).toString(), takeGaps()],
+      ['late', ['remote', 'remote']]
+    )
+  })
+
+  test('follow the last of many reported losses, which do not fill a link', async () => {
+    const world = await grown('losses', 'ab', 1)
+    const a = world.node('a')
+    const client = await subscribe(world, world.node('b'))
+    client.gap = () => client.got.push('gap')
+    for (let count = 0; count < 100_000; count++) pubsubOf(a).reportLoss()
+    await world.run(10)
+    expect.is(publish(a, 'x').length, 1)
+    pubsubOf(a).reportLoss()
+    await world.run(2000)
+    expect.equal(client.got, ['gap', 'x', 'gap'])
   })
 
   test('follow a member without copies that has published and left before it was linked', async () => {

@@ -27,6 +27,7 @@ class LateNode extends GatedNode {
       subscribe: (subscriber, topics, done) => real.subscribe((this.lastSubscriber = subscriber), topics, later(done)),
       publish: (publication, options, answer) => real.publish(publication, options, later(answer)),
       unsubscribe: real.unsubscribe.bind(real),
+      reportLoss: real.reportLoss.bind(real),
       subscriberCount: real.subscriberCount.bind(real),
       topicCount: real.topicCount.bind(real),
       topics: real.topics.bind(real),

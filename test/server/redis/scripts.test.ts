@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto'
 import { ScriptCache } from '../../../src/server/redis/script-cache.js'
 import { expect, suite } from '../../harness.js'
-import { converse, startRedis } from './fixture.js'
+import { subscribe } from '../../node/pubsub/clients.js'
+import { converse, startRedis, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { RespClient, Words } from './resp-client.js'
 
@@ -138,6 +139,31 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       ['1', '2', '3']
     )
     expect.ok(events.indexOf('yield') < events.indexOf('3'), String(events))
+  })
+
+  test('cause a gap if a message is dropped after the timeout', () =>
+    withRedis({ timeoutMs: 50 }, async ({ node, connect }) => {
+      const { gaps } = await subscribe(node.world, node.world.node('a'))
+      node.pubsub.publish = (_publication, _options, done) =>
+        done({ kind: 'failed', detail: { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 } })
+      expect.is(await connect().ask(withoutKeys("redis.call('publish', 'news', 1) return 7")), '7')
+      node.advance(10)
+      expect.equal(gaps, ['remote'])
+    }))
+
+  test('cause a gap if their outcome is unknown, as transactions do only with PUBLISH', async () => {
+    for (const [command, expected] of [
+      [withoutKeys('return 1'), ['remote']],
+      ['PUBLISH news 1', ['remote']],
+      ['PING', []]
+    ] as const)
+      await withRedis({ timeoutMs: 50 }, async ({ node, connect }) => {
+        const { gaps } = await subscribe(node.world, node.world.node('a'))
+        node.world.node('a').disk.stall(true)
+        expect.match((await connect().pipeline(['MULTI', 'INCR a', command, 'EXEC'])).join(), /-UNKNOWN/)
+        node.advance(10)
+        expect.equal(gaps, expected)
+      })
   })
 
   test('keep no write if their listing fails with TRYAGAIN, which clients send again', async () => {

@@ -37,6 +37,8 @@ export interface Job {
   relistCount?: number | undefined
   /** What its scripts have published. Set before `done` is called. */
   messages?: ProgramMessage[] | undefined
+  /** Whether it is an `EXEC` with a `PUBLISH`. */
+  readonly hasMessages?: boolean
   done(reply: Reply): void
 }
 
@@ -96,7 +98,8 @@ export function runBatch(
   const named = jobs.flatMap(({ actions }) => actions.flatMap(({ script }) => script ?? NONE))
   const scripts = [...new Map(named.map(({ sum, text }) => [sum, { sum, text }])).values()]
   const steps = jobs.map((job) => stepOf(database, job))
-  store.run({ database, protocol, steps, scripts, rights: named[0]?.rights, isOrdered }, (answer) => {
+  const hasMessages = jobs.some((job) => job.hasMessages === true)
+  store.run({ database, protocol, steps, scripts, rights: named[0]?.rights, isOrdered, hasMessages }, (answer) => {
     if (answer.kind === 'ran')
       for (const message of answer.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
     end(ran(jobs.length, answer))

@@ -143,6 +143,7 @@ export class Publisher {
         committed.retryUntilMs ??= performance.now() + this.#server.options.timeoutMs
         if (performance.now() < committed.retryUntilMs) return void setTimeout(this.#resume, RETRY_MS)
       }
+      if (result.kind === 'failed') this.#server.node.pubsub.reportLoss()
       messages.pop()
       this.#replies.budget.hold(-heldBytes(message))
       message.settle(result)

@@ -1,0 +1,69 @@
+import { assert } from '../../base/index.js'
+import type { Bucket, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { StoreContext } from './bucket-requests.js'
+import { OWN_TIMEOUT_MS, ownProgram } from './programs.js'
+
+const RETRY_MS = 500
+
+/**
+ * Reports gaps to subscribers for programs with an unknown outcome, whose messages are never published. Such a program
+ * may still commit after the subscribers have reloaded. So a second gap follows once a fence is committed: an empty
+ * program that raises the session's floor above it (`../pubsub/DESIGN.md`, "Gaps").
+ */
+export class LostMessageReporter {
+  nextDeadlineMs = Infinity
+  readonly #node: StoreContext
+  readonly #reportLoss: () => void
+  /** For each bucket with such programs, a floor from which none of them can commit. */
+  readonly #floors = new Map<Bucket, number>()
+  /** The partitions with a fence in flight. */
+  readonly #inFlight = new Set<PartitionId>()
+
+  constructor(node: StoreContext, reportLoss: () => void) {
+    this.#node = node
+    this.#reportLoss = reportLoss
+  }
+
+  /** A program that may have messages has just ended with an unknown outcome. */
+  add(bucket: Bucket): void {
+    if (this.#floors.size === 0) this.#reportLoss()
+    this.#floors.set(bucket, this.#node.gateway.nextSequence)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, this.#node.turn.nowMs + RETRY_MS)
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    const { gateway, turn } = this.#node
+    this.nextDeadlineMs = this.#floors.size === 0 ? Infinity : nowMs + RETRY_MS
+    if (turn.isStopping) return
+    for (const [bucket, floor] of this.#floors)
+      if (floor <= gateway.floor && !this.#inFlight.has(this.#partitionOf(bucket))) this.#sendFence(bucket, nowMs)
+  }
+
+  #sendFence(bucket: Bucket, nowMs: number): void {
+    const { gateway } = this.#node
+    const [partition, sentFloor] = [this.#partitionOf(bucket), gateway.floor]
+    this.#inFlight.add(partition)
+    gateway.command(
+      bucket,
+      { op: 'program', program: ownProgram(bucket, 0) },
+      { timeoutMs: OWN_TIMEOUT_MS },
+      (result) => {
+        this.#inFlight.delete(partition)
+        if (result.kind === 'failed') return
+        const fenced = this.#partitionOf(bucket) // it may have split meanwhile
+        for (const [other, floor] of this.#floors)
+          if (floor <= sentFloor && this.#partitionOf(other) === fenced) this.#floors.delete(other)
+        this.#reportLoss()
+      },
+      nowMs
+    )
+  }
+
+  #partitionOf(bucket: Bucket): PartitionId {
+    const { map } = this.#node.cluster
+    assert(map !== undefined, 'a node that has sent a program has a map')
+    return partitionAt(map, bucket).id
+  }
+}
