@@ -38,6 +38,12 @@ async function practise(more = '', environment: Readonly<Record<string, string>>
   return terminal
 }
 
+/** Waits until the node's failure is detected. Before that, `leave` would treat it as a running node. */
+async function declareLost(terminal: Terminal, name: string): Promise<void> {
+  await terminal.follow({ ...check, prints: `${name} dead …` })
+  expect.match(await terminal.type(as(name, declareC)), /is no longer a member/)
+}
+
 const logOf = ({ directory }: Terminal, name: string): string => readFileSync(join(directory, `${name}.log`), 'utf8')
 
 const flows: Readonly<Record<string, () => Promise<void>>> = {
@@ -70,7 +76,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const terminal = await practise('de')
     for (const name of 'ed') {
       await terminal.type(as(name, loseC.commands))
-      expect.match(await terminal.type(as(name, declareC)), /is no longer a member/)
+      await declareLost(terminal, name)
       await terminal.follow(isWhole)
     }
     await terminal.close('SIGTERM')
@@ -127,7 +133,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
       set
     )
     await terminal.type(as('b', loseC.commands))
-    expect.match(await terminal.type(as('b', declareC)), /is no longer a member/)
+    await declareLost(terminal, 'b')
     await terminal.type(startB)
     await terminal.follow({
       ...isStarted,
