@@ -45,6 +45,7 @@ class Net {
               isPresent: (member) => !this.gone.has(member),
               isConnected: (member) => this.#isConnected(number, member)
             },
+            peerManager: { isOutOfReach: () => true },
             options: { peer: peerOf(number) }
           }),
           new Prng(`${number}`)
@@ -108,7 +109,7 @@ suite('messages that a third member forwards', ({ test }) => {
   /**
    * The messages that member 1 of 40 sends to reach all others, when it has completed a handshake only with member 2.
    */
-  const sentToMany = (isConnected: boolean | undefined): unknown[] => {
+  const sentToMany = (isConnected: boolean | undefined, undialled?: PeerId): unknown[] => {
     const sent: ClusterMessage[] = []
     const peers = Array.from({ length: 40 }, (_, index) => peerOf(index + 1))
     const numberOf = (peer: PeerId): MemberId => toMemberId(peers.indexOf(peer) + 1)
@@ -126,6 +127,7 @@ suite('messages that a third member forwards', ({ test }) => {
           isAccepted: (peer) => peer === peerOf(2)
         },
         health: { isPresent: () => true, isConnected: () => isConnected },
+        peerManager: { isOutOfReach: (peer) => peer !== undialled },
         options: { peer: peerOf(1) }
       }),
       new Prng('many')
@@ -136,6 +138,10 @@ suite('messages that a third member forwards', ({ test }) => {
 
   test('name no more target members than the receiver accepts', () => {
     expect.equal(sentToMany(false), ['plan-request', 32])
+  })
+
+  test('are also sent directly, which opens the connection, unless a dial has failed', () => {
+    expect.equal(sentToMany(false, peerOf(3)), ['plan-request', 'plan-request', 32])
   })
 
   test('are not forwarded in a large cluster, where a message opens the connection that it needs', () => {

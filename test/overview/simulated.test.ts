@@ -10,8 +10,8 @@ import { factsOf } from './states.js'
 
 const SURVEY_MS = 100
 /**
- * In a large cluster, the question that opens a connection arrives before the handshake. It is ignored, and asked again
- * after 250 ms.
+ * A new node is not yet connected to all members. The request that opens a connection arrives before the handshake. It
+ * is ignored, and repeated after 250 ms.
  */
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 

@@ -42,7 +42,7 @@ export class MessageRelay {
    * @returns whether it was sent to at least one of them, or to a helper
    */
   send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
-    const { outbox, cluster, health } = this.#node
+    const { outbox, cluster, health, peerManager, turn } = this.#node
     const unreached: MemberId[] = []
     let isSent = false
     for (const peer of peers) {
@@ -54,8 +54,11 @@ export class MessageRelay {
       ) {
         outbox.cluster(peer, message)
         isSent = true
-      } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX)
+      } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX) {
         unreached.push(member)
+        // A mesh is complete only after a round of probes, so the helper may lack the connection too. This opens it.
+        if (!peerManager.isOutOfReach(peer, turn.nowMs)) outbox.cluster(peer, message)
+      }
     }
     const from = cluster.memberOf(this.#self)
     const helper = unreached.length === 0 || from === undefined ? undefined : this.#helper()
