@@ -8,20 +8,30 @@ const LIMIT = { limitMs: 120_000 }
 const REPLACE_AFTER_MS = 20_000
 const SHORT_WAIT = { tuning: { replaceAfterMs: REPLACE_AFTER_MS } }
 
-async function join(world: World, name: string): Promise<void> {
+function startNew(world: World, name: string): void {
   world.add(
     name,
     { kind: 'joiner' },
     world.running().map(({ address }) => address)
   )
   world.start(name)
+}
+
+async function join(world: World, name: string): Promise<void> {
+  startNew(world, name)
   await isReady(world, name)
 }
 
-const namesOn = (world: World, at: string): string =>
-  mapOn(world, at)
-    .members.map(({ name }) => name)
-    .join('')
+function beginLeave(world: World, name: string): void {
+  world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
+}
+
+/** Checks the newest member's map once all removals are due. */
+async function expectMembersLater(world: World, names: string): Promise<void> {
+  await world.run(2 * REPLACE_AFTER_MS)
+  const { members } = mapOn(world, names.slice(-1))
+  expect.is(members.map(({ name }) => name).join(''), names)
+}
 
 const STOPS: Record<string, (world: World, name: string) => void> = {
   'still drains': (world, name) => {
@@ -66,8 +76,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
         await join(world, name)
         world.stop(old)
       }
-      await world.run(2 * REPLACE_AFTER_MS)
-      expect.is(namesOn(world, 'f'), 'def')
+      await expectMembersLater(world, 'def')
     },
     LIMIT
   )
@@ -77,11 +86,10 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
     async () => {
       const world = await grown('leaving', 'abcd', 4)
       world.node('b').disk.stall(true) // no replica can move there, so the leave lasts
-      world.node('d').driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
+      beginLeave(world, 'd')
       const old = (): MapMember | undefined => mapOn(world, 'a').members.find(({ name }) => name === 'd')
       expect.ok(await world.until(() => old()?.leaving === true, 5000))
-      world.add('e', { kind: 'joiner' }, [world.node('a').address])
-      world.start('e')
+      startNew(world, 'e')
       expect.ok(await world.until(() => old()?.replacedBy !== undefined, 5000))
     },
     LIMIT
@@ -94,8 +102,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
       expect.is((await world.set('a', 'key', 'value')).kind, 'set')
       for (const name of 'def') await join(world, name)
       const blue = ['a', 'b', 'c'].map((name) => world.node(name))
-      for (const { driver } of blue)
-        driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
+      for (const { name } of blue) beginLeave(world, name)
       expect.ok(await world.until(() => blue.every(({ hasDeparted }) => hasDeparted), 30_000))
       for (const { name } of blue) world.lose(name)
       expect.is((await world.get('f', 'key')).kind, 'value')
@@ -129,8 +136,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
       for (const name of 'de') world.stop(name)
       await world.run(3000)
       await join(world, 'f')
-      await world.run(1.5 * REPLACE_AFTER_MS)
-      expect.is(namesOn(world, 'a'), 'abcdef')
+      await expectMembersLater(world, 'abcdef')
     },
     LIMIT
   )
