@@ -167,7 +167,9 @@ export class Connection implements ReplyListener {
     this.#isChanged = false
     const { subscriptions } = this.#session
     subscriptions.outbox.send() // no message may follow the reply to the `UNSUBSCRIBE` of its channel
-    this.#replies.take(socket.writable ? writer : undefined, nowMs)
+    // The input that waits may be an `EXEC` (`ReplyQueue.deferQueued`).
+    const keepsNewest = this.#isWaiting && this.#session.queued !== undefined
+    this.#replies.take(socket.writable ? writer : undefined, nowMs, keepsNewest)
     for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
     subscriptions.repliesWritten()
     this.#countUnsent()
@@ -284,6 +286,7 @@ export class Connection implements ReplyListener {
 
   readonly #onWaited = (): void => {
     this.#isWaiting = false
+    if (this.#session.queued !== undefined) this.changed() // `flush` may have kept a reply
     this.#read(performance.now())
   }
 

@@ -1,6 +1,6 @@
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
-import { errorReply, fitsArity, isError, isListing, status } from '../../core/programs/index.js'
+import { errorReply, fitsArity, isError, isListing } from '../../core/programs/index.js'
 import type { Blocking, ErrorReply } from '../../core/programs/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
@@ -35,25 +35,23 @@ import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import { Publisher, publishReply } from './pubsub/publisher.js'
 import type { CommittedMessage } from './pubsub/publisher.js'
-import { PendingCommand } from './reply-queue.js'
+import { NO_REPLY, PendingCommand, QUEUED } from './reply-queue.js'
 import type { ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
-import { elementsOf, EncodedReply, programReply } from './resp/outgoing.js'
+import { elementsOf, programReply } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
 import { encodedText, latin1 } from './resp/reply-writer.js'
 import { Addresses } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
-const NO_REPLY = new EncodedReply('')
 const ANSWER_TOO_LARGE = errorReply(
   'LIMIT the reply is too large for a script or transaction; use SCAN instead of KEYS'
 )
 const GET_WORD = Buffer.from('get')
 const SET_WORD = Buffer.from('set')
-const QUEUED = status('QUEUED')
 /** Like an unknown command, or one with too few arguments, these errors abort a transaction. */
 const WRONG_SUBCOMMAND = /^ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/
 const NOT_IN_TRANSACTION = 'UNSUPPORTED Command not allowed inside a transaction'
@@ -483,6 +481,8 @@ export class Dispatcher implements Context, JobHost {
     this.session.endTransaction()
     if (queued.isAborted || watched?.hasFailed === true)
       throw new CommandError(queued.abortError ?? 'EXECABORT Transaction discarded because of previous errors.')
+    this.#replies.deferQueued(pending)
+    pending.finish = (reply) => this.#finishExec(queued, pending, reply)
     const { entries, publications, localCount } = queued
     const actions = entries.filter((entry) => typeof entry !== 'function')
     if (actions.length > 0 && watched !== undefined && watched.database !== database)
@@ -491,7 +491,6 @@ export class Dispatcher implements Context, JobHost {
     pending.hasMessages = publications.size > 0
     pending.watched = [...(watched?.checks.values() ?? [])]
     pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
-    pending.finish = (reply) => this.#finishExec(queued, pending, reply)
     const begin = (): void => {
       if (publications.size > 0 && this.session.presence.isAbandoned) pending.done(failureReply(CLIENT_LEFT))
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])

@@ -1,7 +1,7 @@
 import { ANONYMOUS } from '../access/index.js'
 import { assert } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
-import { isError } from '../../core/programs/index.js'
+import { isError, status } from '../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../core/programs/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
 import { NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
@@ -10,13 +10,17 @@ import type { PatientStore } from './execution/patient-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
 import type { ReplyOrder } from './execution/reply-budget.js'
 import type { WholeJob } from './execution/spread.js'
-import { replyBytes } from './resp/outgoing.js'
+import { EncodedReply, replyBytes } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
 import type { ReplyWriter } from './resp/reply-writer.js'
 import { SLOW_MS } from './server-state.js'
 import type { ServerState } from './server-state.js'
 import type { Session } from './session.js'
 
+/** The reply to a command in a transaction. */
+export const QUEUED = status('QUEUED')
+/** Writes nothing. */
+export const NO_REPLY = new EncodedReply('')
 const NO_ACTIONS: readonly Action[] = []
 
 /** A command from when it is read until its reply is sent. If it is a job, the dispatcher fills in the job's fields. */
@@ -43,6 +47,8 @@ export class PendingCommand implements WholeJob {
   relistCount: WholeJob['relistCount']
   messages: WholeJob['messages']
   hasMessages = false
+  /** See `ReplyQueue.deferQueued`. */
+  owesQueued = false
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
   /** Undefined until it has one. */
@@ -188,14 +194,29 @@ export class ReplyQueue implements ReplyOrder {
     this.#listener.changed()
   }
 
-  /** Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one. */
-  take(writer: ReplyWriter | undefined, nowMs: number): void {
+  /**
+   * Defers an unsent `QUEUED` before `exec`, the newest command, until that has its reply. An error then replaces the
+   * `QUEUED` too, which is where Redis reports `OOM`: phpredis ignores an error of `EXEC` itself.
+   */
+  deferQueued(exec: PendingCommand): void {
+    const previous = this.#commands.at(-2)
+    if (previous?.reply !== QUEUED) return
+    previous.reply = NO_REPLY
+    exec.owesQueued = true
+  }
+
+  /**
+   * Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one.
+   * @param keepsNewest whether the newest command stays in any case
+   */
+  take(writer: ReplyWriter | undefined, nowMs: number, keepsNewest: boolean): void {
     const { accessLog } = this.#server
     let count = 0
     for (const command of this.#commands) {
       const { reply, protocol, heldBytes, name, sinceMs } = command
-      if (reply === undefined) break
+      if (reply === undefined || (keepsNewest && count === this.#commands.length - 1)) break
       count++
+      if (command.owesQueued) writer?.add(isError(reply) ? reply : QUEUED, protocol)
       writer?.add(reply, protocol)
       this.budget.hold(-heldBytes)
       if (!isError(reply)) this.#session.slot.client.countBytes(heldBytes)

@@ -45,8 +45,9 @@ export const PHPREDIS_CHECK: Check = {
       await check(call, `raised ${prefix} `)
       await check(`pipeline()->${call}->exec()`, `raised ${prefix} `)
       await check(`multi()->incr('a')->${call}->exec()`, `raised ${prefix} `)
+      await check(`pipeline()->multi()->incr('a')->${call}->exec()->exec()`, `raised ${prefix} `)
     }
     await check(`exists('a')`, 'returned 0')
-    return `${REJECTED.length} writes, alone, in pipelines and in transactions`
+    return `${REJECTED.length} writes, alone, in pipelines, in transactions, and in both`
   }
 }

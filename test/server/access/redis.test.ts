@@ -210,7 +210,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       read.pass()
       expect.equal(
         (await client.replies(11)).map((reply) => reply.split(' ')[0]),
-        ['+OK', '-NOAUTH', '-NOAUTH', '-NOAUTH', '+OK', '+QUEUED', '-NOAUTH', '+OK', '1', 'nil', 'nil']
+        ['+OK', '-NOAUTH', '-NOAUTH', '-NOAUTH', '+OK', '-NOAUTH', '-NOAUTH', '+OK', '1', 'nil', 'nil']
       )
     }))
 })

@@ -1,4 +1,5 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
+import { TimeSlice } from '../../../src/server/access/time-slice.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
@@ -133,6 +134,28 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         ['DEL a', /^-ANSWERLOST /],
         ['SET a 1', '+OK']
       ])
+    }))
+
+  test('a pipelined transaction gets its error in place of the last QUEUED too, also across time slices', () =>
+    withRedis({}, async ({ connect, node }) => {
+      node.onCall = (call) => call.fail(NO_QUORUM)
+      const client = connect()
+      const expectErrors = async (): Promise<void> => {
+        const replies = await client.pipeline(['MULTI', 'INCR a', 'INCR a', 'EXEC', 'PING'])
+        expect.is(replies.map((reply) => reply.split(' ')[0]).join(), '+OK,+QUEUED,-TRYAGAIN,-TRYAGAIN,+PONG')
+      }
+      await expectErrors()
+      const { spend } = TimeSlice.prototype
+      TimeSlice.prototype.spend = function (sinceMs) {
+        return spend.call(this, sinceMs - 11) // each command uses up a slice
+      }
+      try {
+        await expectErrors()
+        client.socket.write('MULTI\r\nINCR a\r\nEX')
+        expect.equal(await client.replies(2), ['+OK', '+QUEUED'])
+      } finally {
+        TimeSlice.prototype.spend = spend
+      }
     }))
 
   test('EXEC is refused after a WATCH that failed, even if another succeeded', () =>
