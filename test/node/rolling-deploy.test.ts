@@ -1,4 +1,6 @@
 import type { MapMember } from '../../protocols/cluster/index.js'
+import { silentLogger } from '../../src/base/index.js'
+import type { Logger } from '../../src/base/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -60,6 +62,45 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
         for (const old of 'abcd') world.lose(old)
         await join(world, 'g')
         expect.is((await world.get('g', 'key')).kind, 'value')
+      },
+      LIMIT
+    )
+
+  for (const role of ['master', 'slave'])
+    test(
+      `does not make a draining ${role} one of only two voters`,
+      async () => {
+        let onVotersChange = (): void => {}
+        const info: Logger['info'] = (message, fields) => {
+          if (message === 'a replica set changes' && fields?.['partition'] === 0 && fields['step'] !== 'add-learner')
+            onVotersChange()
+        }
+        const world = await grown(role, 'abc', 1, { log: () => ({ ...silentLogger, info }) })
+        await world.run(3000)
+        expect.is((await world.set('a', 'key', 'value')).kind, 'set')
+        const roleOf = (name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
+        expect.equal([roleOf('a'), roleOf('b')], ['master', 'slave'])
+        const old = role === 'master' ? 'a' : 'b'
+        // The new nodes catch up only once the old one was told to stop, and fail at the first change of voters.
+        world.crash('c')
+        await world.run(5000)
+        for (const name of 'de') startNew(world, name)
+        const isNew = (peer: string): boolean => [...'de'].some((name) => world.node(name).peer === peer)
+        world.network.isLost = (_from, to, channel) => isNew(to) && (channel === 'replication' || channel === 'urgent')
+        await world.run(2000)
+        world.node(old).driver?.drain()
+        await world.run(2000)
+        let hasChanged = false
+        onVotersChange = () => (hasChanged = true)
+        world.network.isLost = () => false
+        expect.ok(await world.until(() => hasChanged, 20_000))
+        for (const name of 'de') world.crash(name)
+        await world.run(4000)
+        world.lose(old)
+        await world.run(4000)
+        for (const name of 'cde') world.start(name)
+        await world.run(5000)
+        expect.is((await world.get('c', 'key', { timeoutMs: 20_000 })).kind, 'value')
       },
       LIMIT
     )

@@ -3,6 +3,6 @@
  * disk or event loop is too slow. A leader on this node transfers leadership, if enough other voters are fit to form a
  * quorum. `recovering`: the node was unfit until recently. Its replicas avoid becoming leaders, because the node may
  * soon be unfit again. Replicas that already lead keep leading: if they gave up leadership, it would move from node to
- * node whenever all nodes are recovering.
+ * node whenever all nodes are recovering. A node that drains before a stop counts as recovering too.
  */
 export type Fitness = 'fit' | 'recovering' | 'unfit'

@@ -255,11 +255,14 @@ export class ReplicationGroup extends GroupView {
     const isNews = fitness !== state.fitness
     if (!isNews && fitness !== 'unfit') return
     this.#touch(nowMs)
+    const beginsToDrain = state.fitness === 'fit' && fitness === 'recovering'
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.handOverIfUnfit()
     // A quiescent leader would not learn that this replica can lead again. It may become the preferred voter later.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
+    // Nor that it will stop soon.
+    if (role.role === 'follower' && beginsToDrain) role.wake()
   }
 
   /**

@@ -20,7 +20,7 @@ export interface StepFollower {
   readonly isSilent: boolean
   /** The member answered a moment ago, so that it can be counted on for the quorum when another member is removed. */
   readonly hasJustAnswered: boolean
-  /** The member's node is too slow, its disk is nearly full, or its process is stopping. */
+  /** The member's node is too slow, its disk is nearly full, or its process is draining or stopping. */
   readonly isUnfit: boolean
   /** The member's log or its stored votes are damaged. */
   readonly hasLostLog: boolean
@@ -76,8 +76,8 @@ export type Step =
  * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a
  *   group of three would have four voters, one of them unreachable, and could not tolerate another failure. If removing
  *   the unreachable voter lets the group tolerate more failures, that voter is removed without waiting for the new
- *   member, which may never catch up. But a draining master promotes first: if it stopped for good as one of two
- *   voters, the group would never have a quorum again.
+ *   member, which may never catch up. But the promotion comes first if one of the two other voters is about to stop,
+ *   or unfit: if it stopped for good as one of two voters, the group would never have a quorum again.
  * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only
  *   this master's own log. If this master then restarted, the group could never elect a master: the restarted member
  *   would no longer count the removed voter's vote, and would refuse to vote for the removed voter, whose log is
@@ -161,7 +161,9 @@ export function nextStep(view: StepView): Step | undefined {
     .filter((member) => desired.voters.includes(member) && isReady(member))
     .sort((a, b) => votersBeside(a) - votersBeside(b))
   if (ready[0] !== undefined) {
-    if (mayLeave && !isPresent(leaver) && !(view.isDraining === true && voters.length === 3)) return removeVote(leaver)
+    const mayStop = (member: MemberId): boolean =>
+      member === self ? view.isDraining === true : followerOf(member)?.isUnfit === true
+    if (mayLeave && !isPresent(leaver) && !(staying.length === 2 && staying.some(mayStop))) return removeVote(leaver)
     const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
     const makesHalf = voters.length > 1 && 2 * votersBeside(ready[0]) === voters.length - 1
     const waits = makesHalf && !isLast && voters.every(isPresent)
