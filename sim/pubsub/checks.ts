@@ -27,7 +27,8 @@ export class Checks {
     this.#violate = violate
   }
 
-  run(): void {
+  /** @param firstLossUs from when on a script's messages may be lost, which causes gaps on steady links too */
+  run(firstLossUs: number): void {
     const { messages, subscriptions, counts } = this.#history
     /** For each publisher and receiver, the first arrival of the present message or a later one. */
     const arrivals = new Map<Process, Map<Process, number>>()
@@ -43,7 +44,7 @@ export class Checks {
       if (receiverCount !== undefined)
         this.#checkCount(process, message, matching, receiverCount, () => `the reply to ${messageText(message)}`)
     }
-    for (const each of subscriptions) this.#checkNeedlessGaps(each)
+    for (const each of subscriptions) this.#checkNeedlessGaps(each, firstLossUs)
     for (const { process, topic, atUs, count } of counts) {
       const same = subscriptions.filter((each) => each.topic === topic)
       this.#checkCount(process, { calledUs: atUs, answeredUs: atUs }, same, count, () => countText(topic, atUs))
@@ -111,8 +112,8 @@ export class Checks {
     )
   }
 
-  #checkNeedlessGaps({ process, topic, gapsUs }: Subscription): void {
-    const atUs = gapsUs.find((each) => this.#links.wasHealthyUntil(each))
+  #checkNeedlessGaps({ process, topic, gapsUs }: Subscription, firstLossUs: number): void {
+    const atUs = gapsUs.find((each) => each < firstLossUs && this.#links.wasHealthyUntil(each))
     if (atUs === undefined) return
     const text = `the subscriber of ${topicText(topic)} got a gap at ${timeText(atUs)}, before any fault`
     this.#violate('pubsub-needless-gap', text, process.node.name)

@@ -157,9 +157,9 @@ export class PubSubRun {
       this.#violate('pubsub-forgotten', `all clients have unsubscribed, but it has ${JSON.stringify(left)}`, name)
   }
 
-  /** To be called once, at the end. */
-  check(): void {
+  /** To be called once, at the end. @param firstLossUs see `Checks.run` */
+  check(firstLossUs = Infinity): void {
     this.#isLooking = false
-    new Checks(this.#clients.history, this.#links, this.totals, this.#violate).run()
+    new Checks(this.#clients.history, this.#links, this.totals, this.#violate).run(firstLossUs)
   }
 }

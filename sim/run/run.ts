@@ -236,7 +236,7 @@ class Run {
         if (scenario.expect.heals) await this.#actions.deploys.settle()
         if (scenario.expect.heals) await this.#actions.access.settle()
         if (scenario.expect.heals) await this.#actions.pubSub?.settle(this.#actions.lost)
-        this.#actions.pubSub?.check()
+        this.#actions.pubSub?.check(this.#store?.firstUnknownScriptUs)
         if (scenario.expect.heals) await this.#actions.withoutCopies.settle()
         if (scenario.expect.heals) await this.#actions.damage.settle(this.#actions.lost)
       }

@@ -11,7 +11,7 @@ import { counterProblem, fencingProblem } from './checks/promises.js'
 import type { FinalValues } from './checks/promises.js'
 import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
-import { StoreClients } from './clients.js'
+import { outcomeOf, StoreClients } from './clients.js'
 import type { ProgramCall } from './clients.js'
 import { Logs } from './logs.js'
 import { bucketFor, Model } from './model/model.js'
@@ -96,6 +96,16 @@ export class StoreRun {
     for (const node of world.nodes.values())
       if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name))
         node.knownClusterVersion = NEXT_CLUSTER_VERSION
+  }
+
+  /** When the first script with an unknown outcome was sent, in µs, or Infinity. */
+  get firstUnknownScriptUs(): number {
+    const { programs } = this.#stage.clients
+    return (
+      programs.find(
+        (call) => (call.request.scripts?.length ?? 0) > 0 && call.answer !== undefined && outcomeOf(call) === 'unknown'
+      )?.calledUs ?? Infinity
+    )
   }
 
   #has(...workloads: Workload[]): boolean {
