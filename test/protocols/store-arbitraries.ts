@@ -140,7 +140,14 @@ export const program: fc.Arbitrary<Program> = record(
 )
 
 const programResult = record({ kind: constant('program'), revision, output: maybe(value), hasOffers: fc.boolean() })
-const patch = maybe(record({ keptStart: fc.nat(4096), keptEnd: fc.nat(4096), bytes: value }))
+const patch = maybe(
+  record({ keptStart: fc.nat(4096), keptEnd: fc.nat(4096), bytes: value, offsets: few(fc.nat(4096)) }).map(
+    ({ offsets, ...rest }) => {
+      const overwrites = offsets.filter((at) => at < rest.keptStart).flatMap((at) => [at >> 8, at & 0xff, at % 251])
+      return { ...rest, overwrites: overwrites.length === 0 ? undefined : Buffer.from(overwrites) }
+    }
+  )
+)
 
 export const effects: fc.Arbitrary<Effects> = record(
   {

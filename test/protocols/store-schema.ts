@@ -118,7 +118,13 @@ export const programPlain = ({ steps, scripts, rights, received = [], block, ...
 })
 
 const patchPlain = (name: Uint8Array, patch: Patch | undefined): Plain =>
-  given({ name, bytes: patch?.bytes, keptStart: patch?.keptStart || undefined, keptEnd: patch?.keptEnd || undefined })
+  given({
+    name,
+    bytes: patch?.bytes,
+    keptStart: patch?.keptStart || undefined,
+    keptEnd: patch?.keptEnd || undefined,
+    overwrites: patch?.overwrites
+  })
 
 export const effectsPlain = ({ keys, trees, received, result, slot, ...numbers }: Effects): Plain => ({
   ...numbers,

@@ -28,6 +28,7 @@ export {
   parseRecordKey,
   recordText,
   treeRecordKey,
+  treeRecordText,
   valueRecordKey,
   valueRecordRange,
   VALUE_RECORDS_END,

@@ -153,6 +153,21 @@ function numberAt(bytes: Uint8Array, start: number, count: number): number {
 export const recordText = (bucket: Bucket, record: Uint8Array): string =>
   record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
 
+/** Reused arguments of `String.fromCharCode`, by the length of the id. */
+const treeCodes: number[][] = []
+
+/** `recordText` of `treeRecordKey`, without allocating the key. @param id bytes, or one character for each */
+export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array | string): string {
+  const codes = (treeCodes[id.length] ??= [ESCAPE, 0, 0, ESCAPE, KIND.tree, 0, 0])
+  codes[1] = bucket >>> 8
+  codes[2] = bucket & 0xff
+  codes[5] = database >>> 8
+  codes[6] = database & 0xff
+  if (typeof id === 'string') for (let at = 0; at < id.length; at++) codes[7 + at] = id.charCodeAt(at)
+  else for (let at = 0; at < id.length; at++) codes[7 + at] = id[at] as number
+  return String.fromCharCode.apply(undefined, codes)
+}
+
 /** Whether a `recordText` is that of a record in the order by expiry. Such records are only ever read in ranges. */
 export const isExpiryText = (text: string): boolean =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry

@@ -1,5 +1,5 @@
 import type { Bucket, Generation, PeerId, Revision } from '../../base/index.js'
-import type { CommandResult, StoredValue } from '../../../protocols/kv/index.js'
+import type { CommandResult, Patch, StoredValue } from '../../../protocols/kv/index.js'
 
 export type { StoredValue }
 
@@ -32,6 +32,14 @@ export interface KvWrite {
   readonly key: Uint8Array
   readonly text: string
   readonly value: StoredValue | undefined
+}
+
+/** A change of a dirty record of a tree, which `ValueOverlay.patch` makes in place. The patch fits the record. */
+export interface KvPatch {
+  /** `recordText` of the record. */
+  readonly text: string
+  readonly patch: Patch
+  readonly revision: Revision
 }
 
 /** A change as watchers see it. Changes with the same revision were made by one command. */

@@ -1,7 +1,7 @@
 import { treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { KeyEffect, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
-import { patched } from '../../../src/core/kv/records.js'
+import { patched } from '../../../src/core/kv/patches.js'
 import { hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
 import type { Protocol, Source, SourceRecord } from '../../../src/core/programs/index.js'
 import { expect } from '../../harness.js'

@@ -1,0 +1,94 @@
+import { decodeCommandEntry, encodeCommandEntry } from '../../../protocols/kv/index.js'
+import type { CommandEntry, Patch } from '../../../protocols/kv/index.js'
+import { keyText, Prng, toBatchNumber, toBucket, toRevision } from '../../../src/base/index.js'
+import { recordText, treeRecordKey, ValueOverlay } from '../../../src/core/kv/index.js'
+import type { UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
+import { expect, suite } from '../../harness.js'
+import { from, key, stateOf } from './harness.js'
+
+const [BUCKET, DATABASE, ID] = [toBucket(0), 258, key('0123456789')]
+const RECORD = treeRecordKey(DATABASE, ID)
+const TEXT = recordText(BUCKET, RECORD)
+
+const splice = (keptStart: number, text: string, keptEnd: number): Patch => ({ keptStart, keptEnd, bytes: key(text) })
+
+function entryOf(patches: ReadonlyArray<Patch | undefined>, revision: number): CommandEntry {
+  const result = { kind: 'program', revision: toRevision(revision), output: undefined, hasOffers: false } as const
+  const trees = patches.map((patch) => ({ id: ID, patch }))
+  const rest = { keys: [], treeBytes: 0, garbageCount: 0, received: [] }
+  const effects = { bucket: BUCKET, database: DATABASE, trees, result, ...rest }
+  return { origins: [from([{ sequence: revision, write: { op: 'effects', effects } }])] }
+}
+
+/** Applies patches of one record as `KvMachine` does. */
+class Replica {
+  readonly overlay = new ValueOverlay(1 << 20)
+  readonly state = stateOf()
+  readonly dirty: UnflushedWrite[] = []
+  inPlaceCount = 0
+  readonly #read: ValueReader = (bucket, record, text) => this.overlay.get(bucket, record, text)?.value
+
+  get bytes(): Uint8Array {
+    return this.#read(BUCKET, RECORD, TEXT)!.value
+  }
+
+  apply(...patches: Array<Patch | undefined>): void {
+    const { overlay, state } = this
+    const entry = entryOf(patches, state.revision + 1)
+    const applied = state.apply(entry, this.#read, false, overlay.sizeOf, overlay.patchableSizeOf)
+    for (const patch of applied.patches) overlay.patch(patch)
+    this.inPlaceCount += applied.patches.length
+    this.dirty.push(...applied.writes.flatMap((write) => overlay.put(write) ?? []))
+  }
+}
+
+suite('patches of tree records', ({ test }) => {
+  test('follow a model, and change no bytes that a reader, a cache or the log has', () => {
+    const [random, replica] = [new Prng('patches'), new Replica()]
+    const retained: Array<[Uint8Array, string]> = []
+    let model = ''
+    const drawPatch = (): Patch => {
+      const keptStart = random.chance(1, 20) ? 0 : random.between(0, model.length)
+      const keptEnd = keptStart === 0 ? 0 : Math.max(0, model.length - keptStart - random.below(40))
+      const text = String(random.uint32()).repeat(random.below(random.chance(1, 10) ? 40 : 4))
+      const patch = splice(keptStart, text, keptEnd)
+      retained.push([patch.bytes, text])
+      model = model.slice(0, keptStart) + text + model.slice(model.length - keptEnd)
+      if (keptStart === 0 || random.chance(1, 2)) return patch
+      const at = random.below(keptStart)
+      model = `${model.slice(0, at)}!${model.slice(at + 1)}`
+      return { ...patch, overwrites: Uint8Array.of(at >> 8, at & 0xff, 0x21) }
+    }
+    for (let round = 1; round <= 2000; round++) {
+      replica.apply(...Array.from({ length: random.between(1, 3) }, drawPatch))
+      expect.equal([replica.dirty.length, replica.overlay.sizeBytes], [1, TEXT.length + model.length])
+      expect.is(replica.dirty[0]!.copyText(), model)
+      if (random.chance(1, 10)) expect.is(replica.dirty[0]!.value!.revision, round)
+      if (random.chance(1, 10)) replica.overlay.store(replica.dirty.splice(0), toBatchNumber(round))
+      if (random.chance(1, 2)) replica.overlay.release(toBatchNumber(round))
+      if (random.chance(1, 5)) retained.push([replica.bytes, model])
+    }
+    for (const [bytes, text] of retained) expect.is(keyText(bytes), text)
+    expect.ok(replica.inPlaceCount > 2000)
+  })
+
+  test('change nothing if a later patch of their entry does not fit', () => {
+    for (const first of [splice(1, '', 1), undefined]) {
+      const replica = new Replica()
+      replica.apply(splice(0, 'abc', 0))
+      replica.apply(splice(3, 'd', 0))
+      expect.throws(() => replica.apply(first, splice(3, 'x', 0)), /does not fit its record/)
+      expect.is(keyText(replica.bytes), 'abcd')
+    }
+  })
+
+  test('are not decoded with an overwrite that is incomplete or out of bounds', () => {
+    const decode = (...overwrites: number[]): unknown =>
+      decodeCommandEntry(
+        encodeCommandEntry(entryOf([{ ...splice(257, 'x', 1), overwrites: Buffer.from(overwrites) }], 1))
+      )
+    decode(1, 0, 7)
+    expect.throws(() => decode(1, 0, 7, 1, 1, 7), /does not keep/)
+    expect.throws(() => decode(1, 0, 7, 0), /ends within/)
+  })
+})
