@@ -11,5 +11,5 @@ export { hasWrites, keysOfCommand, LOGGED_READ_BYTES_MAX, runProgram, type Condi
 export type { ScriptCall, ScriptEngine } from './scripts.js'
 export { bytesOf } from './storage/byte-strings.js'
 export { Keyspace, type Changes } from './storage/keyspace.js'
-export type { Moment, Source, SourceRecord } from './storage/source.js'
+export type { Moment, Source, SourceRecord, TreeRecord } from './storage/source.js'
 export { STEP_WORK_MAX, Work } from './work.js'

@@ -123,7 +123,7 @@ export function readPart(
       garbageCount: 0,
       treeRecord(id) {
         const bytes = treeRecord(bytesOf(id))
-        return bytes && { sizeBytes: bytes.length, isLost: false, read: () => bytes }
+        return bytes && { sizeBytes: bytes.length, isLost: false, read: () => keyText(bytes) }
       }
     },
     new Work()

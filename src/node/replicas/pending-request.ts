@@ -150,6 +150,8 @@ export interface ReadMoment {
 export interface QueueServices {
   readonly time: TimeEstimate
   readonly programHost: Host
+  /** That of this node's map. */
+  readonly clusterVersion: number
   /** The monotonic time of this turn. */
   readonly nowMs: number
   /** The epoch of the last revocation in this node's map, or 0. */

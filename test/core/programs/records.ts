@@ -2,7 +2,7 @@ import { treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { KeyEffect, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
 import { patched } from '../../../src/core/kv/patches.js'
-import { hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
+import { bytesOf, hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
 import type { Protocol, Source, SourceRecord } from '../../../src/core/programs/index.js'
 import { expect } from '../../harness.js'
 
@@ -48,7 +48,7 @@ export class Records implements Source {
 
   /** @returns the work that it took */
   run(program: (keys: Keyspace) => void): number {
-    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 }, new Work())
+    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 }, new Work(), true)
     this.readCount = 0
     keys.beginProgram(this.#revision)
     keys.beginStep(undefined)
@@ -66,8 +66,15 @@ export class Records implements Source {
   #patch(all: Map<string, SourceRecord>, name: string, { patch, typeTag, expiresAtMs }: Partial<KeyEffect>): void {
     if (patch === undefined) return void all.delete(name)
     const [before, revision] = [all.get(name), toRevision(this.#revision)]
-    const value = patched(before?.isLost === false ? { value: before.read(), revision } : undefined, patch)
-    all.set(name, { revision, typeTag, expiresAtMs, sizeBytes: value.length, isLost: false, read: () => value })
+    const value = patched(before?.isLost === false ? { value: bytesOf(before.read()), revision } : undefined, patch)
+    all.set(name, {
+      revision,
+      typeTag,
+      expiresAtMs,
+      sizeBytes: value.length,
+      isLost: false,
+      read: () => keyText(value)
+    })
   }
 
   expectNoLeak(): void {

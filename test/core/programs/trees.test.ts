@@ -27,7 +27,7 @@ suite('the trees of collections', ({ test }) => {
       const root = records.keys.get('k')
       expect.ok((root?.sizeBytes ?? 0) < 2048 && typeOfTag(root?.typeTag ?? 2) === 'list')
     }
-    expect.is(records.keys.get('k')!.read().at(-1), HAS_TREE_RECORDS)
+    expect.is(records.keys.get('k')!.read().at(-1), String.fromCharCode(HAS_TREE_RECORDS))
     records.expectNoLeak()
   })
 

@@ -1,7 +1,6 @@
 import { HAS_TREE_RECORDS } from '../../../../protocols/kv/index.js'
 import type { ByteString, CollectionType } from '../../../../protocols/kv/index.js'
 import type { Work } from '../work.js'
-import { encodeRoot } from './root.js'
 import type { Root } from './root.js'
 import { Tree } from './tree.js'
 import type { TreeOwner } from './tree.js'
@@ -46,8 +45,8 @@ export class Collection implements TreeOwner {
     return this.trees[0] as Tree
   }
 
-  get text(): ByteString {
-    return encodeRoot({ nodes: this.trees.map(({ root }) => root), flags: this.flags })
+  get root(): Root {
+    return { nodes: this.trees.map(({ root }) => root), flags: this.flags }
   }
 
   changed(hasShrunk: boolean): void {

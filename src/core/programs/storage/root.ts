@@ -23,6 +23,21 @@ export function encodeRoot({ nodes, flags }: Root): ByteString {
   return text + String.fromCharCode(nodes.length, flags)
 }
 
+/** The length of `encodeRoot`. */
+export const rootBytes = ({ nodes }: Root): number => nodes.reduce((sum, node) => sum + node.sizeBytes + 3, 0)
+
+/** `TreeNode.diffCounts` for a root. If it returns false, what it has visited means nothing. */
+export function diffRootCounts(root: Root, before: Root, visit: (offset: number, byte: number) => void): boolean {
+  if (root.flags !== before.flags || root.nodes.length !== before.nodes.length) return false
+  let start = 0
+  const visitInRoot = (offset: number, byte: number): void => visit(start + offset, byte)
+  for (const [at, node] of root.nodes.entries()) {
+    if (!node.diffCounts(before.nodes[at] as TreeNode, visitInRoot)) return false
+    start += node.sizeBytes
+  }
+  return true
+}
+
 /** @throws {DecodeError} */
 export function decodeRoot(text: ByteString): Root {
   const count = text.charCodeAt(text.length - 2)
