@@ -1,5 +1,5 @@
 import { treeRecordBytes } from '../../../protocols/kv/index.js'
-import type { KeyEffect, ProgramOutput, Words } from '../../../protocols/kv/index.js'
+import type { KeyEffect, Patch, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
 import { patched } from '../../../src/core/kv/patches.js'
 import { bytesOf, hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
@@ -18,6 +18,9 @@ export class Records implements Source {
   /** How many records the last program has read, and changed. */
   readCount = 0
   changedCount = 0
+  /** The patches of the last program. */
+  patches: Patch[] = []
+  mayOverwrite = true
   readonly #host = { random: new Prng('records'), scripts: undefined }
   key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
   treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
@@ -48,7 +51,12 @@ export class Records implements Source {
 
   /** @returns the work that it took */
   run(program: (keys: Keyspace) => void): number {
-    const keys = new Keyspace(this, { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 }, new Work(), true)
+    const keys = new Keyspace(
+      this,
+      { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 },
+      new Work(),
+      this.mayOverwrite
+    )
     this.readCount = 0
     keys.beginProgram(this.#revision)
     keys.beginStep(undefined)
@@ -58,6 +66,7 @@ export class Records implements Source {
     const changes = keys.takeChanges()
     ;({ revision: this.#revision, treeBytes: this.treeBytes, garbageCount: this.garbageCount } = changes)
     this.changedCount = changes.keys.length + changes.trees.length
+    this.patches = [...changes.keys, ...changes.trees].flatMap(({ patch }) => patch ?? [])
     for (const { key, ...effect } of changes.keys) this.#patch(this.keys, keyText(key), effect)
     for (const { id, patch } of changes.trees) this.#patch(this.trees, keyText(id), { patch })
     return keys.work.spent

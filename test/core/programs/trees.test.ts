@@ -1,4 +1,4 @@
-import { garbageId, HAS_TREE_RECORDS, typeOfTag } from '../../../protocols/kv/index.js'
+import { garbageId, HAS_TREE_RECORDS, patchBytes, typeOfTag } from '../../../protocols/kv/index.js'
 import { keyText, Prng, textHash } from '../../../src/base/index.js'
 import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
 import { expect, suite } from '../../harness.js'
@@ -50,6 +50,61 @@ suite('the trees of collections', ({ test }) => {
         expect.equal([set.memberAt(rank), set.scoreOf(name), set.rankOf(score, name)], [name, score, rank])
     })
     records.expectNoLeak()
+  })
+
+  for (const mayOverwrite of [true, false])
+    test(`follow many small edits in each program, ${mayOverwrite ? 'with' : 'without'} overwrites`, () => {
+      const [random, records] = [new Prng('edits'), new Records()]
+      records.mayOverwrite = mayOverwrite
+      const drawKey = (): string => String(random.uint32()).padEnd(random.between(10, 128))
+      let model = Array.from({ length: 700 }, drawKey).sort()
+      const items = model.map((key) => ({ key, value: '' }))
+      records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))
+      let hasOverwritten = false
+      for (let round = 0; round < 200; round++) {
+        records.run((keys) => {
+          for (let step = random.below(20); step >= 0; step--) {
+            keys.beginStep(undefined)
+            const [tree, before, key] = [keys.openOrCreate('k', 'list').elements, [...model], drawKey()]
+            const rank = tree.rankOf(key)
+            expect.is(rank, model.filter((each) => each < key).length)
+            const count = Math.min(model.length - rank, random.below(round < 120 ? 2 : 4))
+            const added = random.chance(1, 3) ? [] : [key]
+            tree.splice(
+              rank,
+              count,
+              added.map(() => ({ key, value: String(round) }))
+            )
+            model.splice(rank, count, ...added)
+            keys.endCommand()
+            if (random.chance(9, 10)) keys.keepStep()
+            else {
+              keys.undoStep()
+              model = before
+            }
+          }
+        })
+        hasOverwritten ||= records.patches.some(({ overwrites }) => overwrites !== undefined)
+        records.run((keys) => {
+          const tree = keys.openOrCreate('k', 'list').elements
+          expect.is(tree.size, model.length)
+          expect.ok(model.every((key, rank) => tree.keyAt(rank) === key && tree.rankOf(`${key}\0`) === rank + 1))
+        })
+      }
+      expect.is(hasOverwritten, mayOverwrite)
+      records.expectNoLeak()
+    })
+
+  test('log a new member of a large sorted set as two items and a few counts', () => {
+    const records = new Records()
+    const members = Array.from({ length: 10_000 }, (_, at) => [String(at), `member ${at}`])
+    records.ask(['zadd', 'k', ...members.flat()])
+    // The first round divides full nodes.
+    for (let round = 0; round < 2; round++) {
+      records.ask(['zrem', 'k', 'member 4321'])
+      records.ask(['zadd', 'k', '4321', 'member 4321'])
+    }
+    expect.equal(records.patches.map(patchBytes), [6, 27, 3, 22, 3])
   })
 
   test('cost little to change, rename and delete at any size', () => {
