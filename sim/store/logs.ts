@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { logRange, parseMetaKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
+import { decodeCommandEntry } from '../../protocols/kv/index.js'
 import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 
@@ -10,6 +11,14 @@ export interface LoggedEntry extends LogEntry {
 }
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
+
+/** Whether an entry has a patch that cluster version 1 lacks. */
+export const hasOverwrites = ({ kind, payload }: LogEntry): boolean =>
+  kind === 'commands' &&
+  decodeCommandEntry(payload)
+    .origins.flatMap(({ commands }) => commands)
+    .flatMap(({ write }) => (write.op === 'effects' ? [...write.effects.keys, ...write.effects.trees] : []))
+    .some(({ patch }) => patch?.overwrites !== undefined)
 
 /**
  * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied

@@ -13,7 +13,7 @@ import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { outcomeOf, StoreClients } from './clients.js'
 import type { ProgramCall } from './clients.js'
-import { Logs } from './logs.js'
+import { hasOverwrites, Logs } from './logs.js'
 import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
 import { Totals } from './totals.js'
@@ -96,6 +96,7 @@ export class StoreRun {
     for (const node of world.nodes.values())
       if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name))
         node.knownClusterVersion = NEXT_CLUSTER_VERSION
+      else node.knownClusterVersion = 1
   }
 
   /** When the first script with an unknown outcome was sent, in µs, or Infinity. */
@@ -154,21 +155,21 @@ export class StoreRun {
   }
 
   #checkClusterVersion(): void {
-    const { world } = this.#context
-    const drivers = world.running().flatMap(({ driver }) => driver ?? [])
-    if (!drivers.some((driver) => driver.status().clusterVersion.current === NEXT_CLUSTER_VERSION)) return
+    const nodes = this.#context.world.running()
+    if (!nodes.some(({ driver }) => (driver?.status().clusterVersion.current ?? 1) > 1)) return
     this.totals.add('upgrade: samples at the next cluster version')
+    this.#reportOldMember('the cluster has a cluster version')
+  }
+
+  /** @param what something that needs all members to be upgraded */
+  #reportOldMember(what: string): void {
+    const { world } = this.#context
     const isMember = ({ peer }: VirtualNode): boolean =>
-      drivers.every((driver) => driver.map()?.members.some((each) => each.peer === peer) !== false)
+      world.running().every(({ driver }) => driver?.map()?.members.some((each) => each.peer === peer) !== false)
     const old = [...world.nodes.values()].find(
       (node) => node.knownClusterVersion !== NEXT_CLUSTER_VERSION && isMember(node)
     )
-    if (old !== undefined)
-      this.#report(
-        'upgrade',
-        this.#nowUs,
-        `the cluster has a cluster version that its member ${old.name} does not know`
-      )
+    if (old !== undefined) this.#report('upgrade', this.#nowUs, `${what} that its member ${old.name} does not know`)
   }
 
   /** A process starts. */
@@ -179,7 +180,8 @@ export class StoreRun {
 
   /** A batch is passed to a disk. */
   submitted(atUs: number, operations: readonly DiskOperation[]): void {
-    this.#logs.submitted(atUs, operations)
+    const entries = this.#logs.submitted(atUs, operations)
+    if (this.#has('upgrade') && entries.some(hasOverwrites)) this.#reportOldMember('the cluster logs a kind of patch')
   }
 
   nodeEnded(node: VirtualNode): void {

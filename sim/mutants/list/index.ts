@@ -17,6 +17,7 @@ import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { otherClusterMutants } from './other-clusters.js'
 import { nameMutants } from './names.js'
+import { patchMutants } from './patches.js'
 import { programMutants } from './programs.js'
 import { pubSubMutants } from './pubsub.js'
 import { readMutants } from './reads.js'
@@ -62,6 +63,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...damageMutants,
   ...blockMutants,
   ...programMutants,
+  ...patchMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
-import type { Effects, ProgramOutput, ProgramStep } from '../../../protocols/kv/index.js'
+import type { Effects, Patch, ProgramOutput, ProgramStep } from '../../../protocols/kv/index.js'
 import type { ProgramCall } from '../clients.js'
 import { show, textOf } from '../text.js'
 import { parseReply, runCommand } from './commands.js'
@@ -140,8 +140,7 @@ export function matchEffects(
     const key = textOf(bytes)
     const before = find(key)
     const content = written.has(key) ? written.get(key) : contentOf(before)
-    const old = before?.value ?? ''
-    const value = patch && old.slice(0, patch.keptStart) + textOf(patch.bytes) + old.slice(old.length - patch.keptEnd)
+    const value = patch && applyPatch(before?.value ?? '', patch)
     const describe = (type: string, ends?: number, text?: string): string =>
       show([type, ends, type === 'string' && text])
     const logged = patch && describe(typeOfTag(typeTag), expiresAtMs, value)
@@ -163,4 +162,11 @@ export function matchEffects(
   if (result.revision < least || result.revision > revision + 1)
     problem ??= `the revision ${result.revision} follows ${revision}`
   return { items, problem }
+}
+
+function applyPatch(old: string, { keptStart, keptEnd, bytes, overwrites }: Patch): string {
+  const after = Buffer.from(old.slice(0, keptStart) + textOf(bytes) + old.slice(old.length - keptEnd), 'latin1')
+  const list = Buffer.from(overwrites ?? [])
+  for (let at = 0; at < list.length; at += 3) after.writeUInt8(list.readUInt8(at + 2), list.readUInt16BE(at))
+  return textOf(after)
 }
