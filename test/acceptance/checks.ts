@@ -1,4 +1,4 @@
-import { UsageError } from '../bench/options.js'
+import { UsageError } from '../support/options.js'
 
 /** `run` returns the figures, or throws. */
 export type Check = readonly [claim: string, run: () => Promise<string>]

@@ -10,12 +10,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { MAIN, temporaryDirectory } from '../process/processes.js'
 import { httpContender } from './contender.js'
 import type { Contender } from './contender.js'
-import { hasWrk, VALUE_BYTES } from './load.js'
-import { UsageError } from './options.js'
-import type { Options } from './options.js'
+import { hasWrk, VALUE_BYTES } from '../support/wrk.js'
+import { UsageError } from '../support/options.js'
+import type { Options } from '../support/options.js'
 import { withToken } from './security.js'
-import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
-import { usageOf } from './usage.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from '../support/cluster.js'
+import { usageOf } from '../support/usage.js'
 
 /** How long one load runs before it is suspended for the other one, in ms. */
 const SLICE_MS = 200

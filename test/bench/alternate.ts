@@ -7,9 +7,9 @@ import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { endWithTests, json } from '../process/processes.js'
 import type { Contender, Load } from './contender.js'
-import { ratioOfSums } from './statistics.js'
-import type { Estimate } from './statistics.js'
-import { usageOf } from './usage.js'
+import { ratioOfSums } from '../support/statistics.js'
+import type { Estimate } from '../support/statistics.js'
+import { usageOf } from '../support/usage.js'
 
 export interface Alternation {
   readonly sliceMs: number

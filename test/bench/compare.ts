@@ -1,10 +1,10 @@
 import { tmpdir } from 'node:os'
 import type { Contender, Load } from './contender.js'
-import type { Result } from './load.js'
-import { median, summarise } from './statistics.js'
-import type { Summary } from './statistics.js'
-import { deviceBytesOf, proportionalMib, residentMib, sum, usageOf, usedSince } from './usage.js'
-import type { Usage } from './usage.js'
+import type { Result } from '../support/wrk.js'
+import { median, summarise } from '../support/statistics.js'
+import type { Summary } from '../support/statistics.js'
+import { deviceBytesOf, proportionalMib, residentMib, sum, usageOf, usedSince } from '../support/usage.js'
+import type { Usage } from '../support/usage.js'
 
 export interface Effort {
   readonly rounds: number

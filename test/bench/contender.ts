@@ -1,9 +1,9 @@
 import { each, ask } from '../process/processes.js'
-import { closedLoop } from './load.js'
-import type { ClosedLoop, ClosedLoopOptions, Result } from './load.js'
+import { closedLoop } from '../support/wrk.js'
+import type { ClosedLoop, ClosedLoopOptions, Result } from '../support/wrk.js'
 import { openLoop } from './open-loop.js'
-import { keyCountOf, requestOf, requestsOf } from './requests.js'
-import type { Requests, Work } from './requests.js'
+import { keyCountOf, requestOf, requestsOf } from '../support/requests.js'
+import type { Requests, Work } from '../support/requests.js'
 import { stepsOf } from './workloads.js'
 import type { Kind } from './workloads.js'
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ask, eventually, freePorts, NodeProcess, setKey, temporaryDirectory } from '../process/processes.js'
-import type { Options } from './options.js'
-import { quantile } from './statistics.js'
+import type { Options } from '../support/options.js'
+import { quantile } from '../support/statistics.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 

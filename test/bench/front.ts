@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { endWithTests, temporaryDirectory } from '../process/processes.js'
 import { httpContender } from './contender.js'
 import type { Contender } from './contender.js'
-import { VALUE_BYTES } from './load.js'
-import type { Options } from './options.js'
+import { VALUE_BYTES } from '../support/wrk.js'
+import type { Options } from '../support/options.js'
 import { describeEffort, effortOf, gokeydbContender, measureWith } from './session.js'
 import type { Say } from './session.js'
-import { LAYOUT_DEFAULT } from './systems.js'
+import { LAYOUT_DEFAULT } from '../support/cluster.js'
 
 /**
  * `npm run bench -- front`: what a whole local get costs, beside a fixed answer on bare sockets. The difference bounds

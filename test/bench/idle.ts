@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ask, eventually, freePorts, NodeProcess, temporaryDirectory } from '../process/processes.js'
-import type { Options } from './options.js'
-import { residentMib, usageOf } from './usage.js'
+import type { Options } from '../support/options.js'
+import { residentMib, usageOf } from '../support/usage.js'
 import { pause } from '../waiting.js'
 
 const NAMES = ['node1', 'node2', 'node3']

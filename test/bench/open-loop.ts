@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import type { Result } from './load.js'
-import { bytesOf } from './requests.js'
-import type { Requests } from './requests.js'
-import { ResponseReader } from './response-reader.js'
-import { quantile } from './statistics.js'
+import type { Result } from '../support/wrk.js'
+import { bytesOf } from '../support/requests.js'
+import type { Requests } from '../support/requests.js'
+import { ResponseReader } from '../support/response-reader.js'
+import { quantile } from '../support/statistics.js'
 
 export interface OpenLoopOptions {
   readonly base: string

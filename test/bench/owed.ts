@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs'
 import type { Effort, Measurement } from './compare.js'
 import type { Load } from './contender.js'
 import { measureIdle } from './idle.js'
-import { VALUE_BYTES } from './load.js'
-import { UsageError } from './options.js'
-import type { Options } from './options.js'
+import { VALUE_BYTES } from '../support/wrk.js'
+import { UsageError } from '../support/options.js'
+import type { Options } from '../support/options.js'
 import { LEGEND } from './report.js'
 import {
   compareWithKadDht,
@@ -16,8 +16,8 @@ import {
   measureWith
 } from './session.js'
 import type { Say } from './session.js'
-import { LAYOUT_DEFAULT } from './systems.js'
-import type { Layout } from './systems.js'
+import { LAYOUT_DEFAULT } from '../support/cluster.js'
+import type { Layout } from '../support/cluster.js'
 
 /** One performance target, and what was measured. */
 interface Row {

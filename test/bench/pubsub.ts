@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { temporaryDirectory } from '../process/processes.js'
 import { encoded } from '../server/redis/resp-client.js'
 import { pause, until } from '../waiting.js'
-import type { Options } from './options.js'
+import type { Options } from '../support/options.js'
 import { startRedisCluster } from './peers/redis-cluster.js'
 import { writeResults } from './results-file.js'
 import { describeEffort, effortOf } from './session.js'
 import type { Say } from './session.js'
-import { summarise } from './statistics.js'
-import { startGoKeyDb } from './systems.js'
-import { usageOf } from './usage.js'
+import { summarise } from '../support/statistics.js'
+import { startGoKeyDb } from '../support/cluster.js'
+import { usageOf } from '../support/usage.js'
 
 /** The share of Redis' messages a second that GoKeyDB must reach. */
 const OWED = 0.3

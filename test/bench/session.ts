@@ -5,13 +5,13 @@ import { compare } from './compare.js'
 import type { Effort, Measurement } from './compare.js'
 import { httpContender } from './contender.js'
 import type { Contender, Load } from './contender.js'
-import type { Options } from './options.js'
+import type { Options } from '../support/options.js'
 import { startEtcd } from './peers/etcd.js'
 import { startKadDht } from './peers/kad-dht.js'
 import { HEADER, plotsOf, rowsOf } from './report.js'
 import { writeResults } from './results-file.js'
-import { startGoKeyDb } from './systems.js'
-import type { Layout } from './systems.js'
+import { startGoKeyDb } from '../support/cluster.js'
+import type { Layout } from '../support/cluster.js'
 
 export type Say = (line: string) => void
 

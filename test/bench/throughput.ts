@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { temporaryDirectory } from '../process/processes.js'
 import type { Contender } from './contender.js'
-import { hasWrk, VALUE_BYTES } from './load.js'
-import { UsageError } from './options.js'
-import type { Options } from './options.js'
+import { hasWrk, VALUE_BYTES } from '../support/wrk.js'
+import { UsageError } from '../support/options.js'
+import type { Options } from '../support/options.js'
 import { redisContender } from './peers/redis.js'
-import { keyCountOf } from './requests.js'
+import { keyCountOf } from '../support/requests.js'
 import { LEGEND } from './report.js'
 import {
   compareWithKadDht,

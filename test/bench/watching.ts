@@ -10,11 +10,11 @@ import { launchChromium } from '../acceptance/page/chromium.js'
 import { endWithTests, eventually, freePorts, json, temporaryDirectory } from '../process/processes.js'
 import { alternate, answeredAt, percent, verdictOf } from './alternate.js'
 import { httpContender } from './contender.js'
-import { VALUE_BYTES } from './load.js'
-import type { Options } from './options.js'
+import { VALUE_BYTES } from '../support/wrk.js'
+import type { Options } from '../support/options.js'
 import { writeResults } from './results-file.js'
 import type { Say } from './session.js'
-import { startGoKeyDb } from './systems.js'
+import { startGoKeyDb } from '../support/cluster.js'
 
 const OWED = 0.97
 /** As often as the page asks. */

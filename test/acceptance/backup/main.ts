@@ -2,7 +2,7 @@
  * `npm run suite -- backup`: what docs/how-to/backup.md promises, with real processes. Linux only, for the memory. The
  * last line is `N passed, N failed`.
  */
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { restoreCollections } from './collections.js'
 import { followThePage } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'

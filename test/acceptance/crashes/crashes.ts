@@ -4,14 +4,14 @@
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { findLost, writeKeys } from '../../bench/all-keys.js'
-import { valueOf } from '../../bench/growth/data.js'
-import { ThreeNodes } from '../../bench/growth/three-nodes.js'
-import { Ledger } from '../../bench/ledger.js'
-import { VALUE_BYTES } from '../../bench/load.js'
+import { findLost, writeKeys } from '../../support/all-keys.js'
+import { valueOf } from './data.js'
+import { ThreeNodes } from './three-nodes.js'
+import { Ledger } from '../../support/ledger.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
 import type { Say } from '../../bench/session.js'
-import { median } from '../../bench/statistics.js'
-import { nameOf } from '../../bench/steady-load.js'
+import { median } from '../../support/statistics.js'
+import { nameOf } from '../../support/steady-load.js'
 import { getKey, setKey } from '../../process/processes.js'
 
 /**

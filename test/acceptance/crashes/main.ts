@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { crash, HOT_KEYS } from './crashes.js'
 
 const USAGE = `npm run suite -- crashes [--times 200] [--keys 20000] [--ready-ms 2000]    kill -9 of three real nodes at once, under load

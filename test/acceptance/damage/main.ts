@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import { damageAllNodes } from './all-nodes.js'
 import { setsBesideScrub } from './beside-scrub.js'

@@ -1,6 +1,6 @@
 import { connect } from '../../../src/index.js'
 import { defaultTuning } from '../../../src/ports/index.js'
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { eventually, freePorts, json } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 import { expectExactlyOnce } from '../embedded/counting.js'

@@ -2,7 +2,7 @@
  * `npm run suite -- embedded`: what `open` and `connect` promise, with real processes that are killed, frozen and
  * blocked meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { countThroughBlock, countThroughKills } from './applications.js'

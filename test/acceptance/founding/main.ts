@@ -1,5 +1,5 @@
 import { strict as assert } from 'node:assert'
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { ask, eventually, freePorts, getKey, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 

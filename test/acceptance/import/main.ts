@@ -1,5 +1,5 @@
 /** `npm run suite -- import`: `gokeydb import` from real servers. The last line is `N passed, N failed`. */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import { collectionsArriveEqual, etcdArrivesEqual, redisArrivesEqual } from './equal.js'
 import { readEtcd, readRedis, readRedisCluster } from './sources.js'

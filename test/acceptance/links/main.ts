@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { insideNamespace, ip, Machine, run } from '../../process/namespaces.js'
 import { ask, each, eventually } from '../../process/processes.js'

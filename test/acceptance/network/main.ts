@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { insideNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
 import { Cluster } from './cluster.js'

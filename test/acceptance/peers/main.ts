@@ -1,5 +1,5 @@
 /** How nodes find and reach each other, with real processes in network namespaces. */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { insideNamespace, ip } from '../../process/namespaces.js'
 import { runChecks } from '../checks.js'
 import { LAN_CHECKS } from './lan.js'

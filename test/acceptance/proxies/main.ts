@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { ask, eventually } from '../../process/processes.js'
 import { Load } from './load.js'
 import { Nodes } from './nodes.js'

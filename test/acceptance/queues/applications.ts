@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { packagesOf } from '../fetched.js'

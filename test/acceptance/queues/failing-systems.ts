@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { redisCli } from '../../bench/redis/tools.js'
+import { redisCli } from '../../support/redis-cli.js'
 import { expect } from '../../harness.js'
 import { ask, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { Program } from '../redis/programs.js'

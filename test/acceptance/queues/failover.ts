@@ -2,7 +2,7 @@
  * `npm run suite -- queue-failover`: BullMQ's jobs while the queue's master is killed again and again, here and in
  * Redis with Sentinel. Both get the same clients. The last line is `N passed, N failed`.
  */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { each, eventually } from '../../process/processes.js'
 import { until } from '../../waiting.js'

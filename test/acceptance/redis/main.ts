@@ -2,7 +2,7 @@
  * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the guide's examples, on the HTTP
  * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { Cluster } from '../store/cluster.js'
 import type { Check, Target } from './checks.js'
 import { CLIENT_CHECKS } from './clients.js'

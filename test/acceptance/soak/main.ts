@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../../bench/options.js'
+import { Options, UsageError } from '../../support/options.js'
 import { restart } from './restarts.js'
 import { soak } from './soak.js'
 

@@ -1,5 +1,5 @@
 import { ask, eventually } from '../../process/processes.js'
-import { JoinedNodes } from '../../bench/joined-nodes.js'
+import { JoinedNodes } from '../../support/joined-nodes.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 import { measure, PROBED, textOf } from './soak.js'

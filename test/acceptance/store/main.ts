@@ -2,7 +2,7 @@
  * `npm run suite -- store`: what transactions, locks, scans and watches promise, on three real nodes that are killed
  * and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { fenceFrozenHolder } from './frozen-holder.js'

@@ -1,5 +1,5 @@
 /** `npm run suite -- zones`: the loss of a zone with real processes, and the figures of docs/how-to/zones.md. */
-import { Options } from '../../bench/options.js'
+import { Options } from '../../support/options.js'
 import { runChecks, type Check } from '../checks.js'
 import { costOfDistance } from './distance.js'
 import { loseZone } from './lost-zone.js'

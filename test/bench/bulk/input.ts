@@ -3,7 +3,7 @@ import { createCipheriv, createHash } from 'node:crypto'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryDirectory } from '../../process/processes.js'
-import { VALUE_BYTES } from '../load.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
 
 export const PREFIX = 'key:'
 export const DIGIT_COUNT = 8

@@ -1,8 +1,8 @@
 /** The rows that every system has. They share one load. */
 import { pause } from '../../waiting.js'
 import { anonymousMib } from '../ops/expiry-memory.js'
-import { median } from '../statistics.js'
-import { usageOf } from '../usage.js'
+import { median } from '../../support/statistics.js'
+import { usageOf } from '../../support/usage.js'
 import { Digest, DIGIT_COUNT, keyOf, PREFIX } from './input.js'
 import type { Input } from './input.js'
 import { numberText } from './results.js'

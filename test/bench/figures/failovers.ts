@@ -2,7 +2,7 @@ import { ask, eventually, temporaryDirectory } from '../../process/processes.js'
 import { measureFailover } from '../failover.js'
 import { startEtcd } from '../peers/etcd.js'
 import { startRedisCluster } from '../peers/redis-cluster.js'
-import { redisCli } from '../redis/tools.js'
+import { redisCli } from '../../support/redis-cli.js'
 
 /** The default election timeout of GoKeyDB and of etcd. Redis would wait for 15 s by default. */
 const REDIS_NODE_TIMEOUT_MS = 1000

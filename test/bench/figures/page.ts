@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { bars } from '../plot.js'
 import type { BarGroup } from '../plot.js'
 import type { Say } from '../session.js'
-import type { Summary } from '../statistics.js'
+import type { Summary } from '../../support/statistics.js'
 
 /** The names of the contenders, and how a reader knows them. */
 const SYSTEMS = Object.entries({ gokeydb: 'GoKeyDB', etcd: 'etcd', redis: 'Redis Cluster' })

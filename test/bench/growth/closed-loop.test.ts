@@ -1,7 +1,7 @@
 import { answering } from '../../cli/answering.js'
 import { expect, suite } from '../../harness.js'
 import { closedLoop } from './closed-loop.js'
-import { getRequest, setRequest, valueOf } from './data.js'
+import { getRequest, setRequest, valueOf } from '../../acceptance/crashes/data.js'
 
 suite('a closed loop', ({ test }) => {
   test('sends every request until it succeeds, and then ends', async () => {

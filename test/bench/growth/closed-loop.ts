@@ -1,5 +1,5 @@
 import { connect } from 'node:net'
-import { ResponseReader } from '../response-reader.js'
+import { ResponseReader } from '../../support/response-reader.js'
 
 export interface ClosedLoopOptions {
   /** The address for all connections. */

@@ -1,8 +1,8 @@
 import { eventually, getKey } from '../../process/processes.js'
 import { closedLoop } from './closed-loop.js'
-import { checkSamples, setRequest } from './data.js'
+import { checkSamples, setRequest } from '../../acceptance/crashes/data.js'
 import type { Part } from './part.js'
-import { ThreeNodes } from './three-nodes.js'
+import { ThreeNodes } from '../../acceptance/crashes/three-nodes.js'
 
 const PARTITIONS = 4
 const VALUE_BYTES = 100

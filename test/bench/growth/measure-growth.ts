@@ -1,5 +1,5 @@
-import { UsageError } from '../options.js'
-import type { Options } from '../options.js'
+import { UsageError } from '../../support/options.js'
+import type { Options } from '../../support/options.js'
 import { keys } from './keys.js'
 import { members } from './members.js'
 import { nodes } from './nodes.js'

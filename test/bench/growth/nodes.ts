@@ -1,9 +1,9 @@
-import { writeKeys } from '../all-keys.js'
-import { JoinedNodes } from '../joined-nodes.js'
-import { Ledger } from '../ledger.js'
-import { SteadyLoad } from '../steady-load.js'
+import { writeKeys } from '../../support/all-keys.js'
+import { JoinedNodes } from '../../support/joined-nodes.js'
+import { Ledger } from '../../support/ledger.js'
+import { SteadyLoad } from '../../support/steady-load.js'
 import type { Part } from './part.js'
-import { cpuPercent, pause } from './three-nodes.js'
+import { cpuPercent, pause } from '../../acceptance/crashes/three-nodes.js'
 
 const PARTITIONS = 16
 const KEY_COUNT = 1000

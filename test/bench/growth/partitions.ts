@@ -1,7 +1,7 @@
 import { closedLoop, closedLoopFor } from './closed-loop.js'
-import { getRequest, setRequest } from './data.js'
+import { getRequest, setRequest } from '../../acceptance/crashes/data.js'
 import type { Part } from './part.js'
-import { pause, ThreeNodes } from './three-nodes.js'
+import { pause, ThreeNodes } from '../../acceptance/crashes/three-nodes.js'
 
 const VALUE_BYTES = 100
 const KEY_COUNT = 10_000

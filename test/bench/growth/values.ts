@@ -1,7 +1,7 @@
 import { closedLoop, closedLoopFor } from './closed-loop.js'
-import { getRequest, setRequest } from './data.js'
+import { getRequest, setRequest } from '../../acceptance/crashes/data.js'
 import type { Part } from './part.js'
-import { ThreeNodes } from './three-nodes.js'
+import { ThreeNodes } from '../../acceptance/crashes/three-nodes.js'
 
 const PARTITIONS = 4
 const CONNECTIONS = 64

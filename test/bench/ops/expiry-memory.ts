@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
-import { VALUE_BYTES } from '../load.js'
-import { median } from '../statistics.js'
-import { startGoKeyDb } from '../systems.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
+import { median } from '../../support/statistics.js'
+import { startGoKeyDb } from '../../support/cluster.js'
 import { HttpConnection } from './gokeydb-store.js'
 
 const WRITER_COUNT = 4

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import { ResponseReader } from '../response-reader.js'
-import { startGoKeyDb } from '../systems.js'
+import { ResponseReader } from '../../support/response-reader.js'
+import { startGoKeyDb } from '../../support/cluster.js'
 import { EVENT_MARK } from './store.js'
 import type { Store, StoreClient } from './store.js'
 

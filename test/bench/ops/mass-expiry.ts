@@ -1,9 +1,9 @@
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { httpContender } from '../contender.js'
-import { VALUE_BYTES } from '../load.js'
-import type { Result } from '../load.js'
-import { startGoKeyDb } from '../systems.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
+import type { Result } from '../../support/wrk.js'
+import { startGoKeyDb } from '../../support/cluster.js'
 import { anonymousMib } from './expiry-memory.js'
 import { HttpConnection } from './gokeydb-store.js'
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { ask, freePorts, json } from '../../process/processes.js'
 import type { System } from '../contender.js'
-import { Servers } from './servers.js'
+import { Servers } from '../../support/servers.js'
 
 const MEMBERS = [0, 1, 2]
 

@@ -12,8 +12,8 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { randomBytes } from 'node:crypto'
-import type { Result } from '../load.js'
-import { quantile } from '../statistics.js'
+import type { Result } from '../../support/wrk.js'
+import { quantile } from '../../support/statistics.js'
 
 /** The requests that the node should make: either for a given time, or one for each key. */
 export interface DhtLoad {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Contender } from '../contender.js'
-import type { Result } from '../load.js'
+import type { Result } from '../../support/wrk.js'
 import type { DhtLoad } from './kad-dht-node.js'
 
 const NODE = fileURLToPath(new URL('./kad-dht-node.js', import.meta.url))

@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { requireProgram } from '../../acceptance/redis/programs.js'
 import { freePorts } from '../../process/processes.js'
-import { redisCli } from '../redis/tools.js'
-import { Servers } from './servers.js'
+import { redisCli } from '../../support/redis-cli.js'
+import { Servers } from '../../support/servers.js'
 
 const MASTER_COUNT = 3
 

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { Contender } from '../contender.js'
-import type { Result } from '../load.js'
-import { keyCountOf } from '../requests.js'
+import type { Result } from '../../support/wrk.js'
+import { keyCountOf } from '../../support/requests.js'
 import { startRedisCluster } from './redis-cluster.js'
 
 /**

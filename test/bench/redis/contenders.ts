@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Contender } from '../contender.js'
-import { closedLoop, VALUE_BYTES } from '../load.js'
-import type { ClosedLoop, Result } from '../load.js'
+import { closedLoop, VALUE_BYTES } from '../../support/wrk.js'
+import type { ClosedLoop, Result } from '../../support/wrk.js'
 import { startRedisCluster } from '../peers/redis-cluster.js'
-import type { Work } from '../requests.js'
-import type { GoKeyDb } from '../systems.js'
-import { usageOf } from '../usage.js'
-import { redisBenchmark, redisCli } from './tools.js'
+import type { Work } from '../../support/requests.js'
+import type { GoKeyDb } from '../../support/cluster.js'
+import { usageOf } from '../../support/usage.js'
+import { redisBenchmark, redisCli } from '../../support/redis-cli.js'
 
 /**
  * redis-benchmark writes one random value to all keys. The preload and HTTP do so too, since equal values are cheaper

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { expect, skipped, suite } from '../../harness.js'
-import type { Result } from '../load.js'
-import { redisBenchmark } from './tools.js'
+import type { Result } from '../../support/wrk.js'
+import { redisBenchmark } from '../../support/redis-cli.js'
 
 const isInstalled = spawnSync('redis-benchmark', ['--version']).status === 0
 

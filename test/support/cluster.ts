@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, freePorts, json, NodeProcess, setKey } from '../process/processes.js'
-import type { System } from './contender.js'
+import type { System } from '../bench/contender.js'
 import { residentMib } from './usage.js'
 
 /** GoKeyDB as one of the measured systems. */

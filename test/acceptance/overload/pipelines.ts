@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { encoded } from '../../server/redis/resp-client.js'
-import { bytesOf, requestOf } from '../requests.js'
-import type { Work } from '../requests.js'
-import { ResponseReader } from '../response-reader.js'
+import { bytesOf, requestOf } from '../../support/requests.js'
+import type { Work } from '../../support/requests.js'
+import { ResponseReader } from '../../support/response-reader.js'
 
 /** `refused`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
 type Outcome = 'succeeded' | 'refused' | 'failed'

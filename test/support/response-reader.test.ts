@@ -2,10 +2,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { openLoop } from './open-loop.js'
+import { openLoop } from '../bench/open-loop.js'
 import { requestsOf } from './requests.js'
 import { ResponseReader } from './response-reader.js'
-import { stepsOf } from './workloads.js'
+import { stepsOf } from '../bench/workloads.js'
 
 suite('the reader of HTTP answers', ({ test }) => {
   const ANSWERS = [

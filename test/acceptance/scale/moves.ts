@@ -1,12 +1,12 @@
-import { ask, each, eventually, getKey, json, setKey, Stop } from '../process/processes.js'
-import type { NodeProcess } from '../process/processes.js'
-import { findLost, writeKeys } from './all-keys.js'
+import { ask, each, eventually, getKey, json, setKey, Stop } from '../../process/processes.js'
+import type { NodeProcess } from '../../process/processes.js'
+import { findLost, writeKeys } from '../../support/all-keys.js'
 import { copyingSeconds } from './copying-time.js'
-import { CHECK_EVERY_MS, JoinedNodes } from './joined-nodes.js'
-import { Ledger } from './ledger.js'
-import type { Options } from './options.js'
-import { nameOf, SteadyLoad } from './steady-load.js'
-import type { Phase } from './steady-load.js'
+import { CHECK_EVERY_MS, JoinedNodes } from '../../support/joined-nodes.js'
+import { Ledger } from '../../support/ledger.js'
+import type { Options } from '../../support/options.js'
+import { nameOf, SteadyLoad } from '../../support/steady-load.js'
+import type { Phase } from '../../support/steady-load.js'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */

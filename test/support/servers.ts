@@ -1,5 +1,5 @@
-import { Program } from '../../acceptance/redis/programs.js'
-import { eventually, Stop } from '../../process/processes.js'
+import { Program } from '../acceptance/redis/programs.js'
+import { eventually, Stop } from '../process/processes.js'
 
 const SHOWN_CHARACTERS_MAX = 2000
 

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import type { Result } from '../load.js'
+import type { Result } from './wrk.js'
 
 /** The count of requests that redis-benchmark is given. It is never reached, because the run is ended by time. */
 const REQUEST_COUNT_ENDLESS = 2_000_000_000

@@ -1,14 +1,14 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { temporaryDirectory } from '../process/processes.js'
-import { httpContender } from './contender.js'
-import { VALUE_BYTES } from './load.js'
-import type { Options } from './options.js'
-import type { Say } from './session.js'
-import { median } from './statistics.js'
-import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
-import { directoryMib, proportionalMib, stolenSeconds } from './usage.js'
+import { temporaryDirectory } from '../../process/processes.js'
+import { httpContender } from '../../bench/contender.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
+import type { Options } from '../../support/options.js'
+import type { Say } from '../../bench/session.js'
+import { median } from '../../support/statistics.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
+import { directoryMib, proportionalMib, stolenSeconds } from '../../support/usage.js'
 
 /** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
 const HEADINGS = {

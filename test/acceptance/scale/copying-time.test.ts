@@ -1,4 +1,4 @@
-import { expect, suite } from '../harness.js'
+import { expect, suite } from '../../harness.js'
 import { copyingSeconds } from './copying-time.js'
 
 const line = (second: number, msg: string, partition: number): string =>

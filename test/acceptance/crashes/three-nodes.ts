@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { directoryMib, residentMib, usageOf, usedSince } from '../usage.js'
+import { directoryMib, residentMib, usageOf, usedSince } from '../../support/usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 /**

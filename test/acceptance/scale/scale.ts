@@ -1,12 +1,12 @@
-import { ask } from '../process/processes.js'
-import { findLost, writeKeys } from './all-keys.js'
-import { JoinedNodes } from './joined-nodes.js'
-import { Ledger } from './ledger.js'
-import { VALUE_BYTES } from './load.js'
+import { ask } from '../../process/processes.js'
+import { findLost, writeKeys } from '../../support/all-keys.js'
+import { JoinedNodes } from '../../support/joined-nodes.js'
+import { Ledger } from '../../support/ledger.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
 import { scaleTo } from './moves.js'
-import type { Options } from './options.js'
-import { SteadyLoad } from './steady-load.js'
-import type { Phase } from './steady-load.js'
+import type { Options } from '../../support/options.js'
+import { SteadyLoad } from '../../support/steady-load.js'
+import type { Phase } from '../../support/steady-load.js'
 
 /** The parameters of `measureScaling`. */
 export interface ScalingOptions {

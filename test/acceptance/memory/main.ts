@@ -1,10 +1,10 @@
-import { each, setKey, temporaryDirectory } from '../process/processes.js'
-import { VALUE_BYTES_MAX } from '../../src/ports/index.js'
-import { canLimitMemory } from '../process/memory-groups.js'
-import { VALUE_BYTES } from './load.js'
+import { each, setKey, temporaryDirectory } from '../../process/processes.js'
+import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
+import { canLimitMemory } from '../../process/memory-groups.js'
+import { VALUE_BYTES } from '../../support/wrk.js'
 import { measureLimited } from './memory-load.js'
-import type { Options } from './options.js'
-import { startGoKeyDb } from './systems.js'
+import type { Options } from '../../support/options.js'
+import { startGoKeyDb } from '../../support/cluster.js'
 
 /**
  * `npm run bench -- memory`: prints a table of memory and rates under limits.

@@ -1,4 +1,4 @@
-import { expect, suite } from '../harness.js'
+import { expect, suite } from '../../harness.js'
 import { problemsOf } from './endurance.js'
 import type { Interval } from './endurance.js'
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { Kind, Step } from './workloads.js'
+import type { Kind, Step } from '../bench/workloads.js'
 
 /**
  * A template for one kind of request to one benchmarked system. The placeholders `{key}` and `{value}` are filled in

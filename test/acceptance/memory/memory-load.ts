@@ -3,8 +3,8 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { anonymousMib, MemoryGroup } from '../process/memory-groups.js'
-import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
+import { anonymousMib, MemoryGroup } from '../../process/memory-groups.js'
+import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
 
 /** The parameters of one row in the table that `npm run bench -- memory` prints. */
 export interface MemoryCase {
