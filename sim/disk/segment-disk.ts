@@ -91,6 +91,11 @@ export class SegmentDisk extends VirtualDisk {
     return { ...this.#counts, 'files made': created, 'files recycled': recycled, 'files removed': removed }
   }
 
+  /** The writes to the log's files so far. Each is one fsync. */
+  get logTotals(): Readonly<Record<'writes' | 'writtenBytes', number>> {
+    return this.#files.counts
+  }
+
   readonly #count = (thing: string): void => {
     this.#counts[thing] = (this.#counts[thing] ?? 0) + 1
   }

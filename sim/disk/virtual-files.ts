@@ -65,7 +65,7 @@ export class VirtualFiles implements SegmentFiles {
   readFailure: DiskError | undefined
   /** The error of the next write. Its bytes can be read, but never become durable by themselves. */
   nextWriteFailure: DiskError | undefined
-  readonly counts = { writtenBytes: 0, created: 0, recycled: 0, removed: 0 }
+  readonly counts = { writes: 0, writtenBytes: 0, created: 0, recycled: 0, removed: 0 }
   readonly #defer: (step: () => void, isRead: boolean) => void
   readonly #random: Prng
   readonly #files = new Map<number, VirtualFile>()
@@ -144,6 +144,7 @@ export class VirtualFiles implements SegmentFiles {
           if (damage === 'misdirected-write') this.#misdirect(bytes)
           this.#bytesBefore = this.#lastWrite?.bytes ?? bytes
           this.#lastWrite = { segment, offset, bytes }
+          this.counts.writes++
           this.counts.writtenBytes += bytes.length
         }
         done(failure)

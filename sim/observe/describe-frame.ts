@@ -27,7 +27,8 @@ export function describeFrame(channel: ChannelName, payload: Uint8Array): string
   }
 }
 
-function describeMessages(channel: ChannelName, payload: Uint8Array): string[] {
+/** One text for each message of a frame. @throws {DecodeError} */
+export function describeMessages(channel: ChannelName, payload: Uint8Array): string[] {
   switch (channel) {
     case 'urgent':
     case 'replication':

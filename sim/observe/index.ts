@@ -1,5 +1,5 @@
 /** Observes a simulated cluster from outside: reports events on its nodes ("facts") and violated invariants. */
-export { describeFrame } from './describe-frame.js'
+export { describeFrame, describeMessages } from './describe-frame.js'
 export type { Fact, Violation } from './facts.js'
 export { Observer } from './observer.js'
 export type { ObserverOptions } from './observer.js'

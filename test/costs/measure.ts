@@ -1,0 +1,129 @@
+/** Counts what operations cost three simulated nodes with the production log and the default tuning. */
+import { SegmentDisk } from '../../sim/disk/segment-disk.js'
+import { AVAILABLE_BYTES } from '../../sim/disk/virtual-disk.js'
+import { calmLink } from '../../sim/network/link-options.js'
+import { describeMessages } from '../../sim/observe/index.js'
+import { World } from '../../sim/world/world.js'
+import type { VirtualNode } from '../../sim/world/world.js'
+import { assert } from '../../src/base/index.js'
+import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
+import { segmentLogOptions } from '../../src/disk/log/index.js'
+import { defaultTuning } from '../../src/ports/index.js'
+import { isReady } from '../node/scaling-world.js'
+import { OPERATIONS } from './operations.js'
+import type { Operation } from './operations.js'
+import type { Costs, CostTable } from './table.js'
+
+const PARTITION_COUNTS = [1, 16]
+/** The concurrent load comes first, so that the lone client meets collections of more than one leaf. */
+const LOADS = [
+  { clientCount: 64, first: 0, count: 512 },
+  { clientCount: 1, first: 512, count: 64 }
+] as const
+type Load = (typeof LOADS)[number]
+
+/** Disks and links have fixed delays, so that an unrelated change, which shifts random numbers, moves no count. */
+const FLUSH_US = 1000
+/** Requests arrive one by one, as from sockets: the node has to batch them itself. */
+const CLIENT_US = { roundTrip: 100, gap: 10 }
+/** The replica outside the quorum gets its entries with the next heartbeat. */
+const CATCH_UP_MS = 100
+/** Long enough for every deferred write of the state, which belongs to the cost of an operation. */
+const DRAIN_MS = 12_000
+
+async function startCluster(seed: string, partitions: number): Promise<World> {
+  const world = new World({
+    seed,
+    tuning: defaultTuning,
+    network: { ...calmLink, jitterUs: 0 },
+    flushUsMin: FLUSH_US,
+    flushUsMax: FLUSH_US,
+    segments: { ...segmentLogOptions(AVAILABLE_BYTES, Infinity), tickUs: 1_000_000, paddedOneIn: 0 }
+  })
+  for (const name of 'abc') {
+    if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas: 3 })
+    else world.add(name, { kind: 'joiner' }, [world.node('a').address])
+    world.start(name)
+    await isReady(world, name)
+  }
+  const isBalanced = ({ driver }: VirtualNode): boolean =>
+    driver?.status().partitions.replicas === partitions &&
+    driver.status().partitions.masters <= Math.ceil(partitions / 3) &&
+    driver.partitions().every(({ master, preferred }) => master === preferred)
+  do {
+    assert(world.nowMs < 600_000, 'the masters do not become balanced')
+    await world.run(DRAIN_MS)
+  } while (!world.running().every(isBalanced))
+  return world
+}
+
+/** The clients' node is a slave of database 1, so it forwards all commands. */
+function findEntryNode(world: World, partitions: number): VirtualNode {
+  const partition = partitionOf(databaseBucket(1), partitions)
+  const node = world.running().find(({ driver }) => driver?.partitions()[partition]?.role === 'slave')
+  assert(node !== undefined, 'database 1 has no slave')
+  return node
+}
+
+/** Each client sends its next operation when it has a response. */
+async function runClients(world: World, node: VirtualNode, operation: Operation, load: Load): Promise<void> {
+  const { events } = world
+  let [sentCount, succeededCount, arrivalUs] = [0, 0, 0]
+  const send = (): void => {
+    if (sentCount === load.count) return
+    const number = load.first + sentCount++
+    arrivalUs = Math.max(arrivalUs + CLIENT_US.gap, events.nowUs + CLIENT_US.roundTrip)
+    events.after(arrivalUs - events.nowUs, () => {
+      operation(node, number, (hasSucceeded) => {
+        succeededCount += Number(hasSucceeded)
+        send()
+      })
+    })
+  }
+  for (let client = 0; client < load.clientCount; client++) send()
+  const isComplete = await world.until(() => succeededCount === load.count, 60_000)
+  assert(isComplete, `only ${succeededCount} of ${load.count} operations succeeded`)
+}
+
+/** Frames count until the last response, bytes until all replicas have them, and disks until all is written back. */
+async function countCosts(world: World, count: number, work: () => Promise<void>): Promise<Costs> {
+  const sumLogs = (name: keyof SegmentDisk['logTotals']): number =>
+    world.running().reduce((sum, { disk }) => sum + (disk instanceof SegmentDisk ? disk.logTotals[name] : NaN), 0)
+  const [writesBefore, bytesBefore] = [sumLogs('writes'), sumLogs('writtenBytes')]
+  let [frames, messages, sentBytes] = [0, 0, 0]
+  let hasEnded = false
+  world.network.onSent = (_from, _to, channel, payload) => {
+    if (channel === 'membership') return
+    sentBytes += payload.length
+    if (hasEnded) return
+    frames++
+    messages += describeMessages(channel, payload).length
+  }
+  await work()
+  hasEnded = true
+  await world.run(CATCH_UP_MS)
+  world.network.onSent = undefined
+  await world.run(DRAIN_MS)
+  return {
+    frames: frames / count,
+    messages: messages / count,
+    sentBytes: sentBytes / count,
+    fsyncs: (sumLogs('writes') - writesBefore) / count,
+    logBytes: (sumLogs('writtenBytes') - bytesBefore) / count
+  }
+}
+
+export async function measureCosts(seed = 'costs'): Promise<CostTable> {
+  const table = new Map<string, Costs>()
+  for (const partitions of PARTITION_COUNTS) {
+    const world = await startCluster(seed, partitions)
+    const node = findEntryNode(world, partitions)
+    for (const [name, operation] of Object.entries(OPERATIONS)) {
+      for (const load of LOADS) {
+        const costs = await countCosts(world, load.count, () => runClients(world, node, operation, load))
+        table.set(`${name} partitions=${partitions} clients=${load.clientCount}`, costs)
+      }
+    }
+  }
+  return table
+}

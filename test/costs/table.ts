@@ -1,0 +1,54 @@
+/** The file of recorded costs, and how far a measurement may be from it. */
+export const RECORDED_PATH = 'test/costs/recorded.txt'
+
+const COLUMNS = ['frames', 'messages', 'sentBytes', 'fsyncs', 'logBytes'] as const
+
+/** Per operation, summed over all nodes. */
+export type Costs = Readonly<Record<(typeof COLUMNS)[number], number>>
+export type CostTable = ReadonlyMap<string, Costs>
+
+/** The bounds, as multiples of the recorded cost. Below the lower one, the upper one would hide a regression. */
+const FACTOR = { min: 0.8, max: 1.1 }
+/** For costs near zero, which one heartbeat or write-back would move by more than a tenth. */
+const SLACK = 0.01
+
+const round = (cost: number): number => Number(cost.toPrecision(3))
+const formatLine = (name: string, cells: ReadonlyArray<string | number>): string =>
+  `${name.padEnd(32)}${cells.map((cell) => String(cell).padStart(11)).join('')}\n`
+
+export const formatTable = (table: CostTable): string =>
+  formatLine('per operation, on three nodes', COLUMNS) +
+  [...table]
+    .map(([name, costs]) =>
+      formatLine(
+        name,
+        COLUMNS.map((column) => round(costs[column]))
+      )
+    )
+    .join('')
+
+export function parseTable(text: string): CostTable {
+  const lines = text
+    .trim()
+    .split('\n')
+    .slice(1)
+    .map((line) => line.split(/ {2,}/))
+  return new Map(
+    lines.map(([name = '', ...cells]) => [
+      name,
+      Object.fromEntries(COLUMNS.map((column, index) => [column, Number(cells[index])])) as Costs
+    ])
+  )
+}
+
+/** Describes each cost that is out of its bounds, and each row that only one table has. */
+export const compareCosts = (measured: CostTable, recorded: CostTable): string[] =>
+  [...new Set([...measured.keys(), ...recorded.keys()])].flatMap((name) => {
+    const [now, before] = [measured.get(name), recorded.get(name)]
+    if (now === undefined || before === undefined) return `${name}: not ${now ? 'recorded' : 'measured'}`
+    return COLUMNS.flatMap((column) => {
+      const [cost, expected] = [now[column], before[column]]
+      if (cost >= expected * FACTOR.min - SLACK && cost <= expected * FACTOR.max + SLACK) return []
+      return `${name}: ${column} ${cost < expected ? 'fell' : 'ROSE'} from ${expected} to ${round(cost)}`
+    })
+  })
